@@ -33,6 +33,7 @@ struct settings {
     int limit_ms;          /* no request is begun later than this; 0: all are */
     int ended;             /* 1: the alerts have just ended */
     int text;              /* so many bytes more in an annotation */
+    int per_s;             /* alerts or silences a second; 0: as fast as answers come */
 };
 
 /* ---- latencies ---- */
@@ -69,6 +70,16 @@ static void report(int64_t *ns, size_t n, int64_t took_ns, double first_s, size_
            "\"max_us\": %.1f, \"first_s\": %.6f, \"bytes\": %zu, \"own_cpu_s\": %.3f}\n",
            n, (double)took_ns / 1e9, quantile_us(ns, n, 50), quantile_us(ns, n, 99),
            (double)ns[n - 1] / 1000, first_s, bytes, own_cpu_s());
+}
+
+/* Until so many pieces are due at the pace that was asked for. */
+static void keep_pace(const struct settings *s, int64_t from_ns, size_t pieces)
+{
+    int64_t at_ns = s->per_s > 0 ? from_ns + (int64_t)pieces * 1000000000 / s->per_s : 0;
+    struct timespec at = {.tv_sec = at_ns / 1000000000, .tv_nsec = at_ns % 1000000000};
+
+    while (s->per_s > 0 && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL) == EINTR)
+        continue;
 }
 
 /* ---- requests ---- */
@@ -187,7 +198,8 @@ static struct buf make_silence(int i, int64_t now_wall_ms)
 struct job {
     const struct settings *s;
     struct buf *requests;
-    int64_t *ns;    /* by request */
+    int64_t *ns; /* by request */
+    int64_t from_ns;
     int64_t end_ns; /* no request is begun later */
     size_t n;
     atomic_size_t next;
@@ -201,8 +213,10 @@ static void *ingest_connection(void *arg)
 
     conn_open(&c, job->s->host, job->s->port);
     while (clock_ns() < job->end_ns && (i = atomic_fetch_add(&job->next, 1)) < job->n) {
-        int64_t from = clock_ns();
+        int64_t from;
 
+        keep_pace(job->s, job->from_ns, i * (size_t)job->s->batch);
+        from = clock_ns();
         conn_send(&c, buf_str(&job->requests[i]));
         conn_answer(&c);
         job->ns[i] = clock_ns() - from;
@@ -220,6 +234,7 @@ static void job_run(struct job *job)
     int64_t from = clock_ns();
     size_t done, bytes = 0;
 
+    job->from_ns = from;
     job->end_ns = s->limit_ms > 0 ? from + s->limit_ms * INT64_C(1000000) : INT64_MAX;
     for (int i = 0; i < s->connections; i++) {
         if (pthread_create(&threads[i], NULL, ingest_connection, job) != 0)
@@ -444,6 +459,7 @@ static void run_notify(const struct settings *s)
 
         (void)snprintf(name, sizeof(name), "Notify-%d-%d.", s->first, i);
         make_notify_post(&request, name);
+        keep_pace(s, from, (size_t)i);
         begin = clock_ns();
         conn_send(&c, buf_str(&request));
         ns[i] = sink_wait(&sink, name) - begin;
@@ -470,7 +486,7 @@ static void run_messages(const struct settings *s)
     sink_open(&sink, s->sink_port);
     job_make(&job, s);
     job.end_ns = INT64_MAX;
-    from = clock_ns();
+    job.from_ns = from = clock_ns();
     if (pthread_create(&poster, NULL, ingest_connection, &job) != 0)
         die("no thread");
     while (sink.requests < s->alerts)
@@ -528,8 +544,8 @@ static void usage(FILE *to)
 {
     fprintf(to, "usage: bench_loadgen MODE [--host A] [--port P] [--alerts N] [--batch N]\n"
                 "           [--connections N] [--first ID] [--critical-permille N] [--path P]\n"
-                "           [--sink-port P] [--file F] [--teams N] [--limit-ms N] [--ended 1]\n    "
-                "       [--text N]\nmodes:\n");
+                "           [--sink-port P] [--file F] [--teams N] [--limit-ms N] [--ended 1]\n"
+                "           [--text N] [--per-s N]\nmodes:\n");
     for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
         fprintf(to, "  %-8s %s\n", modes[i].name, modes[i].help);
 }
@@ -546,11 +562,14 @@ static int number(const char *name, const char *text, int most)
 static void parse(struct settings *s, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"host", 1, NULL, 'h'},        {"port", 1, NULL, 'p'},  {"alerts", 1, NULL, 'n'},
-        {"batch", 1, NULL, 'b'},       {"first", 1, NULL, 'f'}, {"critical-permille", 1, NULL, 'c'},
-        {"connections", 1, NULL, 'k'}, {"path", 1, NULL, 'u'},  {"sink-port", 1, NULL, 's'},
-        {"file", 1, NULL, 'o'},        {"teams", 1, NULL, 't'}, {"limit-ms", 1, NULL, 'l'},
-        {"ended", 1, NULL, 'e'},       {"text", 1, NULL, 'x'},  {NULL, 0, NULL, 0},
+        {"host", 1, NULL, 'h'},        {"port", 1, NULL, 'p'},
+        {"alerts", 1, NULL, 'n'},      {"batch", 1, NULL, 'b'},
+        {"first", 1, NULL, 'f'},       {"critical-permille", 1, NULL, 'c'},
+        {"connections", 1, NULL, 'k'}, {"path", 1, NULL, 'u'},
+        {"sink-port", 1, NULL, 's'},   {"file", 1, NULL, 'o'},
+        {"teams", 1, NULL, 't'},       {"limit-ms", 1, NULL, 'l'},
+        {"ended", 1, NULL, 'e'},       {"text", 1, NULL, 'x'},
+        {"per-s", 1, NULL, 'r'},       {NULL, 0, NULL, 0},
     };
     int which, i = 0;
 
@@ -594,6 +613,9 @@ static void parse(struct settings *s, int argc, char **argv)
             break;
         case 'x':
             s->text = number(names[i].name, optarg, 4000);
+            break;
+        case 'r':
+            s->per_s = number(names[i].name, optarg, 10000000);
             break;
         case 'k':
             s->connections = number(names[i].name, optarg, CONNECTIONS_MAX);

@@ -1,6 +1,7 @@
 """What the stages of tests/bench/run share: the two programs, a server of each, the load and what it cost."""
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -30,6 +31,10 @@ def say(text):
 
 def note(stage, figure, program, value):
     results.setdefault((stage, figure, program), []).append(value)
+
+
+def loadgen_argv(mode, options):
+    return [LOADGEN, mode, *(word for name, value in options.items() for word in (f"--{name.replace('_', '-')}", str(value)))]
 
 
 def build():
@@ -66,6 +71,12 @@ def fetch_peer():
     os.chmod(program + ".new", 0o755)
     os.rename(program + ".new", program)
     return program
+
+
+def version_of(program):
+    out = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
+    found = re.search(r"version (\d\S*)", out.stdout + out.stderr)
+    return found[1] if found else "of an unknown version"
 
 
 def free_port(n=1):
@@ -113,9 +124,7 @@ def calm(pid, seconds=8):
 
 
 def loadgen(mode, give_up_s=900, **options):
-    argv = [LOADGEN, mode]
-    for name, value in options.items():
-        argv += [f"--{name.replace('_', '-')}", str(value)]
+    argv = loadgen_argv(mode, options)
     out = subprocess.run(argv, capture_output=True, text=True, check=False, timeout=give_up_s)
     if out.returncode != 0:
         raise RuntimeError(f"{' '.join(argv)}: {out.stderr.strip()}")
@@ -141,14 +150,18 @@ def loaded(pids, what, mode, **options):
 class Server:
     """One Alertmanager, ours or theirs, with a fresh state folder."""
 
-    def __init__(self, name, program, group_wait, sink_port=9, config=None, flags=()):
+    def __init__(self, name, program, group_wait, sink_port=9, config=None, flags=(), files=None):
         self.name, self.program, self.port, self.flags = name, program, free_port(), flags
         self.folder = os.path.join(WORK, f"run-{name}")
         shutil.rmtree(self.folder, ignore_errors=True)
         os.makedirs(self.folder)
         with open(os.path.join(self.folder, "alertmanager.yml"), "w", encoding="utf-8") as f:
             f.write(config or CONFIG % (group_wait, sink_port))
-        self.start()
+        for file, content in (files or {}).items():  # of its state
+            os.makedirs(os.path.join(self.folder, "data"), exist_ok=True)
+            with open(os.path.join(self.folder, "data", file), "wb") as f:
+                f.write(content)
+        self.first_start_s = self.start()
         calm(self.pid)
 
     def start(self):
@@ -161,7 +174,7 @@ class Server:
                                             cwd=os.path.dirname(self.program) if self.name == PEER else self.folder)
         self.pid = self.process.pid
         try:
-            wait_for(f"{self.name} to be ready", 120, self.ready, every=0.02)
+            wait_for(f"{self.name} to be ready", 120, self.ready, every=0.005)
         except TimeoutError:
             self.stop()
             raise

@@ -4,7 +4,7 @@ figures can be compared when the counts cannot."""
 import subprocess
 import time
 
-from measure import OURS, Server, calm, cpu_of, loadgen, note, over, rss_of, say
+from measure import OURS, Server, calm, cpu_of, loadgen, note, over, say
 
 LOAD_S, QUERY_S = 8, 60
 ROUTES = (10, 1000, 10000)
@@ -32,10 +32,6 @@ ROWS = [
     ("silences", "get", f"{SILENCES} silences: first GET all, CPU", "us/alert"),
     ("silences", "again", f"{SILENCES} silences: next GET all, CPU", "us/alert"),
     *(("queries", f"{key}{n}", f"{n // 1000}k alerts: {text}, CPU", "ms") for n in (10000, 100000) for key, _, text in QUERIES),
-    ("start", "count", "silences to start with", ""),
-    ("start", "ready_s", "start with them, until ready", "s"),
-    ("start", "cpu_s", "start with them, CPU", "s"),
-    ("start", "rss", "RSS after the start", "bytes/silence"),
 ]
 
 
@@ -126,27 +122,12 @@ def queries_round(name, program, sizes):
             s.stop()
 
 
-def start_round(name, program, silences):
-    s = Server(name, program, "", config=config())
-    try:
-        r = s.load("silences", alerts=silences, connections=32, limit_ms=10 * LOAD_S * 1000)
-        note("start", "count", name, r["requests"])
-        s.stop()
-        note("start", "ready_s", name, s.start())
-        calm(s.pid)
-        note("start", "cpu_s", name, cpu_of(s.pid))
-        note("start", "rss", name, rss_of(s.pid) / r["requests"])
-    finally:
-        s.stop()
-
-
 # Alertmanager's alerts are fewer where it takes a millisecond and more for each.
 STAGES = {
     "routes": lambda name, program, quick: routes_round(name, program, 5000 if quick else 20000),
     "inhibit": lambda name, program, quick: inhibit_round(name, program, 5000 if quick or name != OURS else 100000),
     "silences": lambda name, program, quick: silences_round(name, program, 2000 if quick or name != OURS else 100000),
     "queries": lambda name, program, quick: queries_round(name, program, (10000,) if quick else (10000, 100000)),
-    "start": lambda name, program, quick: start_round(name, program, 10000 if quick else 100000),
 }
 
 
