@@ -83,7 +83,7 @@ static int read_store(struct export *x, const char *folder, struct err *err)
     rc = store_open(&store, &options, &opening, err);
     if (rc < 0)
         return rc;
-    rc = store_load(store, &opening, on_row, x, err);
+    rc = store_load(store, &opening, 0, on_row, x, err);
     (void)store_close(store);
     nflog_each(x->nflog, on_entry, x);
     return rc;

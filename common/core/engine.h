@@ -29,15 +29,15 @@ struct tls_config;
 /* ---- inputs ---- */
 
 enum engine_input_kind {
-    ENGINE_RESTORE,   /* one row of the store, in (kind, key) order; before ENGINE_START */
-    ENGINE_IMPORT,    /* records of the daemon that an edge replaces; between rows and start */
-    ENGINE_START,     /* all rows were given; from now on the engine decides */
-    ENGINE_CONFIG,    /* a new configuration; the first one comes before ENGINE_RESTORE */
-    ENGINE_TICK,      /* the wake-up asked for has come (or an earlier one) */
-    ENGINE_REQUEST,   /* an authenticated HTTP request */
-    ENGINE_MORE,      /* the client took the last slice of an answer that had `more` set */
-    ENGINE_GONE,      /* the client of an unanswered (or half answered) request has left */
-    ENGINE_STORED,    /* the fate of a transaction */
+    ENGINE_RESTORE, /* one row of the store, by kind and key (any_order_kinds); before the start */
+    ENGINE_IMPORT,  /* records of the daemon that an edge replaces; between rows and start */
+    ENGINE_START,   /* all rows were given; from now on the engine decides */
+    ENGINE_CONFIG,  /* a new configuration; the first one comes before ENGINE_RESTORE */
+    ENGINE_TICK,    /* the wake-up asked for has come (or an earlier one) */
+    ENGINE_REQUEST, /* an authenticated HTTP request */
+    ENGINE_MORE,    /* the client took the last slice of an answer that had `more` set */
+    ENGINE_GONE,    /* the client of an unanswered (or half answered) request has left */
+    ENGINE_STORED,  /* the fate of a transaction */
     ENGINE_DELIVERED, /* the fate of a send */
     ENGINE_FILES,     /* the files that receivers name, at start and whenever one changes */
     ENGINE_HEALTH,    /* how this machine is: certificates, disk; every minute and on change */
@@ -292,6 +292,7 @@ struct engine {
     const struct engine_ops *ops;
     uint64_t next_txn; /* starts at 1 */
     uint64_t next_send_id;
+    uint64_t any_order_kinds; /* ROW_KIND of those whose rows need not be restored by key */
 };
 
 /* The output under construction. Everything added is copied into the arena, unless its comment says

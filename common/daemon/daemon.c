@@ -291,7 +291,7 @@ static int open_store(struct daemon *d, struct err *err)
 
 static int load_rows(struct daemon *d, struct err *err)
 {
-    if (store_load(d->store, &d->opening, restore_row, d, err) < 0)
+    if (store_load(d->store, &d->opening, d->engine->any_order_kinds, restore_row, d, err) < 0)
         return err_wrap(err, "store %s", d->settings->storage_path);
     if (d->opening.damaged)
         log_error("the store was damaged and set aside; what could be read was taken over",

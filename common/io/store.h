@@ -13,8 +13,8 @@
  * (those that store_put refused have had their answer and are passed over).
  *
  * Transactions that nobody waits for (store_put_soon) wait for company: up to 50 ms, until a batch
- * is full, or until one comes that somebody waits for. A commit writes every page of the index that
- * its keys fall on, and keys are random: so one of many rows writes less than many of few.
+ * is full, or until one comes that somebody waits for. A commit costs a sync, and whole pages
+ * however little has changed in them.
  *
  * Failure. An error at COMMIT means "unknown": the rows may or may not be there after a crash.
  * Then the store is *failing*:
@@ -52,7 +52,7 @@
 
 struct store;
 
-#define STORE_SCHEMA 1 /* user_version of the database */
+#define STORE_SCHEMA 2 /* user_version of the database */
 #define STORE_BATCH_TXNS 256
 #define STORE_BATCH_BYTES MIB(1)
 #define STORE_SOON_MS 50
@@ -109,11 +109,12 @@ struct store_opening {
 MUST_CHECK int store_open(struct store **ret, const struct store_options *options,
                           struct store_opening *ret_opening, struct err *err);
 
-/* Calls on_row for every good row in (kind, key) byte order; the strings live for the call. Call it
- * once, before the first store_put. Damage found on the way is dealt with as in store_open, rows
+/* Calls on_row for every good row: by kind, and those of a kind in the byte order of their keys,
+ * unless it is among `any_order` (ROW_KIND), which is faster. The strings live for the call. Call
+ * it once, before the first store_put. Damage found on the way is dealt with as in store_open, rows
  * already given are not given again, and *opening is brought up to date. Fails only on an
  * input/output error, which leaves the rows given so far. */
-MUST_CHECK int store_load(struct store *s, struct store_opening *opening,
+MUST_CHECK int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
                           void (*on_row)(uint32_t kind, struct str key, struct str value,
                                          void *arg),
                           void *arg, struct err *err);

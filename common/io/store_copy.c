@@ -188,7 +188,7 @@ struct examination {
     uint64_t bad;
 };
 
-static bool examine_row(const struct store_db_row *row, void *arg)
+static void examine_row(const struct store_db_row *row, void *arg)
 {
     struct examination *x = arg;
 
@@ -197,7 +197,6 @@ static bool examine_row(const struct store_db_row *row, void *arg)
         x->bad++;
     else if (x->on_row != NULL)
         x->on_row(row, x->arg);
-    return true;
 }
 
 int store_examine(const char *file, struct store_contents *ret,
@@ -222,7 +221,7 @@ int store_examine(const char *file, struct store_contents *ret,
     if (rc == 0)
         rc = store_db_check(&db, INT32_MAX, err);
     if (rc == 0)
-        rc = store_db_scan(&db, NULL, examine_row, &x, err);
+        rc = store_db_scan(&db, 0, examine_row, &x, err);
     if (rc == 0 && x.bad > 0)
         rc = err_set(err, -EBADMSG, "%s: %llu rows are damaged", file, (unsigned long long)x.bad);
     if (rc == 0)

@@ -1,6 +1,5 @@
-#include "common/io/store_db.h"
+#include "common/io/store_db_private.h"
 
-#include "common/base/hash.h"
 #include "common/io/clock.h"
 #include "common/io/files.h"
 #include "common/io/store.h"
@@ -13,27 +12,10 @@
 
 #define APPLICATION_ID 0x746f6373 /* "tocs" */
 #define BUSY_MS 50                /* between attempts, when another program reads the database */
-#define CACHE_KIB 8192
+#define CACHE_KIB 2048
 #define SCRATCH_BYTES 4096 /* most rows fit into one piece; others are allocated singly */
 #define SCRATCH_PIECES 64
 #define WAL_KEEP_BYTES 8388608 /* of the file, once it has been emptied */
-
-/* All numbers little-endian; the length keeps key and value apart. */
-static uint32_t row_crc(uint32_t kind, struct str key, uint64_t seq, struct str value)
-{
-    uint8_t head[16];
-    uint32_t crc;
-
-    for (unsigned i = 0; i < 4; i++)
-        head[i] = (uint8_t)(kind >> (8 * i));
-    for (unsigned i = 0; i < 8; i++)
-        head[4 + i] = (uint8_t)(seq >> (8 * i));
-    for (unsigned i = 0; i < 4; i++)
-        head[12 + i] = (uint8_t)(key.n >> (8 * i));
-    crc = crc32c(0, head, sizeof(head));
-    crc = crc32c(crc, key.p, key.n);
-    return crc32c(crc, value.p, value.n);
-}
 
 /* What an input/output error says of the file: only EIO speaks against the disk. A file that may
  * not be written, or be locked, fails in the same way (EBADF of a lock on what was opened for
@@ -95,7 +77,7 @@ static int code_of(sqlite3 *handle, int rc)
     }
 }
 
-static int fail(const struct store_db *d, int rc, const char *what, struct err *err)
+int store_db_fail(const struct store_db *d, int rc, const char *what, struct err *err)
 {
     char error[128] = "";
     int code = code_of(d->handle, rc);
@@ -112,11 +94,11 @@ static int fail(const struct store_db *d, int rc, const char *what, struct err *
                    d->handle != NULL ? sqlite3_errmsg(d->handle) : sqlite3_errstr(rc), rc);
 }
 
-static int run(struct store_db *d, const char *sql, struct err *err)
+int store_db_run(struct store_db *d, const char *sql, struct err *err)
 {
     int rc = sqlite3_exec(d->handle, sql, NULL, NULL, NULL);
 
-    return rc == SQLITE_OK ? 0 : fail(d, rc, sql, err);
+    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, sql, err);
 }
 
 static int query_number(struct store_db *d, const char *sql, int64_t *ret, struct err *err)
@@ -129,7 +111,8 @@ static int query_number(struct store_db *d, const char *sql, int64_t *ret, struc
     if (rc == SQLITE_ROW)
         *ret = sqlite3_column_int64(stmt, 0);
     sqlite3_finalize(stmt);
-    return rc == SQLITE_ROW ? 0 : fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, sql, err);
+    return rc == SQLITE_ROW ? 0
+                            : store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, sql, err);
 }
 
 static int newer(const struct store_db *d, int64_t version, struct err *err)
@@ -206,31 +189,33 @@ static int configure(struct store_db *d, struct err *err)
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-    rc = run(d,
-             "PRAGMA locking_mode=EXCLUSIVE; PRAGMA cell_size_check=ON; PRAGMA mmap_size=0;"
-             "PRAGMA temp_store=MEMORY;",
-             err);
+    rc =
+        store_db_run(d,
+                     "PRAGMA locking_mode=EXCLUSIVE; PRAGMA cell_size_check=ON; PRAGMA mmap_size=0;"
+                     "PRAGMA temp_store=MEMORY; PRAGMA secure_delete=FAST;",
+                     err);
     if (rc < 0)
         return rc;
     (void)snprintf(sql, sizeof(sql), "PRAGMA cache_size=-%d; PRAGMA journal_size_limit=%d;",
                    CACHE_KIB, WAL_KEEP_BYTES);
-    return run(d, sql, err);
+    return store_db_run(d, sql, err);
 }
 
 /* After the version is known to be ours: from here on the file may be written. */
 static int use_wal(struct store_db *d, struct err *err)
 {
-    int rc = run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
+    int rc = store_db_run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
 
     if (rc < 0)
         return rc;
     sqlite3_wal_hook(d->handle, on_wal, d);
-    return run(d, d->synchronous_off ? "PRAGMA synchronous=OFF" : "PRAGMA synchronous=FULL", err);
+    return store_db_run(
+        d, d->synchronous_off ? "PRAGMA synchronous=OFF" : "PRAGMA synchronous=FULL", err);
 }
 
 static int set_meta(struct store_db *d, const char *name, const void *p, size_t n, struct err *err)
 {
-    uint32_t crc = row_crc(0, str_from(name), 0, (struct str){.p = p, .n = n});
+    uint32_t crc = store_row_crc(0, str_from(name), 0, (struct str){.p = p, .n = n});
     int rc;
 
     sqlite3_bind_text(d->set_meta, 1, name, -1, SQLITE_STATIC);
@@ -238,7 +223,7 @@ static int set_meta(struct store_db *d, const char *name, const void *p, size_t 
     sqlite3_bind_int64(d->set_meta, 3, crc);
     rc = sqlite3_step(d->set_meta);
     sqlite3_reset(d->set_meta);
-    return rc == SQLITE_DONE ? 0 : fail(d, rc, "write meta", err);
+    return rc == SQLITE_DONE ? 0 : store_db_fail(d, rc, "write meta", err);
 }
 
 static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, struct err *err)
@@ -257,7 +242,7 @@ static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, s
 
         rc = SQLITE_CORRUPT;
         if (value.n == n && p != NULL &&
-            sqlite3_column_int64(stmt, 1) == row_crc(0, str_from(name), 0, value)) {
+            sqlite3_column_int64(stmt, 1) == store_row_crc(0, str_from(name), 0, value)) {
             memcpy(ret, p, n);
             rc = SQLITE_OK;
         }
@@ -265,7 +250,7 @@ static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, s
         rc = SQLITE_CORRUPT;
     }
     sqlite3_finalize(stmt);
-    return rc == SQLITE_OK ? 0 : fail(d, rc, "read meta", err);
+    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, "read meta", err);
 }
 
 static int prepare(struct store_db *d, struct err *err)
@@ -276,10 +261,11 @@ static int prepare(struct store_db *d, struct err *err)
     } statements[] = {
         {&d->begin, "BEGIN IMMEDIATE"},
         {&d->commit, "COMMIT"},
-        {&d->put, "INSERT INTO rows(kind, key, seq, value, crc) VALUES(?1, ?2, ?3, ?4, ?5)"
-                  " ON CONFLICT(kind, key) DO UPDATE SET"
-                  " seq = excluded.seq, value = excluded.value, crc = excluded.crc"},
-        {&d->remove, "DELETE FROM rows WHERE kind = ?1 AND key = ?2"},
+        {&d->insert, "INSERT INTO rows(kind, key, seq, value, crc, rowid)"
+                     " VALUES(?1, ?2, ?3, ?4, ?5, ?6)"},
+        {&d->update, "UPDATE rows SET seq = ?3, value = ?4, crc = ?5"
+                     " WHERE rowid = ?6 AND kind = ?1 AND key = ?2"},
+        {&d->remove, "DELETE FROM rows WHERE rowid = ?6 AND kind = ?1 AND key = ?2"},
         {&d->set_meta, "INSERT INTO meta(name, value, crc) VALUES(?1, ?2, ?3)"
                        " ON CONFLICT(name) DO UPDATE SET"
                        " value = excluded.value, crc = excluded.crc"},
@@ -290,7 +276,7 @@ static int prepare(struct store_db *d, struct err *err)
                                     statements[i].ret, NULL);
 
         if (rc != SQLITE_OK)
-            return fail(d, rc, "prepare", err);
+            return store_db_fail(d, rc, "prepare", err);
     }
     return 0;
 }
@@ -303,15 +289,13 @@ static int make_schema(struct store_db *d, struct err *err)
 
     (void)snprintf(sql, sizeof(sql),
                    "BEGIN IMMEDIATE;"
-                   "CREATE TABLE rows(kind INTEGER NOT NULL, key BLOB NOT NULL,"
-                   " seq INTEGER NOT NULL, value BLOB NOT NULL, crc INTEGER NOT NULL,"
-                   " PRIMARY KEY(kind, key)) STRICT;"
+                   "CREATE TABLE rows" STORE_ROWS_COLUMNS ";"
                    "CREATE TABLE meta(name TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL,"
                    " crc INTEGER NOT NULL) STRICT, WITHOUT ROWID;"
                    "CREATE TABLE bad_rows(kind ANY, key ANY, seq ANY, value ANY, crc ANY) STRICT;"
                    "PRAGMA application_id=%d; PRAGMA user_version=%d;",
                    APPLICATION_ID, STORE_SCHEMA);
-    rc = run(d, sql, err);
+    rc = store_db_run(d, sql, err);
     if (rc == 0)
         rc = prepare(d, err);
     if (rc < 0)
@@ -321,8 +305,9 @@ static int make_schema(struct store_db *d, struct err *err)
     if (rc == 0)
         rc = set_meta(d, "seq", seq, sizeof(seq), err);
     if (rc == 0)
-        rc = run(d, "COMMIT", err);
+        rc = store_db_run(d, "COMMIT", err);
     d->made = rc == 0;
+    d->version = STORE_SCHEMA;
     return rc;
 }
 
@@ -353,6 +338,7 @@ static int open_and_look(struct store_db *d, struct err *err)
     int64_t version = 0;
     int64_t application = 0;
     int64_t tables = 0;
+    int64_t indexes = 0;
     int rc = configure(d, err);
 
     if (rc == 0)
@@ -361,8 +347,14 @@ static int open_and_look(struct store_db *d, struct err *err)
         rc = query_number(d, "PRAGMA user_version", &version, err);
     if (rc == 0)
         rc = query_number(d, "SELECT count(*) FROM sqlite_schema", &tables, err);
+    if (rc == 0)
+        rc = query_number(
+            d, "SELECT count(*) FROM sqlite_schema WHERE name = 'sqlite_autoindex_rows_1'",
+            &indexes, err);
     if (rc < 0)
         return rc;
+    d->version = version;
+    d->keyed = indexes > 0;
     if (application == APPLICATION_ID && version > STORE_SCHEMA)
         return newer(d, version, err);
     if (tables > 0 && application != APPLICATION_ID)
@@ -394,12 +386,13 @@ int store_db_open(struct store_db *d, struct err *err)
     d->seq = 0;
     d->wal_pages = 0;
     d->made = false;
+    d->hash_seed = entropy_seed();
     make_file(d);
     rc = sqlite3_open_v2(d->file, &d->handle,
                          SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX |
                              SQLITE_OPEN_PRIVATECACHE,
                          d->vfs);
-    rc = rc == SQLITE_OK ? open_and_look(d, err) : fail(d, rc, "open", err);
+    rc = rc == SQLITE_OK ? open_and_look(d, err) : store_db_fail(d, rc, "open", err);
     if (rc < 0)
         store_db_close(d);
     return rc;
@@ -407,7 +400,8 @@ int store_db_open(struct store_db *d, struct err *err)
 
 void store_db_close(struct store_db *d)
 {
-    sqlite3_stmt **statements[] = {&d->put, &d->remove, &d->set_meta, &d->begin, &d->commit};
+    sqlite3_stmt **statements[] = {&d->insert,   &d->update, &d->remove,
+                                   &d->set_meta, &d->begin,  &d->commit};
 
     for (size_t i = 0; i < ARRAY_SIZE(statements); i++) {
         sqlite3_finalize(*statements[i]);
@@ -415,6 +409,7 @@ void store_db_close(struct store_db *d)
     }
     sqlite3_close(d->handle);
     d->handle = NULL;
+    store_db_forget_places(d);
 }
 
 static int past_deadline(void *arg)
@@ -441,46 +436,30 @@ int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err)
         if (said == NULL || strcmp(said, "ok") != 0)
             code = err_set(err, -EBADMSG, "%s: %s", d->file, said != NULL ? said : "no answer");
     } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* out of time: loading reads every row anyway */
-        code = fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);
+        code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);
     }
     sqlite3_finalize(stmt);
     sqlite3_progress_handler(d->handle, 0, NULL, NULL);
     return code;
 }
 
-static int run_prepared(struct store_db *d, sqlite3_stmt *stmt, const char *what, struct err *err)
+int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, struct err *err)
 {
     int rc = sqlite3_step(stmt);
 
     if (rc != SQLITE_DONE)
-        (void)fail(d, rc, what, err); /* before the reset changes the message */
+        (void)store_db_fail(d, rc, what, err); /* before the reset changes the message */
     sqlite3_reset(stmt);
     return rc == SQLITE_DONE ? 0 : code_of(d->handle, rc);
 }
 
 int store_db_begin(struct store_db *d, struct err *err)
 {
-    return run_prepared(d, d->begin, "begin", err);
-}
+    int rc = store_db_upgrade(d, err);
 
-static int bind_blob(sqlite3_stmt *stmt, int at, struct str s)
-{
-    return s.n == 0 ? sqlite3_bind_zeroblob(stmt, at, 0)
-                    : sqlite3_bind_blob64(stmt, at, s.p, s.n, SQLITE_STATIC);
-}
-
-int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq, struct err *err)
-{
-    sqlite3_stmt *stmt = op->remove ? d->remove : d->put;
-
-    sqlite3_bind_int64(stmt, 1, op->kind);
-    bind_blob(stmt, 2, op->key);
-    if (!op->remove) {
-        sqlite3_bind_int64(stmt, 3, (sqlite3_int64)seq);
-        bind_blob(stmt, 4, op->value);
-        sqlite3_bind_int64(stmt, 5, row_crc(op->kind, op->key, seq, op->value));
-    }
-    return run_prepared(d, stmt, op->remove ? "remove" : "put", err);
+    if (rc == 0 && !d->placed)
+        rc = store_db_scan(d, UINT64_MAX, NULL, NULL, err);
+    return rc < 0 ? rc : store_db_step(d, d->begin, "begin", err);
 }
 
 int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
@@ -492,7 +471,7 @@ int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
         bytes[i] = (uint8_t)(seq >> (8 * i));
     rc = set_meta(d, "seq", bytes, sizeof(bytes), err);
     if (rc == 0)
-        rc = run_prepared(d, d->commit, "commit", err);
+        rc = store_db_step(d, d->commit, "commit", err);
     if (rc == 0)
         d->seq = seq;
     return rc;
@@ -507,82 +486,7 @@ int store_db_checkpoint(struct store_db *d, bool truncate, struct err *err)
         &moved);
 
     if (rc != SQLITE_OK)
-        return fail(d, rc, "checkpoint", err);
+        return store_db_fail(d, rc, "checkpoint", err);
     d->wal_pages = left - moved;
     return 0;
-}
-
-static struct str column_blob(sqlite3_stmt *stmt, int at)
-{
-    const void *p = sqlite3_column_blob(stmt, at);
-
-    return (struct str){.p = p != NULL ? p : "", .n = (size_t)sqlite3_column_bytes(stmt, at)};
-}
-
-static struct store_db_row read_row(sqlite3_stmt *stmt)
-{
-    sqlite3_int64 kind = sqlite3_column_int64(stmt, 0);
-    struct store_db_row row = {
-        .kind = (uint32_t)kind,
-        .seq = (uint64_t)sqlite3_column_int64(stmt, 2),
-        .key = column_blob(stmt, 1),
-        .value = column_blob(stmt, 3),
-        .place = sqlite3_column_int64(stmt, 5),
-    };
-
-    row.good = kind >= 0 && kind <= UINT32_MAX && sqlite3_column_type(stmt, 1) == SQLITE_BLOB &&
-               sqlite3_column_type(stmt, 3) == SQLITE_BLOB &&
-               sqlite3_column_int64(stmt, 4) == row_crc(row.kind, row.key, row.seq, row.value);
-    return row;
-}
-
-/* Steps through a bound statement and finalises it. rc: of what came before. */
-static int scan(struct store_db *d, sqlite3_stmt *stmt, int rc,
-                bool (*on_row)(const struct store_db_row *row, void *arg), void *arg,
-                struct err *err)
-{
-    int code = 0;
-
-    if (rc == SQLITE_OK)
-        rc = sqlite3_step(stmt);
-    while (rc == SQLITE_ROW) {
-        struct store_db_row row = read_row(stmt);
-
-        rc = on_row(&row, arg) ? sqlite3_step(stmt) : SQLITE_DONE;
-    }
-    if (rc != SQLITE_DONE)
-        code = fail(d, rc, "read rows", err);
-    sqlite3_finalize(stmt);
-    return code;
-}
-
-#define SELECT_ROWS "SELECT kind, key, seq, value, crc, rowid FROM rows "
-
-int store_db_scan(struct store_db *d, const struct store_db_row *from,
-                  bool (*on_row)(const struct store_db_row *row, void *arg), void *arg,
-                  struct err *err)
-{
-    static const char sql[] = SELECT_ROWS "WHERE (kind, key) > (?1, ?2) ORDER BY kind, key";
-    sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(d->handle, sql, -1, &stmt, NULL);
-
-    if (rc == SQLITE_OK)
-        rc = sqlite3_bind_int64(stmt, 1, from != NULL ? (sqlite3_int64)from->kind : -1);
-    if (rc == SQLITE_OK)
-        rc = bind_blob(stmt, 2, from != NULL ? from->key : STR_EMPTY);
-    return scan(d, stmt, rc, on_row, arg, err);
-}
-
-int store_db_scan_places(struct store_db *d, int64_t after, bool backwards,
-                         bool (*on_row)(const struct store_db_row *row, void *arg), void *arg,
-                         struct err *err)
-{
-    const char *sql = backwards ? SELECT_ROWS "NOT INDEXED WHERE rowid > ?1 ORDER BY rowid DESC"
-                                : SELECT_ROWS "NOT INDEXED WHERE rowid > ?1 ORDER BY rowid";
-    sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(d->handle, sql, -1, &stmt, NULL);
-
-    if (rc == SQLITE_OK)
-        rc = sqlite3_bind_int64(stmt, 1, after);
-    return scan(d, stmt, rc, on_row, arg, err);
 }

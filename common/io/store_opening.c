@@ -1,6 +1,8 @@
 /* How a store starts: opening, judging what is found, loading. */
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/vec.h"
+#include "common/io/clock.h"
 #include "common/io/store_private.h"
 
 #include <errno.h>
@@ -131,39 +133,61 @@ struct load {
     struct store_opening *opening;
     void (*on_row)(uint32_t kind, struct str key, struct str value, void *arg);
     void *arg;
-    struct buf last_key; /* of the newest row seen, where to go on after damage */
-    uint32_t last_kind;
-    bool any;
-    struct bad_row {
-        uint32_t kind;
-        char *key;
-        size_t n;
-    } * v; /* to be moved when the scan is over; a vec */
-    size_t n, cap;
+    uint32_t kind; /* of the newest row given: where to go on after damage */
+    uint64_t seed;
+    struct {
+        uint64_t *v; /* store_row_hash of those given of that kind */
+        size_t n, cap;
+        size_t before; /* so many were given before the damage; they are sorted */
+    } given;
+    struct {
+        int64_t *v; /* places; to be moved when the scan is over */
+        size_t n, cap;
+    } bad;
 };
 
-static bool load_row(const struct store_db_row *row, void *arg)
+static int compare_hashes(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+
+    return (*x > *y) - (*x < *y);
+}
+
+/* What follows comes from another file, and from its first row on. */
+static void load_again(struct load *l)
+{
+    l->bad.n = 0;
+    l->given.before = l->given.n;
+    if (l->given.n > 0)
+        qsort(l->given.v, l->given.n, sizeof(*l->given.v), compare_hashes);
+}
+
+static void load_row(const struct store_db_row *row, void *arg)
 {
     struct load *l = arg;
+    uint64_t hash = store_row_hash(l->seed, row->kind, row->key);
 
-    buf_reset(&l->last_key);
-    buf_add_str(&l->last_key, row->key);
-    l->last_kind = row->kind;
-    l->any = true;
     if (!row->good) {
-        *VEC_PUSH(l) = (struct bad_row){
-            .kind = row->kind, .key = xstrndup(row->key.p, row->key.n), .n = row->key.n};
+        *VEC_PUSH(&l->bad) = row->place;
         l->opening->bad_rows++;
         l->opening->regressed = true;
-        return true;
+        return;
     }
     if (row->seq > l->s->seq) { /* the sequence itself was lost with the tail */
         l->s->seq = row->seq;
         l->opening->regressed = true;
     }
+    if (row->kind > l->kind) {
+        l->kind = row->kind;
+        l->given.n = l->given.before = 0;
+    }
+    if (row->kind < l->kind ||
+        (l->given.before > 0 &&
+         bsearch(&hash, l->given.v, l->given.before, sizeof(hash), compare_hashes) != NULL))
+        return;
+    *VEC_PUSH(&l->given) = hash;
     l->opening->rows++;
     l->on_row(row->kind, row->key, row->value, l->arg);
-    return true;
 }
 
 /* Bad rows would be reported at each start; moving them fails on a full disk, which is no matter.
@@ -178,13 +202,8 @@ static void move_bad_rows(struct load *l)
         if (l->s->db.handle != NULL)
             store_write_mark(l->s, false);
     }
-    VEC_EACH (l, struct bad_row, bad) {
-        if (l->s->db.handle != NULL && rc == 0)
-            rc = store_db_move_bad(&l->s->db, bad->kind, (struct str){.p = bad->key, .n = bad->n},
-                                   &err);
-        free(bad->key);
-    }
-    VEC_CLEAR(l);
+    for (size_t i = 0; i < l->bad.n && l->s->db.handle != NULL && rc == 0; i++)
+        rc = store_db_move_bad(&l->s->db, l->bad.v[i], &err);
     if (rc < 0)
         store_start_failing(l->s, rc, &err);
 }
@@ -194,6 +213,7 @@ static void move_bad_rows(struct load *l)
 struct rescued { /* a vec */
     struct store_db_row *v;
     size_t n, cap;
+    struct arena *texts;
 };
 
 static bool rescue_row(const struct store_db_row *row, void *arg)
@@ -202,59 +222,40 @@ static bool rescue_row(const struct store_db_row *row, void *arg)
     struct store_db_row *copy = VEC_PUSH(r);
 
     *copy = *row;
-    copy->key.p = xstrndup(row->key.p, row->key.n);
-    copy->value.p = xstrndup(row->value.p, row->value.n);
+    copy->key = arena_str(r->texts, row->key);
+    copy->value = arena_str(r->texts, row->value);
     return true;
-}
-
-static int compare_rows(const void *a, const void *b)
-{
-    const struct store_db_row *x = a, *y = b;
-
-    return x->kind != y->kind ? (x->kind > y->kind) - (x->kind < y->kind) : str_cmp(x->key, y->key);
 }
 
 /* Their owner has them from there; they go into the new database before anything else does. */
 static void load_aside(struct load *l)
 {
-    struct rescued r = {0};
+    struct rescued r = {.texts = arena_new(0)};
 
     store_db_rescue(l->s->aside, l->s->vfs, rescue_row, &r);
-    if (r.n > 0)
-        qsort(r.v, r.n, sizeof(*r.v), compare_rows);
-    VEC_EACH (&r, struct store_db_row, row) {
-        if (!l->any || row->kind > l->last_kind ||
-            (row->kind == l->last_kind && str_cmp(row->key, buf_str(&l->last_key)) > 0))
-            (void)load_row(row, l);
-        free((char *)(uintptr_t)row->key.p);
-        free((char *)(uintptr_t)row->value.p);
-    }
+    store_rows_sort(r.v, r.n);
+    VEC_EACH (&r, struct store_db_row, row)
+        load_row(row, l);
     l->opening->salvaged = r.n;
     VEC_CLEAR(&r);
+    arena_free(r.texts);
 }
 
-int store_load(struct store *s, struct store_opening *opening,
+int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
                void (*on_row)(uint32_t kind, struct str key, struct str value, void *arg),
                void *arg, struct err *err)
 {
-    struct load l = {.s = s, .opening = opening, .on_row = on_row, .arg = arg};
+    struct load l = {
+        .s = s, .opening = opening, .on_row = on_row, .arg = arg, .seed = entropy_seed()};
     struct err local = {0};
     int rc = -EIO;
 
-    buf_init(&l.last_key, 0);
     for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
-        int replaced = 0;
-        struct store_db_row from = {.kind = l.last_kind, .key = buf_str(&l.last_key)};
-        struct buf key; /* `from` must not lie in the buffer that load_row overwrites */
-
-        buf_init(&key, 0);
-        buf_add_str(&key, from.key);
-        from.key = buf_str(&key);
-        rc = store_db_scan(&s->db, l.any ? &from : NULL, load_row, &l, &local);
-        buf_clear(&key);
-        if (rc < 0)
-            replaced = replace_at_start(s, rc, &local, opening);
-        if (replaced < 0)
+        rc = store_db_scan(&s->db, any_order, load_row, &l, &local);
+        if (rc == 0)
+            break;
+        load_again(&l);
+        if (replace_at_start(s, rc, &local, opening) < 0)
             break;
     }
     if (s->failing) /* from the start: there is no database yet */
@@ -262,6 +263,7 @@ int store_load(struct store *s, struct store_opening *opening,
     if (s->failing && s->aside_due)
         load_aside(&l);
     move_bad_rows(&l);
-    buf_clear(&l.last_key);
+    VEC_CLEAR(&l.given);
+    VEC_CLEAR(&l.bad);
     return rc < 0 ? err_set(err, rc, "%s", local.text) : 0;
 }

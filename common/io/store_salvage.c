@@ -1,5 +1,5 @@
 /* What is done about damage: bad rows moved, a bad database set aside, its readable rows copied. */
-#include "common/io/store_db.h"
+#include "common/io/store_db_private.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -10,22 +10,20 @@
 
 #define ASIDE_MAX 10000
 
-int store_db_move_bad(struct store_db *d, uint32_t kind, struct str key, struct err *err)
+int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
 {
     static const char *const sql[] = {
-        "INSERT INTO bad_rows SELECT kind, key, seq, value, crc FROM rows"
-        " WHERE kind = ?1 AND key = ?2",
-        "DELETE FROM rows WHERE kind = ?1 AND key = ?2",
+        "INSERT INTO bad_rows SELECT kind, key, seq, value, crc FROM rows WHERE rowid = ?1",
+        "DELETE FROM rows WHERE rowid = ?1",
     };
 
+    store_db_forget_places(d);
     for (size_t i = 0; i < ARRAY_SIZE(sql); i++) {
         sqlite3_stmt *stmt = NULL;
         int rc = sqlite3_prepare_v2(d->handle, sql[i], -1, &stmt, NULL);
 
         if (rc == SQLITE_OK)
-            rc = sqlite3_bind_int64(stmt, 1, kind);
-        if (rc == SQLITE_OK)
-            rc = sqlite3_bind_blob64(stmt, 2, key.n > 0 ? key.p : "", key.n, SQLITE_STATIC);
+            rc = sqlite3_bind_int64(stmt, 1, place);
         if (rc == SQLITE_OK)
             rc = sqlite3_step(stmt);
         sqlite3_finalize(stmt);
@@ -124,8 +122,7 @@ static bool open_aside(struct store_db *d, const char *vfs)
 }
 
 /* From the front up to the damage, then from the back up to the damage or to where the first pass
- * came. What lies in between is lost: by place and not by key, so that one bad page costs the few
- * rows on it, and a bad page of the index none. */
+ * came. What lies in between is lost: one bad page costs the few rows on it. */
 void store_db_rescue(const char *damaged, const char *vfs,
                      bool (*on_row)(const struct store_db_row *row, void *arg), void *arg)
 {

@@ -475,7 +475,8 @@ struct engine *edge_new(const struct edge_options *options)
     struct edge *e = xcalloc(1, sizeof(*e));
     struct notifier_options notify;
 
-    e->engine = (struct engine){.ops = &edge_ops, .next_txn = 1};
+    e->engine =
+        (struct engine){.ops = &edge_ops, .next_txn = 1, .any_order_kinds = EDGE_ROWS_IN_ANY_ORDER};
     e->arena = arena_new(1024);
     e->options = full_options(options, e->arena);
     e->limit = alert_limit_new(e->options.alertname_limit, e->options.alert_names_in_metrics);

@@ -2,6 +2,8 @@
  * are restored in this order. Numbers are never reused. */
 #pragma once
 
+#include "common/base/row.h"
+
 enum edge_row_kind {
     EDGE_ROW_NFLOG = 1, /* notification log entries */
     EDGE_ROW_ALERT = 2, /* alerts that fire, or are not yet swept */
@@ -19,3 +21,8 @@ enum edge_row_kind {
     EDGE_ROW_MONITOR = 22, /* when heartbeats were last heard */
     EDGE_ROW_SENDER = 23   /* senders of alerts whose clocks are ahead */
 };
+
+/* Those of which there may be many, and that do not depend on each other. */
+#define EDGE_ROWS_IN_ANY_ORDER \
+    (ROW_KIND(EDGE_ROW_ALERT) | ROW_KIND(EDGE_ROW_SILENCE) | ROW_KIND(EDGE_ROW_GROUP) | \
+     ROW_KIND(EDGE_ROW_MIRROR))

@@ -489,7 +489,8 @@ struct engine *global_new(const struct global_options *options)
     struct str node = str_from(options->node);
 
     assert(identity_name_valid(node));
-    g->engine = (struct engine){.ops = &ops, .next_txn = 1};
+    g->engine =
+        (struct engine){.ops = &ops, .next_txn = 1, .any_order_kinds = GLOBAL_ROWS_IN_ANY_ORDER};
     memcpy(g->node, node.p, node.n);
     g->external_url = xstrdup(options->external_url != NULL ? options->external_url : "");
     g->host = xstrdup(options->host != NULL ? options->host : "");

@@ -3,6 +3,8 @@
  * are never reused. */
 #pragma once
 
+#include "common/base/row.h"
+
 enum global_row {
     GLOBAL_ROW_META = 1,      /* this node's own counters */
     GLOBAL_ROW_SITE = 2,      /* a site heard of */
@@ -14,3 +16,8 @@ enum global_row {
     GLOBAL_ROW_TIMELINE = 17,
     GLOBAL_ROW_PAGE = 18,
 };
+
+/* Those of which there may be many, and that do not depend on each other. */
+#define GLOBAL_ROWS_IN_ANY_ORDER \
+    (ROW_KIND(GLOBAL_ROW_MEMBER) | ROW_KIND(GLOBAL_ROW_MIRROR) | ROW_KIND(GLOBAL_ROW_INCIDENT) | \
+     ROW_KIND(GLOBAL_ROW_TIMELINE))

@@ -109,7 +109,8 @@ static struct timeline_entry *insert(struct timeline *t, const struct timeline_e
     size_t at = t->n;
 
     (void)VEC_PUSH(t);
-    while (at > 0 && t->v[at - 1].order_ms > e->order_ms)
+    while (at > 0 && (t->v[at - 1].order_ms > e->order_ms ||
+                      (t->v[at - 1].order_ms == e->order_ms && t->v[at - 1].n > e->n)))
         at--;
     memmove(&t->v[at + 1], &t->v[at], (t->n - 1 - at) * sizeof(*e));
     t->v[at] = *e;

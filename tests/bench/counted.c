@@ -123,7 +123,7 @@ static void start(struct node *n)
     struct err err;
 
     if (store_open(&n->store, &store, &opening, &err) < 0 ||
-        store_load(n->store, &opening, on_row, n, &err) < 0)
+        store_load(n->store, &opening, n->engine->any_order_kinds, on_row, n, &err) < 0)
         abort();
     in.start.fresh = opening.fresh;
     step(n, &in);

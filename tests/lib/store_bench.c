@@ -1,6 +1,7 @@
 #include "tests/lib/store_bench.h"
 
 #include "common/base/vec.h"
+#include "common/io/store_db.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
@@ -58,7 +59,7 @@ int store_bench_try_open(struct store_bench *b, struct err *err)
     b->lost = 0;
     rc = store_open(&b->store, &b->options, &b->opening, err);
     if (rc == 0)
-        rc = store_load(b->store, &b->opening, on_row, b, err);
+        rc = store_load(b->store, &b->opening, b->any_order, on_row, b, err);
     return rc;
 }
 
@@ -76,6 +77,20 @@ int store_bench_close(struct store_bench *b)
 
     b->store = NULL;
     return rc;
+}
+
+void store_bench_to_schema_1(const struct store_bench *b)
+{
+    char *path = folder_file(b->folder, "tocsin.db");
+    struct store_db db = {.file = path, .vfs = b->options.vfs};
+    struct err err = {0};
+
+    if (store_db_open(&db, &err) < 0 || store_db_begin(&db, &err) < 0 ||
+        store_db_downgrade(&db, &err) < 0 || store_db_commit(&db, db.seq, &err) < 0 ||
+        store_db_checkpoint(&db, true, &err) < 0)
+        fail_msg("%s", err.text);
+    store_db_close(&db);
+    free(path);
 }
 
 void store_bench_clear(struct store_bench *b)

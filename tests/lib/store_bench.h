@@ -9,7 +9,8 @@
 struct store_bench {
     char *folder;
     struct store_options
-        options; /* path, callback and manual are set; a test may change the rest */
+        options;        /* path, callback and manual are set; a test may change the rest */
+    uint64_t any_order; /* for store_load */
     struct store *store;
     struct store_opening opening;
     int result[STORE_BENCH_TXNS]; /* by transaction id: 1 not reported, 0 stored, else the error */
@@ -29,6 +30,7 @@ void store_bench_clear(struct store_bench *b); /* closes, removes the folder */
 void store_bench_open(struct store_bench *b); /* opens and loads; fails the test when that fails */
 int store_bench_try_open(struct store_bench *b, struct err *err);
 int store_bench_close(struct store_bench *b);
+void store_bench_to_schema_1(const struct store_bench *b); /* while it is closed */
 
 /* One row in one transaction; value NULL: removed. Returns what store_put returned. */
 int store_bench_put(struct store_bench *b, uint64_t txn, uint32_t kind, const char *key,

@@ -197,21 +197,24 @@ uint64_t disk_regress(struct disk *d, size_t ops)
     return d->undo.n > 0 ? d->undo.v[d->undo.n - 1].txn : 0;
 }
 
-static int compare(const void *a, const void *b)
+static int compare(const void *a, const void *b, void *any_order)
 {
     const struct disk_row *const *x = a, *const *y = b;
+    uint32_t kind = disk_row_op(*x).kind;
 
+    if (kind == disk_row_op(*y).kind && row_kinds_have(*(uint64_t *)any_order, kind))
+        return xxh64((*x)->key, (*x)->key_n, 0) < xxh64((*y)->key, (*y)->key_n, 0) ? -1 : 1;
     return str_cmp((struct str){(*x)->key, (*x)->key_n}, (struct str){(*y)->key, (*y)->key_n});
 }
 
-const struct disk_row **disk_sorted(const struct disk *d, size_t *ret_n)
+const struct disk_row **disk_sorted(const struct disk *d, uint64_t any_order, size_t *ret_n)
 {
     size_t n = HASH_COUNT(d->rows), i = 0;
     const struct disk_row **v = xcalloc(n + 1, sizeof(*v));
 
     for (const struct disk_row *r = d->rows; r != NULL; r = r->hh.next)
         v[i++] = r;
-    qsort(v, n, sizeof(*v), compare);
+    qsort_r(v, n, sizeof(*v), compare, &any_order);
     *ret_n = n;
     return v;
 }

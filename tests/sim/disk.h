@@ -64,8 +64,8 @@ size_t disk_untold(const struct disk *d);
 /* Takes the last operations back. The newest transaction of this life that is left; 0: none is. */
 uint64_t disk_regress(struct disk *d, size_t ops);
 void disk_wipe(struct disk *d);
-/* Rows in (kind, key) order; the caller frees the array. */
-const struct disk_row **disk_sorted(const struct disk *d, size_t *ret_n);
+/* Rows in (kind, key) order, those of the kinds `any_order` mixed; the caller frees the array. */
+const struct disk_row **disk_sorted(const struct disk *d, uint64_t any_order, size_t *ret_n);
 /* NULL when there is none. */
 size_t disk_count(const struct disk *d, uint32_t kind); /* its rows */
 const struct disk_row *disk_find(const struct disk *d, uint32_t kind, struct str key);

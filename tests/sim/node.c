@@ -221,7 +221,7 @@ static void give_config(struct sim *s, struct sim_node *n)
 static void restore(struct sim *s, struct sim_node *n)
 {
     size_t rows_n;
-    const struct disk_row **rows = disk_sorted(&n->disk, &rows_n);
+    const struct disk_row **rows = disk_sorted(&n->disk, n->engine->any_order_kinds, &rows_n);
 
     for (size_t i = 0; i < rows_n; i++) {
         struct engine_input in = {.kind = ENGINE_RESTORE, .row = disk_row_op(rows[i])};

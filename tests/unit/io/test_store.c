@@ -1,6 +1,7 @@
 /* The store on a healthy disk, and with bytes changed behind its back. */
 #include "common/io/store.h"
 
+#include "common/base/rand.h"
 #include "common/io/files.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/store_bench.h"
@@ -428,11 +429,116 @@ static void readable_rows_of_a_damaged_database_are_kept(void **state)
     assert_in_range(b->n, 380, 399);
     assert_int_equal(b->opening.rows, b->n);
     assert_int_equal(b->opening.salvaged, b->n);
-    for (size_t i = 1; i < b->n; i++)
-        assert_true(strcmp(b->v[i - 1].key, b->v[i].key) < 0);
+    for (size_t i = 1; i < b->n; i++) {
+        assert_true(b->any_order != 0 || strcmp(b->v[i - 1].key, b->v[i].key) < 0);
+        assert_ptr_equal(store_bench_value(b, 1, b->v[i].key), b->v[i].value); /* given once */
+    }
     assert_non_null(store_bench_value(b, 1, "k001"));
     assert_non_null(store_bench_value(b, 1, "k400"));
     check_set_aside(b, "tocsin.db.damaged-1");
+}
+
+static void damage_gives_no_row_twice_in_any_order(void **state)
+{
+    struct store_bench *b = *state;
+
+    b->any_order = ROW_KIND(1);
+    readable_rows_of_a_damaged_database_are_kept(state);
+}
+
+static void a_row_with_another_rowid_is_noticed_and_kept(void **state)
+{
+    struct store_bench *b = *state;
+
+    store_bench_open(b);
+    put_and_work(b, 1, 5);
+    assert_int_equal(store_bench_put(b, 6, 2, "other", "kind"), 0);
+    store_bench_work(b);
+    assert_int_equal(store_bench_close(b), 0);
+    sql(b, "UPDATE rows SET rowid = rowid + (4 << 48) WHERE key = CAST('k003' AS BLOB)");
+    store_bench_open(b);
+    assert_true(b->opening.damaged);
+    assert_int_equal(b->opening.salvaged, 6);
+    assert_int_equal(store_bench_close(b), 0);
+    store_bench_open(b);
+    assert_int_equal(b->n, 6);
+}
+
+#define MODEL_KINDS 4
+#define MODEL_KEYS 300
+
+/* Puts and removes at random, over restarts. model: the value of each row as a number; 0: none. */
+static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODEL_KEYS])
+{
+    static const uint32_t kinds[MODEL_KINDS] = {1, 2, 40000, UINT32_MAX};
+    struct rand rand;
+    char key[16], value[16];
+
+    rand_seed(&rand, 7);
+    b->any_order = ROW_KIND(2);
+    for (unsigned life = 0, number = 1000; life < 5; life++) {
+        size_t n = 0;
+
+        store_bench_open(b);
+        for (size_t k = 0; k < MODEL_KINDS * MODEL_KEYS; k++) {
+            unsigned want = model[k / MODEL_KEYS][k % MODEL_KEYS];
+            const char *got;
+
+            (void)snprintf(key, sizeof(key), "k%03zu", k % MODEL_KEYS);
+            (void)snprintf(value, sizeof(value), "v%u", want);
+            got = store_bench_value(b, kinds[k / MODEL_KEYS], key);
+            assert_string_equal(got != NULL ? got : "v0", value);
+            n += want != 0;
+        }
+        assert_int_equal(b->n, n);
+        for (size_t i = 1; i < b->n; i++)
+            assert_true(b->v[i - 1].kind < b->v[i].kind ||
+                        (b->v[i - 1].kind == b->v[i].kind &&
+                         (b->v[i].kind == 2 || strcmp(b->v[i - 1].key, b->v[i].key) < 0)));
+        for (uint64_t txn = 1; txn <= 2000; txn++) {
+            size_t kind = rand_below(&rand, MODEL_KINDS), k = rand_below(&rand, MODEL_KEYS);
+
+            model[kind][k] = rand_chance(&rand, life == 2 ? 9900 : 3000) ? 0 : ++number;
+            (void)snprintf(key, sizeof(key), "k%03zu", k);
+            (void)snprintf(value, sizeof(value), "v%u", model[kind][k]);
+            assert_int_equal(
+                store_bench_put(b, txn, kinds[kind], key, model[kind][k] != 0 ? value : NULL), 0);
+        }
+        store_bench_work(b);
+        assert_int_equal(store_bench_close(b), 0);
+    }
+}
+
+static void each_key_has_its_last_value(void **state)
+{
+    unsigned model[MODEL_KINDS][MODEL_KEYS] = {{0}};
+
+    follow_model(*state, model);
+}
+
+#define INDEXES "SELECT count(*) FROM sqlite_schema WHERE type = 'index' AND tbl_name = 'rows'"
+
+static void schema_1_is_read_as_it_is_and_changed_by_the_first_commit(void **state)
+{
+    struct store_bench *b = *state;
+    unsigned model[MODEL_KINDS][MODEL_KEYS] = {{0}};
+
+    store_bench_open(b);
+    put_and_work(b, 1, 200);
+    assert_int_equal(store_bench_close(b), 0);
+    store_bench_to_schema_1(b);
+    for (unsigned k = 1; k <= 200; k++)
+        model[0][k] = k;
+    store_bench_open(b);
+    assert_true(b->opening.clean);
+    assert_int_equal(b->n, 200);
+    assert_int_equal(store_bench_close(b), 0);
+    assert_int_equal(sql(b, "PRAGMA user_version"), 1);
+    assert_int_equal(sql(b, INDEXES), 1);
+    follow_model(b, model);
+    assert_false(b->opening.regressed);
+    assert_int_equal(sql(b, "PRAGMA user_version"), 2);
+    assert_int_equal(sql(b, INDEXES), 0);
 }
 
 static void a_damaged_database_after_an_unclean_end_is_found_by_the_check(void **state)
@@ -461,14 +567,14 @@ static void a_newer_schema_is_refused_and_left_alone(void **state)
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    sql(b, "PRAGMA user_version=2");
+    sql(b, "PRAGMA user_version=3");
     assert_int_equal(stat(path, &before), 0);
     assert_int_equal(store_bench_try_open(b, &err), -ENOTSUP);
-    assert_non_null(strstr(err.text, "schema 2"));
+    assert_non_null(strstr(err.text, "schema 3"));
     assert_int_equal(stat(path, &after), 0);
     assert_int_equal(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
     assert_int_equal(before.st_size, after.st_size);
-    sql(b, "PRAGMA user_version=1");
+    sql(b, "PRAGMA user_version=2");
     store_bench_open(b);
     assert_int_equal(b->n, 5);
     free(path);
@@ -620,6 +726,10 @@ int main(void)
         TEST(another_programs_database_is_set_aside),
         TEST(readable_rows_of_a_damaged_database_are_kept),
         TEST(a_damaged_database_after_an_unclean_end_is_found_by_the_check),
+        TEST(damage_gives_no_row_twice_in_any_order),
+        TEST(a_row_with_another_rowid_is_noticed_and_kept),
+        TEST(each_key_has_its_last_value),
+        TEST(schema_1_is_read_as_it_is_and_changed_by_the_first_commit),
         TEST(a_newer_schema_is_refused_and_left_alone),
         TEST(a_second_process_is_refused),
         TEST(a_full_queue_refuses_and_says_so_later),

@@ -162,6 +162,62 @@ static void an_existing_store_on_a_full_disk_is_read(void **state)
     assert_int_equal(b->result[2], -ENOSPC);
 }
 
+/* A disk may have room for commits, and none for a second table. */
+static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
+{
+    struct store_bench *b = *state;
+
+    store_bench_open(b);
+    for (uint64_t txn = 1; txn <= 20; txn++)
+        put(b, txn);
+    store_bench_work(b);
+    assert_int_equal(store_bench_close(b), 0);
+    store_bench_to_schema_1(b);
+    crash_vfs_set_fault(CRASH_VFS_FULL);
+    store_bench_open(b);
+    check_rows(b, 1, 20);
+    put(b, 15);
+    store_bench_work(b);
+    assert_int_equal(b->result[15], -ENOSPC);
+    crash_vfs_set_fault(CRASH_VFS_HEALTHY);
+    for (uint64_t txn = 16; txn <= 30; txn++)
+        put(b, txn);
+    store_bench_work(b);
+    assert_int_equal(b->recovered, 1);
+    crash_and_reopen(b);
+    assert_false(b->opening.regressed);
+    assert_int_equal(b->n, 30);
+    check_rows(b, 1, 30);
+}
+
+static void a_crash_in_the_upgrade_loses_nothing(void **state)
+{
+    struct store_bench *b = *state;
+    bool crashed = true;
+
+    store_bench_open(b);
+    for (uint64_t txn = 1; txn <= 300; txn++)
+        put(b, txn);
+    store_bench_work(b);
+    for (uint64_t calls = 1; crashed; calls++) {
+        put(b, 301); /* what the last crash has left is brought to an end */
+        store_bench_work(b);
+        assert_int_equal(store_bench_close(b), 0);
+        store_bench_to_schema_1(b);
+        store_bench_open(b);
+        crash_vfs_crash_after(calls, NULL);
+        put(b, 302);
+        store_bench_work(b);
+        crashed = crash_vfs_crashed();
+        crash_vfs_crash_after(0, NULL);
+        crash_and_reopen(b);
+        assert_false(b->opening.damaged);
+        assert_in_range(b->n, 301, 302);
+        check_rows(b, 1, crashed ? 301 : 302);
+        assert_true(crashed || calls > 10);
+    }
+}
+
 static void what_is_refused_while_failing_is_counted_as_lost(void **state)
 {
     struct store_bench *b = *state;
@@ -350,6 +406,8 @@ int main(void)
         TEST(sync_error),
         TEST(a_new_store_on_a_full_disk_starts_failing),
         TEST(an_existing_store_on_a_full_disk_is_read),
+        TEST(a_store_that_cannot_be_upgraded_is_written_as_it_is),
+        TEST(a_crash_in_the_upgrade_loses_nothing),
         TEST(what_is_refused_while_failing_is_counted_as_lost),
         TEST(giving_up_at_the_end_is_said),
         TEST(an_error_at_the_end_is_tried_once_more),
