@@ -494,7 +494,6 @@ int main(int argc, char **argv)
                                            .make_engine = make_engine,
                                            .receivers = receivers,
                                            .before_start = before_start,
-                                           .alert_kind = EDGE_ROW_ALERT,
                                            .puts_refused_again = true};
     enum options_result parsed = options_parse(&options, argc, argv);
     int status;

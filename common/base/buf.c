@@ -56,6 +56,14 @@ void buf_reserve(struct buf *b, size_t more)
     b->p[b->n] = '\0';
 }
 
+char *buf_room(struct buf *b, size_t most)
+{
+    if (most >= b->cap - b->n)
+        buf_reserve(b, most);
+    assert(most < b->cap - b->n);
+    return b->p + b->n;
+}
+
 void buf_add(struct buf *b, const void *p, size_t n)
 {
     if (n == 0 || b->overflow)

@@ -59,6 +59,16 @@ static inline void buf_add_char(struct buf *b, char c)
     buf_add_str(b, (struct str){.p = &c, .n = 1});
 }
 
+/* For whoever writes many pieces and knows how long they are at most: where to put them, then where
+ * they have ended. They must fit below the maximum (asserted). */
+char *buf_room(struct buf *b, size_t most);
+
+static inline void buf_filled(struct buf *b, char *end)
+{
+    *end = '\0';
+    b->n = (size_t)(end - b->p);
+}
+
 static inline struct str buf_str(const struct buf *b) /* lends; until the next change */
 {
     return (struct str){.p = b->p, .n = b->n};

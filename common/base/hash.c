@@ -8,13 +8,37 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+static inline uint64_t fnv_step(uint64_t state, char byte)
+{
+    return (state ^ (uint8_t)byte) * UINT64_C(0x100000001b3);
+}
+
 uint64_t fnv1a_64(uint64_t state, const void *p, size_t n)
 {
-    const uint8_t *bytes = p;
+    const char *bytes = p;
 
     for (size_t i = 0; i < n; i++)
-        state = (state ^ bytes[i]) * UINT64_C(0x100000001b3);
+        state = fnv_step(state, bytes[i]);
     return state;
+}
+
+void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4])
+{
+    uint64_t a = FNV1A_64_BASIS, b = a, c = a, d = a;
+    size_t n = v[0].n;
+
+    for (size_t k = 1; k < 4; k++)
+        n = v[k].n < n ? v[k].n : n;
+    for (size_t i = 0; i < n; i++) {
+        a = fnv_step(a, v[0].p[i]);
+        b = fnv_step(b, v[1].p[i]);
+        c = fnv_step(c, v[2].p[i]);
+        d = fnv_step(d, v[3].p[i]);
+    }
+    ret[0] = fnv1a_64(a, v[0].p + n, v[0].n - n);
+    ret[1] = fnv1a_64(b, v[1].p + n, v[1].n - n);
+    ret[2] = fnv1a_64(c, v[2].p + n, v[2].n - n);
+    ret[3] = fnv1a_64(d, v[3].p + n, v[3].n - n);
 }
 
 /* xxHash64 as its specification (xxhash.com, doc/xxhash_spec.md) names the steps. */

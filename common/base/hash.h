@@ -7,6 +7,8 @@
 
 uint64_t fnv1a_64(uint64_t state, const void *p,
                   size_t n); /* FNV-1a: Prometheus' label fingerprints */
+/* Each from the basis. A byte waits for the multiplication before it: four take the time of one. */
+void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4]);
 uint64_t xxh64(const void *p, size_t n,
                uint64_t seed); /* xxHash64: Alertmanager's notification log */
 uint32_t crc32c(uint32_t crc, const void *p,

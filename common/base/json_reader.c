@@ -30,14 +30,15 @@ void json_reader_fail(struct json_reader *r, const char *fault)
         r->fault = fault;
 }
 
-static void skip_space(struct json_reader *r)
+static inline void skip_space(struct json_reader *r)
 {
-    while (r->at < r->end && (*r->at == ' ' || *r->at == '\n' || *r->at == '\t' || *r->at == '\r'))
+    while (r->at < r->end && (uint8_t)*r->at <= ' ' &&
+           (*r->at == ' ' || *r->at == '\n' || *r->at == '\t' || *r->at == '\r'))
         r->at++;
 }
 
 /* Steps over white space and the byte wanted behind it. */
-static bool take(struct json_reader *r, char want)
+static inline bool take(struct json_reader *r, char want)
 {
     skip_space(r);
     if (r->at == r->end || *r->at != want)
@@ -142,7 +143,7 @@ static void read_escape(struct json_reader *r)
 }
 
 /* The first byte from p on that ends a plain stretch of a string: quote, backslash or control. */
-static const char *plain_end(const char *p, const char *end)
+static inline const char *plain_end(const char *p, const char *end)
 {
 #ifdef __SSE2__
     for (; end - p >= 16; p += 16) {
@@ -162,14 +163,9 @@ static const char *plain_end(const char *p, const char *end)
     return p;
 }
 
-/* The string behind the quote at r->at: a piece of the input, or r->text when there are escapes. */
-static struct str read_string(struct json_reader *r)
+/* The rest of a string that began at `from`, and has an escape or a fault at r->at. */
+static struct str read_escaped(struct json_reader *r, const char *from)
 {
-    const char *from = ++r->at;
-
-    r->at = plain_end(from, r->end);
-    if (r->at < r->end && *r->at == '"')
-        return (struct str){.p = from, .n = (size_t)(r->at++ - from)};
     buf_reset(&r->text);
     while (r->fault == NULL) {
         buf_add(&r->text, from, (size_t)(r->at - from));
@@ -187,6 +183,18 @@ static struct str read_string(struct json_reader *r)
         r->at = plain_end(from, r->end);
     }
     return buf_str(&r->text);
+}
+
+/* The string behind the quote at r->at: a piece of the input, or r->text when there are escapes. */
+static inline struct str read_string(struct json_reader *r)
+{
+    const char *from = r->at + 1, *stop = plain_end(from, r->end);
+
+    r->at = stop;
+    if (stop == r->end || *stop != '"')
+        return read_escaped(r, from);
+    r->at++;
+    return (struct str){.p = from, .n = (size_t)(stop - from)};
 }
 
 struct str json_reader_str(struct json_reader *r, struct arena *a)
@@ -282,7 +290,7 @@ void json_reader_open(struct json_reader *r)
 }
 
 /* Whether an element follows in what `close` ends. */
-static bool another(struct json_reader *r, char close, const char *fault)
+static inline bool another(struct json_reader *r, char close, const char *fault)
 {
     bool fresh = r->fresh;
 
@@ -323,6 +331,43 @@ bool json_reader_key(struct json_reader *r, struct str *ret)
         json_reader_fail(r, "expected : behind a key");
     *ret = key;
     return r->fault == NULL;
+}
+
+/* The string that begins at p, if it has no escape; else NULL. */
+static inline const char *take_plain(const char *p, const char *end, struct str *ret)
+{
+    const char *quote;
+
+    if (p == end || *p != '"')
+        return NULL;
+    quote = plain_end(p + 1, end);
+    if (quote == end || *quote != '"')
+        return NULL;
+    *ret = (struct str){.p = p + 1, .n = (size_t)(quote - p - 1)};
+    return quote + 1;
+}
+
+size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t most)
+{
+    const char *at = r->at, *end = r->end;
+    size_t n = 0;
+
+    for (bool fresh = r->fresh; n < most && r->fault == NULL; n++, fresh = false) {
+        const char *p = at;
+
+        if (!fresh && (p == end || *p++ != ','))
+            break;
+        p = take_plain(p, end, &ret[2 * n]);
+        if (p == NULL || p == end || *p != ':')
+            break;
+        p = take_plain(p + 1, end, &ret[2 * n + 1]);
+        if (p == NULL)
+            break;
+        at = p;
+    }
+    r->at = at;
+    r->fresh = r->fresh && n == 0;
+    return n;
 }
 
 void json_reader_skip(struct json_reader *r)

@@ -53,6 +53,11 @@ bool json_reader_more(
  * a key is a fault. */
 bool json_reader_key(struct json_reader *r, struct str *ret);
 
+/* Where json_reader_key could be called: as many pairs as follow, up to `most`, that are two
+ * strings without escapes and white space, as programs write them. Key and value of each are put
+ * into `ret`; returns how many. What follows is left for the other functions. */
+size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t most);
+
 /* The string that comes next: a piece of the text, or, when it has escapes, a copy in the arena;
  * with no arena it then lives until the next one is read. Valid UTF-8. */
 struct str json_reader_str(struct json_reader *r, struct arena *a);

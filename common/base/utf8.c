@@ -221,8 +221,13 @@ static size_t rune_length(const uint8_t *p, size_t n)
 static size_t ascii_run(const uint8_t *p, size_t n)
 {
     size_t i = 0;
-    uint64_t word;
+    uint64_t word, words[4];
 
+    for (; n - i >= sizeof(words); i += sizeof(words)) {
+        memcpy(words, p + i, sizeof(words));
+        if (((words[0] | words[1] | words[2] | words[3]) & UINT64_C(0x8080808080808080)) != 0)
+            break;
+    }
     for (; n - i >= sizeof(word); i += sizeof(word)) {
         memcpy(&word, p + i, sizeof(word));
         if ((word & UINT64_C(0x8080808080808080)) != 0)

@@ -233,6 +233,10 @@ static const struct cli_option restore_options[] = {
     {.name = "force", .help = "even if a store is there: it is kept beside"},
 };
 
+static const struct cli_option downgrade_options[] = {
+    {.name = "data", .value = "DIR", .help = "the daemon's --storage.path", .required = true},
+};
+
 static const struct cli_option verify_options[] = {
     {.name = "start",
      .help = "start its daemon on a copy, where it reaches nobody, and compare what it shows",
@@ -276,6 +280,15 @@ static const struct cli_command commands[] = {
             "since: no page\ncomes again, and what was acknowledged stays so.",
         .sets = {CLI_SET(restore_options)},
         .run = cli_backup_restore,
+    },
+    {
+        .name = "downgrade",
+        .summary = "make a daemon's data folder one that older programs open",
+        .text =
+            "The daemon must not run. Nothing is lost. The disk needs room for the databases "
+            "twice more,\nfor a moment. This version opens the folder, too, and updates it again.",
+        .sets = {CLI_SET(downgrade_options)},
+        .run = cli_downgrade,
     },
 };
 

@@ -45,6 +45,10 @@ MUST_CHECK int backup_find(const char *path, const char *data, struct buf *ret, 
 /* Checks all of it, and starts its daemon aside; says what came of it. An exit status. */
 int backup_verify(const char *path, bool start);
 
-/* tocsinctl restore, tocsinctl backup verify */
+/* Root has written there, and the daemon is to: its files belong to whom the folder does. */
+void backup_give_to_owner(const char *data);
+
+/* tocsinctl restore, tocsinctl downgrade, tocsinctl backup verify */
 int cli_backup_restore(const struct cli_args *a);
+int cli_downgrade(const struct cli_args *a);
 int cli_backup_verify(const struct cli_args *a);

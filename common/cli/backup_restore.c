@@ -137,8 +137,7 @@ static int move_in(const char *work, const char *data, struct err *err)
     return rc == 0 ? dir_sync(data, err) : rc;
 }
 
-/* Root restores, and the daemon is to write: its files belong to whom the folder does. */
-static void give_to_owner(const char *data)
+void backup_give_to_owner(const char *data)
 {
     struct stat st;
     const struct dirent *e;
@@ -217,7 +216,7 @@ int cli_backup_restore(const struct cli_args *a)
         rc = restore(&r, folder.path, &err);
         work_folder_close(&folder);
     }
-    give_to_owner(r.data);
+    backup_give_to_owner(r.data);
     close(r.lock);
     if (r.replaced[0] != '\0')
         printf("what was there is in %s: delete it when all is well\n", r.replaced);

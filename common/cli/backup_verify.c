@@ -6,11 +6,10 @@
 #include "common/base/time_text.h"
 #include "common/cli/aside.h"
 #include "common/cli/work_folder.h"
-#include "common/core/alerts/alerts.h"
 #include "common/io/clock.h"
 #include "common/io/store_copy.h"
-#include "edge/core/alert_row.h"
 #include "edge/core/edge_rows.h"
+#include "edge/core/stored_alerts.h"
 #include "global/core/global_rows.h"
 
 #include <stdio.h>
@@ -21,20 +20,20 @@
 struct contents {
     bool global;
     int64_t now_ms;
-    struct arena *scratch;
+    struct stored_alerts stored;
     uint64_t alerts, silences;  /* of an edge */
     uint64_t incidents, open_n; /* of a global node */
 };
 
 /* Alerts about the edge itself end when it starts. */
-static void count_alert(struct contents *c, struct str value)
+static void count_alert(uint64_t fp, struct alert_row *row, bool logged, void *arg)
 {
-    struct alert_row row;
+    struct contents *c = arg;
 
-    if (alert_row_read(value, c->scratch, &row, NULL) == 0 && row.firing &&
-        !str_starts(labels_get(row.in.labels, STR("alertname")), STR("Tocsin")))
+    (void)fp;
+    (void)logged;
+    if (row->firing && !str_starts(labels_get(row->in.labels, STR("alertname")), STR("Tocsin")))
         c->alerts++;
-    arena_reset(c->scratch);
 }
 
 static void count_object(struct contents *c, uint32_t kind, struct str value)
@@ -59,9 +58,9 @@ static void count_row(const struct store_db_row *row, void *arg)
 {
     struct contents *c = arg;
 
-    if (!c->global && row->kind == EDGE_ROW_ALERT)
-        count_alert(c, row->value);
-    else if (row->kind == (c->global ? (uint32_t)GLOBAL_ROW_INCIDENT : (uint32_t)EDGE_ROW_SILENCE))
+    if (!c->global) /* of a row that cannot be read the daemon will tell */
+        (void)!stored_alerts_read(&c->stored, row->kind, row->key, row->value, NULL);
+    if (row->kind == (c->global ? (uint32_t)GLOBAL_ROW_INCIDENT : (uint32_t)EDGE_ROW_SILENCE))
         count_object(c, row->kind, row->value);
 }
 
@@ -136,7 +135,7 @@ static int try_start(const struct backup_manifest *m, const char *folder, struct
 {
     struct contents c = {.global = strcmp(m->program, "tocsin-global") == 0,
                          .now_ms = clock_wall_ms(),
-                         .scratch = arena_new(0)};
+                         .stored = {.on_alert = count_alert, .arg = &c}};
     struct buf store CLEARED = BUF_EMPTY;
     struct store_contents ignored;
     struct aside aside;
@@ -144,7 +143,7 @@ static int try_start(const struct backup_manifest *m, const char *folder, struct
 
     buf_add_fmt(&store, "%s/data/" BACKUP_STORE, folder);
     rc = store_examine(store.p, &ignored, count_row, &c, err);
-    arena_free(c.scratch);
+    stored_alerts_clear(&c.stored);
     if (rc == 0)
         rc = aside_start(&aside, m->program, folder, err);
     if (rc < 0)

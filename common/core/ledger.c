@@ -5,6 +5,7 @@
 const char *ledger_verdict_name(enum ledger_verdict v)
 {
     static const char *const names[LEDGER_VERDICTS] = {
+        [LEDGER_TURNED] = "turned",
         [LEDGER_ACCEPTED] = "accepted",
         [LEDGER_COALESCED] = "coalesced",
         [LEDGER_RECEIPTED] = "receipted",

@@ -8,6 +8,7 @@
 
 enum ledger_verdict {
     /* edge */
+    LEDGER_TURNED,     /* an alert has begun or ceased to fire: fp, what (labels and times, JSON) */
     LEDGER_ACCEPTED,   /* a transition of a forwarded alert was taken in: fp, stream, epoch, seq,
                           cause (open, resolve …) */
     LEDGER_COALESCED,  /* a pending row was superseded by a newer one of its episode: fp, seq (the

@@ -465,7 +465,7 @@ static void open_history(struct daemon *d)
                                             .retention_ms = d->settings->history_retention_ms,
                                             .bytes_max = d->settings->history_bytes_max};
 
-    d->history = history_notes_new(d->loop, &options, d->program->alert_kind);
+    d->history = history_notes_new(d->loop, &options);
 }
 
 static int start(struct daemon *d, struct err *err)

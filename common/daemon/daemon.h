@@ -114,9 +114,7 @@ struct daemon_program {
     /* What it has to say at /metrics besides the engine. May be NULL. */
     void (*metrics)(struct buf *b, void *arg);
 
-    /* The store's rows that have alerts, for the history … */
-    uint32_t alert_kind;
-    /* … or what goes into it instead of that and the ledger's verdicts on notifications. */
+    /* What goes into the history, if not an edge's verdicts. May be NULL. */
     void (*history_lines)(struct history *h, const struct engine_output *o, struct now now,
                           void *arg);
 

@@ -9,7 +9,6 @@
 
 #define TOLD_MAX 100000 /* of which it is known that they have a line */
 #define CAUSE_BYTES_MAX 300
-#define TIMES_BYTES 200                   /* at the end of an alert's row, at most */
 #define CONFIG_MS MS_PER_DAY              /* its line comes so often, since the oldest ones go */
 #define REFUSED_POST_MS (10 * MS_PER_MIN) /* of one sender, for the same reason */
 
@@ -24,21 +23,18 @@ struct told {
 
 struct history_notes {
     struct history *history;
-    uint32_t alert_kind;
     struct told *told;
     char config[17]; /* its hash */
     int64_t config_wall_ms;
 };
 
-struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o,
-                                        uint32_t alert_kind)
+struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o)
 {
     struct history_notes *n;
 
     if (o->retention_ms <= 0 || o->bytes_max == 0)
         return NULL;
     n = xcalloc(1, sizeof(*n));
-    n->alert_kind = alert_kind;
     n->history = history_new(loop, o);
     if (n->history == NULL) {
         free(n);
@@ -221,6 +217,10 @@ static void note_verdict(struct history_notes *n, const struct ledger_row *r,
     struct json_writer *w;
 
     switch (r->verdict) {
+    case LEDGER_TURNED:
+        json_put_raw(begin_alert(n, "alert", r->fp, now), "row", r->what);
+        history_end(n->history);
+        break;
     case LEDGER_NOTIFIED:
         note_sent(n, "notified", r, now);
         break;
@@ -262,52 +262,10 @@ static void note_verdict(struct history_notes *n, const struct ledger_row *r,
     }
 }
 
-/* Where the labels end: the row's writer escapes quotes within texts, so that this stands between
- * fields only. 0: nowhere. */
-static size_t labels_end(struct str row)
-{
-    static const struct str after = STR_INIT("},\"annotations\":");
-    const char *p = row.p, *end = row.p + row.n;
-
-    while ((p = memchr(p, '}', (size_t)(end - p))) != NULL) {
-        if (str_starts((struct str){p, (size_t)(end - p)}, after))
-            return (size_t)(p - row.p) + 1;
-        p++;
-    }
-    return 0;
-}
-
-/* Of an alert's row the labels and the times: annotations would take most of the room. */
-static void add_row(struct json_writer *w, struct str row)
-{
-    static const char times[] = ",\"starts_ms\":";
-    size_t labels = labels_end(row), tail = row.n > TIMES_BYTES ? row.n - TIMES_BYTES : 0;
-    const char *at = memmem(row.p + tail, row.n - tail, times, sizeof(times) - 1);
-
-    json_key(w, "row");
-    if (labels == 0 || at == NULL || (size_t)(at - row.p) < labels) {
-        json_add_raw(w, row);
-        return;
-    }
-    json_add_raw(w, str_sub(row, 0, labels));
-    buf_add_str(w->out, str_sub(row, (size_t)(at - row.p), row.n));
-}
-
 void history_notes_take(struct history_notes *n, const struct engine_output *o, struct now now)
 {
     size_t place = 0;
 
-    for (size_t i = 0; i < o->rows_n; i++) {
-        const struct row_op *row = &o->rows[i];
-        struct json_writer *w;
-
-        if (row->kind != n->alert_kind || row->remove)
-            continue;
-        w = history_begin(n->history, "alert", now);
-        json_put_str(w, "fp", row->key);
-        add_row(w, row->value);
-        history_end(n->history);
-    }
     for (size_t i = 0; i < o->ledger_n; i++)
         note_verdict(n, &o->ledger[i], o, &place, now);
     if (n->config[0] != '\0' && now.wall_ms - n->config_wall_ms >= CONFIG_MS)

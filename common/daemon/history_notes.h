@@ -12,9 +12,8 @@ struct exchange;
 struct http_request;
 struct history_notes;
 
-/* alert_kind: of the store's rows that have alerts. NULL: there is to be no history. */
-struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o,
-                                        uint32_t alert_kind);
+/* NULL: there is to be no history. */
+struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o);
 void history_notes_free(struct history_notes *n);
 void history_notes_take(struct history_notes *n, const struct engine_output *o, struct now now);
 struct history *history_notes_file(struct history_notes *n); /* for other lines */

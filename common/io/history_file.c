@@ -2,6 +2,7 @@
 
 #include "common/base/base.h"
 #include "common/io/clock.h"
+#include "common/io/history_body.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,13 +14,14 @@
 #define APPLICATION_ID 0x746f6368 /* "toch" */
 #define BUSY_MS 2000
 #define TRIM_BLOCKS 16 /* at a time */
-/* Each page that is written costs four system calls: a block takes five of them. */
+/* Each page that is written costs four system calls. */
 #define PAGE_BYTES "16384"
 #define WAL_BYTES MIB(4)
 
 struct history_file {
     sqlite3 *db;
     sqlite3_stmt *add, *pages, *empty;
+    struct buf body; /* scratch */
     int64_t page_bytes;
     int64_t oldest_wall_ms; /* 0: there is no block */
     char path[1024];
@@ -111,6 +113,7 @@ static int set_up(struct history_file *f, struct err *err)
         "PRAGMA journal_mode=WAL",
         "PRAGMA synchronous=NORMAL", /* a crash may take the last blocks, and no more */
         "PRAGMA journal_size_limit=4194304",
+        "PRAGMA cache_size=-256", /* nothing is read again */
         create,
     };
     char sql[128];
@@ -140,6 +143,7 @@ int history_file_open(const char *folder, struct history_file **ret, struct err 
     struct history_file *f = xcalloc(1, sizeof(*f));
     int rc, r;
 
+    buf_init(&f->body, 0);
     (void)snprintf(f->path, sizeof(f->path), "%s/" HISTORY_FILE, folder);
     rc = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); /* it has what alerts say */
     if (rc < 0) {
@@ -184,17 +188,19 @@ void history_file_close(struct history_file *f)
     (void)sqlite3_finalize(f->pages);
     (void)sqlite3_finalize(f->empty);
     (void)sqlite3_close(f->db);
+    buf_clear(&f->body);
     free(f);
 }
 
 int history_file_add(struct history_file *f, const struct history_block *b, struct err *err)
 {
+    struct str body = history_body_pack(b->text, &f->body);
     int rc;
 
     (void)sqlite3_bind_int64(f->add, 1, b->from_wall_ms);
     (void)sqlite3_bind_int64(f->add, 2, b->to_wall_ms);
     (void)sqlite3_bind_int64(f->add, 3, (int64_t)b->lines);
-    (void)sqlite3_bind_blob64(f->add, 4, b->text.p, b->text.n, SQLITE_STATIC);
+    (void)sqlite3_bind_blob64(f->add, 4, body.p, body.n, SQLITE_STATIC);
     rc = sqlite3_step(f->add);
     (void)sqlite3_reset(f->add);
     (void)sqlite3_clear_bindings(f->add);
@@ -249,6 +255,7 @@ int history_file_each(const char *folder, struct history_range range,
     char path[1024];
     sqlite3 *db = NULL;
     sqlite3_stmt *s = NULL;
+    struct buf text CLEARED = BUF_EMPTY;
     int rc, r = 0;
 
     (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
@@ -268,13 +275,14 @@ int history_file_each(const char *folder, struct history_range range,
         (void)sqlite3_bind_int64(s, 3, range.first);
         (void)sqlite3_bind_int64(s, 4, range.last);
         while ((rc = sqlite3_step(s)) == SQLITE_ROW) {
-            struct history_block b = {
-                .n = sqlite3_column_int64(s, 4),
-                .from_wall_ms = sqlite3_column_int64(s, 0),
-                .to_wall_ms = sqlite3_column_int64(s, 1),
-                .lines = (size_t)sqlite3_column_int64(s, 2),
-                .text = {sqlite3_column_blob(s, 3), (size_t)sqlite3_column_bytes(s, 3)}};
+            struct str body = {sqlite3_column_blob(s, 3), (size_t)sqlite3_column_bytes(s, 3)};
+            struct history_block b = {.n = sqlite3_column_int64(s, 4),
+                                      .from_wall_ms = sqlite3_column_int64(s, 0),
+                                      .to_wall_ms = sqlite3_column_int64(s, 1),
+                                      .lines = (size_t)sqlite3_column_int64(s, 2)};
 
+            history_body_unpack(body, &text);
+            b.text = buf_str(&text);
             if (!on_block(&b, arg)) {
                 rc = SQLITE_DONE;
                 break;
@@ -285,6 +293,34 @@ int history_file_each(const char *folder, struct history_range range,
         r = fail(db, path, rc, err);
     (void)sqlite3_finalize(s);
     (void)sqlite3_close(db);
+    return r;
+}
+
+static void sql_unpack(sqlite3_context *c, int n, sqlite3_value **v)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+    const void *body = sqlite3_value_blob(v[0]);
+
+    (void)n;
+    history_body_unpack((struct str){body, (size_t)sqlite3_value_bytes(v[0])}, &text);
+    sqlite3_result_blob64(c, text.p, text.n, SQLITE_TRANSIENT);
+}
+
+int history_file_downgrade(const char *folder, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct history_file *f;
+    int r;
+
+    buf_add_fmt(&path, "%s/" HISTORY_FILE, folder);
+    if (access(path.p, F_OK) < 0 && errno == ENOENT)
+        return 0;
+    r = history_file_open(folder, &f, err);
+    if (r < 0)
+        return r;
+    (void)sqlite3_create_function(f->db, "unpack", 1, SQLITE_UTF8, NULL, sql_unpack, NULL, NULL);
+    r = run(f, "BEGIN; UPDATE blocks SET body = unpack(body); PRAGMA user_version=1; COMMIT", err);
+    history_file_close(f);
     return r;
 }
 

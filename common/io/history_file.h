@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #define HISTORY_FILE "history.db"
-#define HISTORY_SCHEMA 1 /* user_version */
+#define HISTORY_SCHEMA 2 /* user_version */
 
 struct history_file;
 
@@ -49,6 +49,9 @@ struct history_range { /* ends included */
 MUST_CHECK int history_file_each(const char *folder, struct history_range range,
                                  bool (*on_block)(const struct history_block *b, void *arg),
                                  void *arg, struct err *err);
+
+/* Makes it one of schema 1, while no daemon runs. No file is no error. */
+MUST_CHECK int history_file_downgrade(const char *folder, struct err *err);
 
 /* Copies it, as it is at some moment of the call, to the file `to`, which is new, while a daemon
  * goes on writing. -ENOENT when there is none. */

@@ -1,5 +1,6 @@
 #include "common/io/history_tail.h"
 
+#include "common/io/history_body.h"
 #include "common/io/history_file.h"
 
 #include <sqlite3.h>
@@ -67,9 +68,9 @@ int history_tail_next(struct history_tail *t, int64_t from, struct history_tail_
     (void)sqlite3_bind_int64(t->next, 1, from);
     rc = sqlite3_step(t->next);
     if (rc == SQLITE_ROW) {
-        buf_reset(&t->text);
-        buf_add(&t->text, sqlite3_column_blob(t->next, 3),
-                (size_t)sqlite3_column_bytes(t->next, 3));
+        const char *body = sqlite3_column_blob(t->next, 3);
+
+        history_body_unpack((struct str){body, (size_t)sqlite3_column_bytes(t->next, 3)}, &t->text);
         *ret = (struct history_tail_block){.number = sqlite3_column_int64(t->next, 0),
                                            .from_wall_ms = sqlite3_column_int64(t->next, 1),
                                            .to_wall_ms = sqlite3_column_int64(t->next, 2),

@@ -2,7 +2,7 @@
 # Needs root or sudo only if something is missing.
 
 BUILD_PACKAGES="gcc g++ cmake ninja-build pkg-config libevent-dev libjson-c-dev libyaml-dev libcurl4-openssl-dev
-    libssl-dev libre2-dev libunistring-dev libsqlite3-dev libpq-dev uthash-dev libcrypt-dev"
+    libssl-dev libre2-dev libunistring-dev libsqlite3-dev liblz4-dev libpq-dev uthash-dev libcrypt-dev"
 PACKAGE_PACKAGES="debhelper dpkg-dev git"
 
 # missing_packages NAME…: those of the names that are not installed

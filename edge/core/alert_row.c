@@ -28,19 +28,19 @@ static void add_flag(struct buf *b, struct str key, bool v)
     buf_add_str(b, v ? STR("true") : STR("false"));
 }
 
-void alert_row_add(struct buf *b, const struct alert *a, struct now now)
+void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct arena *scratch)
 {
-    struct json_writer url = {.out = b};
+    struct alert_json json = alert_json(a, scratch);
 
     buf_add_str(b, STR("{\"labels\":"));
-    alert_add_labels_json(b, a);
+    buf_add_str(b, json.labels);
     buf_add_str(b, STR(",\"annotations\":"));
-    alert_add_annotations_json(b, a);
+    buf_add_str(b, json.annotations);
     buf_add_str(b, STR(",\"generator_url\":"));
-    json_add_str(&url, alert_generator_url(a));
+    buf_add_str(b, json.generator_url.n > 0 ? json.generator_url : STR("\"\""));
     add_number(b, STR(",\"starts_ms\":"), a->starts_wall_ms);
     add_number(b, STR(",\"ends_ms\":"), a->ends_wall_ms);
-    add_number(b, STR(",\"left_ms\":"), a->firing ? a->ends.at_ms - now.mono_ms : 0);
+    add_number(b, STR(",\"left_ms\":"), a->firing ? a->until_mono_ms - now.mono_ms : 0);
     add_flag(b, STR(",\"firing\":"), a->firing);
     add_flag(b, STR(",\"timeout\":"), a->timeout);
     add_flag(b, STR(",\"repeated\":"), a->repeated);

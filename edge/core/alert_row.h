@@ -1,5 +1,5 @@
 /* An alert as a row of the store: docs/formats/edge-store.md. Written by hand and read without
- * objects in between, since every alert that comes is one, and a start reads them all. */
+ * objects in between, since every alert that is forwarded is one, and a start reads them all. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -13,6 +13,6 @@ struct alert_row {
 };
 
 struct str alert_row_key(uint64_t fp, char ret[17]);
-void alert_row_add(struct buf *b, const struct alert *a, struct now now);
+void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct arena *scratch);
 MUST_CHECK int alert_row_read(struct str value, struct arena *a, struct alert_row *ret,
                               struct err *err);

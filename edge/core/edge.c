@@ -149,6 +149,8 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = edge_clock_restore(e, row->key, row->value, &err);
     else if (row->kind == EDGE_ROW_ALERT)
         r = edge_restore_alert(e, row->key, row->value, now, &err);
+    else if (row->kind == EDGE_ROW_ALERT_LOG)
+        r = edge_restore_alert_log(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_SILENCE)
         r = edge_mute_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_GROUP)
@@ -167,6 +169,7 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
     e->start = *s;
     e->started_wall_ms = now.wall_ms;
     e->started_mono_ms = now.mono_ms;
+    edge_alert_rows_start(e);
     edge_events_started(e);
     e->sweep_nflog_mono_ms = now.mono_ms + e->options.maintenance_ms;
     e->sweep_alerts_mono_ms = now.mono_ms + e->options.alerts_gc_ms;
@@ -312,8 +315,11 @@ static int64_t settle(struct edge *e, struct now now, struct out *out)
     /* Rows that nobody waits for take the room in the store's queue that the others have left. */
     if (e->started && !edge_late_write(e, now, out))
         wake = now.mono_ms;
+    if (alerts_index_more(e->alerts))
+        wake = now.mono_ms;
     /* The peers are sent last, and once, all that this step has changed. */
     wake = min_i64(wake, edge_cluster_end(e, out));
+    edge_alert_rows_end_step(e, out);
     edge_late_count(e, now, out);
     return wake;
 }
@@ -409,6 +415,8 @@ static void edge_free(struct engine *engine)
     overviews_free(e->overviews);
     api_v2_free(e->api);
     alerts_free(e->alerts);
+    edge_alert_rows_free(e);
+    buf_clear(&e->turned);
     alert_limit_free(e->limit);
     senders_clear(&e->senders);
     nflog_free(e->nflog);
@@ -482,6 +490,8 @@ struct engine *edge_new(const struct edge_options *options)
     e->limit = alert_limit_new(e->options.alertname_limit, e->options.alert_names_in_metrics);
     e->alerts = alerts_new(e->options.alerts_max);
     alerts_set_limit(e->alerts, e->limit);
+    edge_alert_rows_init(e);
+    buf_init(&e->turned, 0);
     senders_init(&e->senders);
     e->groups = groups_new(e->options.groups_max);
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);

@@ -2,91 +2,12 @@
 
 #include "common/core/alerts/alert_reading.h"
 #include "common/core/integrations/integration.h"
-#include "edge/core/alert_row.h"
-
-#include <errno.h>
 
 bool edge_forwards(const struct edge *e, struct labels labels)
 {
     const struct federation_config *f = e->config->federation;
 
     return f != NULL && matchers_match(&f->forward, labels);
-}
-
-/* ---- rows ---- */
-
-/* Nobody waits for the row of an alert that is not forwarded: a store that is behind gets it
- * later. */
-void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out)
-{
-    char key[17];
-    struct buf b CLEARED = BUF_EMPTY;
-
-    if (a->forward_txn == 0 && edge_spares_store(e, out)) {
-        edge_set_late(e, a, true);
-        return;
-    }
-    buf_reserve(&b, KIB(2)); /* most need no more */
-    alert_row_add(&b, a, now);
-    /* What an answer waits for has a row of the spool beside it. */
-    out_put_soon(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
-    a->stored = true;
-    edge_set_late(e, a, false);
-    if (a->forward_txn == EDGE_TXN_LATE)
-        a->forward_txn = out_txn(out);
-}
-
-uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out)
-{
-    bool lost = e->late.rows_lost && a->forward_txn >= e->late.lost_txn;
-
-    return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_LATE : a->forward_txn;
-}
-
-/* How long it goes on firing until its end as stated. */
-static int64_t restored_left_ms(const struct alert_row *row, struct now now)
-{
-    return clamp_i64(row->in.ends_wall_ms - now.wall_ms, 0, max_i64(row->left_ms, 0));
-}
-
-static int restore(struct edge *e, struct str key, struct alert_row *row, struct arena *scratch,
-                   struct now now, struct err *err)
-{
-    int64_t left = restored_left_ms(row, now);
-    struct alert *a;
-    char own[17];
-    int r;
-
-    if (row->firing) /* else it would hold up the ends that are stated from now on */
-        row->in.ends_wall_ms = min_i64(row->in.ends_wall_ms, now.wall_ms + left);
-    row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
-    r = alerts_restore(e->alerts, &row->in, row->firing, left, now, &a);
-    if (r < 0)
-        return err_set(err, r, "the alert cannot be taken in");
-    if (!str_eq(key, alert_row_key(a->fp, own))) {
-        alerts_remove(e->alerts, a);
-        return err_set(err, -EINVAL, "the key is not the labels' fingerprint");
-    }
-    a->stored = true;
-    a->repeated = row->repeated;
-    a->overdue = row->firing && left == 0;
-    a->forwarded = row->forwarded && row->firing;
-    edge_suppress_watch(e, a, scratch);
-    edge_mute_alert(e, a, scratch);
-    return 0;
-}
-
-int edge_restore_alert(struct edge *e, struct str key, struct str value, struct now now,
-                       struct err *err)
-{
-    struct arena *scratch = arena_new(0);
-    struct alert_row row;
-    int r = alert_row_read(value, scratch, &row, err);
-
-    if (r == 0)
-        r = restore(e, key, &row, scratch, now, err);
-    arena_free(scratch);
-    return r;
 }
 
 /* ---- what nobody has spoken of since the edge was away ----
@@ -124,7 +45,7 @@ void edge_unrefreshed_begin(struct edge *e, struct now now)
          a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
         if (!a->firing)
             continue;
-        a->overdue = a->overdue || a->ends.at_ms <= now.mono_ms;
+        a->overdue = a->overdue || a->until_mono_ms <= now.mono_ms;
         if (a->overdue)
             edge_cluster_source_ended(e, a->fp);
         /* A source that repeats its alert moves the end on, and could not. */
@@ -241,7 +162,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
     if (change == ALERT_REFRESH && a->forwarded)
         forward_repeated(e, a, now, out);
     if (a->firing && !a->forwarded) {
-        if (!edge_forwards(e, alert_labels(a, out_arena(out))))
+        if (e->config->federation == NULL || !edge_forwards(e, alert_labels(a, out_arena(out))))
             return;
         if (!admitted) {
             forward_refused(e, a, now);
@@ -264,6 +185,28 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
     edge_put_alert_row(e, a, now, out);
 }
 
+/* For the history, which keeps no annotations: they would take most of its room. */
+static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
+{
+    struct buf *b = &e->turned;
+
+    buf_reset(b);
+    buf_add_str(b, STR("{\"labels\":"));
+    alert_add_labels_json(b, a);
+    buf_add_str(b, STR(",\"starts_ms\":"));
+    buf_add_i64(b, a->starts_wall_ms);
+    if (a->firing) {
+        buf_add_str(b, STR(",\"firing\":true}"));
+    } else {
+        buf_add_str(b, STR(",\"ends_ms\":"));
+        buf_add_i64(b, a->ends_wall_ms);
+        buf_add_str(b, a->timeout ? STR(",\"firing\":false,\"timeout\":true}")
+                                  : STR(",\"firing\":false}"));
+    }
+    out_ledger(out,
+               &(struct ledger_row){.verdict = LEDGER_TURNED, .fp = a->fp, .what = buf_str(b)});
+}
+
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out)
 {
@@ -273,6 +216,8 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move);
     bool forwarded = a->forwarded;
 
+    if (change != ALERT_QUIET && change != ALERT_REFRESH)
+        tell_turned(e, a, out);
     if (change == ALERT_NEW || change == ALERT_REFIRED)
         a->repeated = false;
     else if (first_move)

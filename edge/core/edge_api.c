@@ -253,6 +253,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     if (post.refused.status != 0 || post.errors.n > 0)
         tell_refused(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
     count_cut(e, post.cut, out);
+    alerts_expect(e->alerts, post.v, post.n);
     /* Before anything is counted: whether an end has passed depends on the clock of who says it. */
     edge_name_senders(e, r->from, &post, now);
     /* A post without room is refused before anything of it is taken in, so that the source sends

@@ -17,6 +17,7 @@
 #include "common/core/notify/notifier.h"
 #include "common/core/store_queue.h"
 #include "edge/core/edge.h"
+#include "edge/core/edge_alert_rows.h"
 #include "edge/core/edge_cluster.h"
 #include "edge/core/edge_events.h"
 #include "edge/core/edge_import.h"
@@ -31,12 +32,6 @@ struct uplink;
 struct edge_late {
     struct store_queue queue; /* what the store has and has not reported */
     int64_t moved_mono_ms;    /* when it last reported success, or had nothing to do */
-    size_t alerts_n;          /* alerts with `late` set */
-    uint64_t next_fp;         /* where to go on looking for them */
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } gone;              /* alerts that are no more, whose rows are still to be deleted */
     bool rows_lost;      /* some were refused: every row is put again as soon as there is room */
     uint64_t lost_txn;   /* with rows_lost: the first transaction that may have been refused */
     bool behind, logged; /* rows wait for others to be stored; the log says so */
@@ -58,6 +53,8 @@ struct edge {
     } retired;                  /* released when the next step begins */
     struct secret_files *files; /* NULL before the first */
     struct alerts *alerts;
+    struct edge_alert_rows alert_rows;
+    struct buf turned; /* edge_alerts.c: scratch */
     struct alert_limit *limit;
     struct senders senders;
     int64_t clocks_mono_ms;     /* when they are to be compared again */
@@ -129,12 +126,6 @@ void edge_regroup(struct edge *e, struct now now, struct out *out); /* after a n
 /* Whether somebody on that route was notified that the alert of these labels fires, by the log. */
 bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
                   struct arena *scratch);
-int edge_restore_alert(struct edge *e, struct str key, struct str value, struct now now,
-                       struct err *err);
-void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out);
-/* The transaction that makes the alert's last forwarded transition durable; EDGE_TXN_LATE when its
- * rows were refused and wait for being put again. */
-uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out);
 
 /* What one integration of the group's receiver was sent last; NULL: nothing that is known. */
 const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
@@ -164,8 +155,6 @@ bool edge_spares_store(const struct edge *e, const struct out *out);
  * queue has no room for some `bytes` more. Not when the store fails or is stuck: then alerts are
  * processed without a promise. */
 bool edge_store_refuses(const struct edge *e, size_t bytes, struct now now);
-void edge_set_late(struct edge *e, struct alert *a, bool late);
-void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out);
 void edge_late_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now);
 /* At the beginning of a step, and at its end: that writes what waits, as far as there is room.
  * False when it is to be called again at once. */

@@ -98,8 +98,11 @@ void edge_mute_config(struct edge *e)
 
 void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    if (!a->firing) {
+    if (!a->firing)
         edge_suppress_ended(e, a->fp);
+    if (e->config->am->inhibit_rules_n == 0)
+        return;
+    if (!a->firing) {
         if (drop_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch))
             edge_cluster_source_ended(e, a->fp);
     } else if (put_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch)) {

@@ -99,13 +99,14 @@ static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now n
 static uint64_t append(struct edge *e, const struct alert *a, const char *reason,
                        struct str suppressed, struct now now, struct out *out)
 {
+    struct alert_words words = alert_words(a, out_arena(out));
     struct spool_change c = {.fp = a->fp,
                              .firing = a->firing,
                              .reason = reason,
                              .suppressed = suppressed,
-                             .labels = alert_labels(a, out_arena(out)),
-                             .annotations = alert_annotations(a, out_arena(out)),
-                             .generator_url = alert_generator_url(a),
+                             .labels = words.labels,
+                             .annotations = words.annotations,
+                             .generator_url = words.generator_url,
                              .starts_wall_ms = a->starts_wall_ms,
                              .ends_wall_ms = ended_wall_ms(e, a, now)};
 

@@ -139,7 +139,7 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
                                        .annotations = labels_copy(a, alert_annotations(alert, a)),
                                        .starts_wall_ms = alert->starts_wall_ms,
                                        .ends_wall_ms = WALL_ABSENT,
-                                       .generator_url = arena_str(a, alert_generator_url(alert)),
+                                       .generator_url = arena_str(a, alert_generator_url(alert, a)),
                                        .fp = alert->fp};
     }
     return n;

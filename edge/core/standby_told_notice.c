@@ -17,7 +17,7 @@ static size_t notice_alerts(const struct edge *e, const struct told_page *p, str
                                   .starts_wall_ms = from->starts_wall_ms,
                                   .ends_wall_ms = from->firing ? WALL_ABSENT : from->ends_wall_ms,
                                   .resolved = !from->firing,
-                                  .generator_url = arena_str(a, alert_generator_url(from)),
+                                  .generator_url = arena_str(a, alert_generator_url(from, a)),
                                   .fp = from->fp};
     }
     if (n == 0) { /* they have been swept, or have ended before the others */

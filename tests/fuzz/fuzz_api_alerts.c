@@ -22,7 +22,7 @@ static void keep(const struct api_post *post, struct now now, struct arena *a)
             continue;
         assert(labels_eq(alert_labels(alert, a), in->labels));
         assert(labels_eq(alert_annotations(alert, a), in->annotations));
-        assert(str_eq(alert_generator_url(alert), in->generator_url));
+        assert(str_eq(alert_generator_url(alert, a), in->generator_url));
         assert(alert->fp == labels_fingerprint(in->labels));
         assert(alerts_find(t, alert->fp) == alert);
     }

@@ -1,5 +1,7 @@
 #include "tests/lib/edge_setup.h"
 
+#include "common/base/vec.h"
+#include "edge/core/stored_alerts.h"
 #include "tests/lib/test.h"
 
 static struct edge_config *parse(const char *am, const char *federation, enum matcher_mode mode)
@@ -100,4 +102,28 @@ const struct driver_reply *edge_ask(struct driver *d, const char *method, const 
     assert_non_null(driver_reply(d, id));
     driver_more(d, id);
     return driver_reply(d, id);
+}
+
+static void count_stored(uint64_t fp, struct alert_row *row, bool logged, void *arg)
+{
+    (void)row;
+    (void)logged;
+    if (id_map_next(arg, fp, NULL) == NULL)
+        id_map_add(arg, fp, 1);
+}
+
+size_t edge_stored_alerts(const struct driver *d)
+{
+    struct id_map seen = {0};
+    struct stored_alerts s = {.on_alert = count_stored, .arg = &seen};
+    size_t n;
+
+    VEC_EACH (&d->rows, const struct driver_row, r)
+        assert_int_equal(stored_alerts_read(&s, r->kind, (struct str){r->key.p, r->key.n},
+                                            (struct str){r->value.p, r->value.n}, NULL),
+                         0);
+    n = seen.n;
+    stored_alerts_clear(&s);
+    id_map_clear(&seen);
+    return n;
 }

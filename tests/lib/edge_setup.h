@@ -23,3 +23,5 @@ int edge_post(struct driver *d, const char *body);
 /* Any request; the whole answer, which must come at once. It stays until the next request. */
 const struct driver_reply *edge_ask(struct driver *d, const char *method, const char *path,
                                     const char *query, const char *body);
+
+size_t edge_stored_alerts(const struct driver *d); /* in rows of their own, or in the log */

@@ -3,6 +3,7 @@ whole, nodes of both versions work together, nobody is paged or notified twice, 
 
 import os
 import signal
+import subprocess
 import time
 from collections import Counter
 from pathlib import Path
@@ -41,6 +42,8 @@ class Mixed(Cluster):
 
     def change_version(self, name: str) -> None:
         assert self.kill(name, signal.SIGTERM) == 0
+        if name in self.upgraded:
+            subprocess.run([os.path.join(NEW, "tocsinctl"), "downgrade", "--data", self.path("data-" + name.replace("/", "-"))], check=True)
         self.upgraded ^= {name}
         if name in self.globals:
             self.start_global(name)

@@ -12,6 +12,8 @@
 struct alert_block {
     TAILQ_ENTRY(alert_block) link; /* while it is not full */
     size_t index, used;
+    struct heap_node ends;
+    struct alert *first;   /* ends at that time; NULL: it may be another one, and later */
     uint64_t taken[WORDS]; /* a bit for each place */
     struct alert v[PLACES];
 };
@@ -25,6 +27,7 @@ void alert_blocks_init(struct alert_blocks *b)
 static void block_free(struct alert_blocks *b, struct alert_block *block)
 {
     b->v[block->index] = NULL;
+    heap_remove(&b->ends, &block->ends);
     UNPOISON(block->v, sizeof(block->v));
     free(block);
 }
@@ -36,6 +39,7 @@ void alert_blocks_clear(struct alert_blocks *b)
             block_free(b, b->v[i]);
     }
     VEC_CLEAR(b);
+    heap_clear(&b->ends);
 }
 
 static void add_block(struct alert_blocks *b)
@@ -50,6 +54,8 @@ static void add_block(struct alert_blocks *b)
     b->v[i] = block;
     block->index = i;
     block->used = 0;
+    block->ends = (struct heap_node){.at_ms = TIME_NEVER};
+    block->first = NULL;
     memset(block->taken, 0, sizeof(block->taken));
     POISON(block->v, sizeof(block->v));
     TAILQ_INSERT_HEAD(&b->roomy, block, link);
@@ -72,7 +78,8 @@ struct alert *alert_blocks_add(struct alert_blocks *b)
         TAILQ_REMOVE(&b->roomy, block, link);
     a = &block->v[word * WORD_BITS + bit];
     UNPOISON(a, sizeof(*a));
-    *a = (struct alert){.place = (uint32_t)(block->index * PLACES + word * WORD_BITS + bit)};
+    *a = (struct alert){.place = (uint32_t)(block->index * PLACES + word * WORD_BITS + bit),
+                        .until_mono_ms = TIME_NEVER};
     return a;
 }
 
@@ -83,6 +90,8 @@ void alert_blocks_remove(struct alert_blocks *b, struct alert *a)
 
     assert(a == &block->v[i] && (block->taken[i / WORD_BITS] >> i % WORD_BITS & 1) != 0);
     block->taken[i / WORD_BITS] &= ~(UINT64_C(1) << i % WORD_BITS);
+    if (block->first == a)
+        block->first = NULL;
     POISON(a, sizeof(*a));
     if (block->used-- == PLACES)
         TAILQ_INSERT_TAIL(&b->roomy, block, link);
@@ -113,4 +122,62 @@ size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct ale
     }
     *place = left + 1;
     return found;
+}
+
+/* ---- ends ---- */
+
+void alert_blocks_set_end(struct alert_blocks *b, struct alert *a, int64_t until_mono_ms)
+{
+    struct alert_block *block = b->v[a->place / PLACES];
+
+    a->until_mono_ms = until_mono_ms;
+    if (until_mono_ms < block->ends.at_ms) {
+        block->first = a;
+        heap_set(&b->ends, &block->ends, until_mono_ms);
+    } else if (block->first == a && until_mono_ms > block->ends.at_ms) {
+        block->first = NULL;
+    }
+}
+
+static void find_first(struct alert_blocks *b, struct alert_block *block)
+{
+    int64_t least = TIME_NEVER;
+
+    for (size_t word = 0; word < WORDS; word++) {
+        for (uint64_t taken = block->taken[word]; taken != 0; taken &= taken - 1) {
+            struct alert *a = &block->v[word * WORD_BITS + (size_t)__builtin_ctzll(taken)];
+
+            if (a->until_mono_ms < least) {
+                least = a->until_mono_ms;
+                block->first = a;
+            }
+        }
+    }
+    if (least == TIME_NEVER)
+        heap_remove(&b->ends, &block->ends);
+    else if (least != block->ends.at_ms)
+        heap_set(&b->ends, &block->ends, least);
+    block->ends.at_ms = least;
+}
+
+/* Blocks whose time is later than by_mono_ms are left as they are. */
+struct alert *alert_blocks_first_end(struct alert_blocks *b, int64_t by_mono_ms)
+{
+    struct heap_node *node;
+
+    while ((node = heap_first(&b->ends)) != NULL && node->at_ms <= by_mono_ms) {
+        struct alert_block *block = CONTAINER_OF(node, struct alert_block, ends);
+
+        if (block->first != NULL)
+            return block->first;
+        find_first(b, block);
+    }
+    return NULL;
+}
+
+int64_t alert_blocks_next_end_ms(struct alert_blocks *b)
+{
+    const struct alert *a = alert_blocks_first_end(b, TIME_NEVER);
+
+    return a != NULL ? a->until_mono_ms : TIME_NEVER;
 }

@@ -239,7 +239,7 @@ static struct alert_reading read_firing(const struct alert *a, const struct aler
     if (ends_about_now(said, in, stated, SLACK_MS))
         return (struct alert_reading){0};
     if (said != NULL && moved_ms(said, in) > 0 && since_ms(said, now) < REPEAT_MIN_MS)
-        return (struct alert_reading){.left_ms = max_i64(stated, a->ends.at_ms - now.mono_ms),
+        return (struct alert_reading){.left_ms = max_i64(stated, a->until_mono_ms - now.mono_ms),
                                       .steady = a->steady};
     if (said != NULL ? is_now(stated) : is_mere_end(in, stated))
         return (struct alert_reading){0};
@@ -304,7 +304,8 @@ static struct alert_reading read_end(const struct alert *a, const struct alert_i
         return (struct alert_reading){.left_ms = until_repeated_ms(said, in, left, now),
                                       .steady = true};
     if (firing && said != NULL && !is_back(said, in, now) && since_ms(said, now) < REPEAT_MIN_MS)
-        return (struct alert_reading){.left_ms = a->ends.at_ms - now.mono_ms, .steady = a->steady};
+        return (struct alert_reading){.left_ms = a->until_mono_ms - now.mono_ms,
+                                      .steady = a->steady};
     return (struct alert_reading){.left_ms = stated};
 }
 

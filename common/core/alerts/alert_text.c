@@ -1,123 +1,124 @@
 #include "common/core/alerts/alert_text.h"
 
+#include "common/base/hash.h"
 #include "common/base/json.h"
-#include "common/base/map.h"
 
 #include <assert.h>
 
-/* What a form is found by: this, the length of each name, the names, generatorURL. */
-struct content {
-    uint32_t labels_n, annotations_n;
-    uint32_t label_names_bytes, annotation_names_bytes, generator_n;
-    uint32_t name_n[];
-};
-
-struct alert_form {
-    UT_hash_handle hh;
-    size_t refs, bytes; /* bytes: of the content */
-    struct content content;
-};
-
-struct alert_text {
-    struct alert_form *form;
-    uint32_t bytes;        /* of the whole block */
-    uint32_t labels_bytes; /* of the labels' values, which lie before those of the annotations */
-    uint32_t value_n[];    /* then the values */
-};
+/* A form outlives its first alert, and every block in the store has a copy of it. */
+#define PATTERN_VALUE_MAX KIB(2)
+#define PATTERN_BYTES_MAX KIB(8)
 
 /* ---- forms ---- */
 
-static const char *names_of(const struct content *c)
+static struct str pattern_of(struct str value, size_t *room)
 {
-    return (const char *)(c->name_n + c->labels_n + c->annotations_n);
+    size_t n = value.n < PATTERN_VALUE_MAX ? value.n : PATTERN_VALUE_MAX;
+
+    n = n < *room ? n : *room;
+    *room -= n;
+    return str_sub(value, 0, n);
 }
 
-static char *put(char *to, struct str s)
+/* Returns the bytes that names and values take. */
+static size_t cut_pairs(struct label *to, struct labels l, size_t *room)
 {
-    if (s.n > 0)
-        memcpy(to, s.p, s.n);
-    return to + s.n;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < l.n; i++) {
+        to[i] = (struct label){.name = l.v[i].name, .value = pattern_of(l.v[i].value, room)};
+        bytes += to[i].name.n + to[i].value.n;
+    }
+    return bytes;
 }
 
-static size_t names_bytes(struct labels l)
+static char *keep(char *to, struct str *s)
 {
-    size_t n = 0;
+    char *end = bytes_put(to, *s);
 
+    s->p = to;
+    return end;
+}
+
+static void add_quoted(struct buf *b, struct str s)
+{
+    struct json_writer w = {.out = b};
+
+    json_add_str(&w, s);
+}
+
+static struct alert_form *form_new(const struct alert_words *words)
+{
+    size_t n = words->labels.n + words->annotations.n, room = PATTERN_BYTES_MAX;
+    size_t head = sizeof(struct alert_form) + n * sizeof(struct label);
+    struct alert_form *f = xcalloc(1, head);
+    struct buf url_json CLEARED = BUF_EMPTY;
+    char *texts, *to;
+
+    f->pattern.generator_url = pattern_of(words->generator_url, &room);
+    f->label_bytes = cut_pairs(f->v, words->labels, &room);
+    f->annotation_bytes = cut_pairs(f->v + words->labels.n, words->annotations, &room);
+    if (!json_plain(f->pattern.generator_url))
+        add_quoted(&url_json, f->pattern.generator_url);
+    f->url_json = buf_str(&url_json);
+    f->bytes =
+        head + f->label_bytes + f->annotation_bytes + f->pattern.generator_url.n + url_json.n;
+    f = xrealloc(f, 1, f->bytes);
+    to = texts = (char *)f + head;
+    for (size_t i = 0; i < n; i++)
+        to = keep(keep(to, &f->v[i].name), &f->v[i].value);
+    (void)keep(keep(to, &f->pattern.generator_url), &f->url_json);
+    f->pattern.labels = (struct labels){.v = f->v, .n = words->labels.n};
+    f->pattern.annotations =
+        (struct labels){.v = f->v + words->labels.n, .n = words->annotations.n};
+    f->plain_labels = json_plain((struct str){texts, f->label_bytes});
+    f->plain_annotations = json_plain((struct str){texts + f->label_bytes, f->annotation_bytes});
+    return f;
+}
+
+static uint64_t names_hash(struct labels l, uint64_t h)
+{
     LABELS_EACH (&l, it)
-        n += it->name.n;
-    return n;
+        h = xxh64(it->name.p, it->name.n, h);
+    return h + l.n;
 }
 
-static size_t values_bytes(struct labels l)
+static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
+                                    const struct alert_words *words)
 {
-    size_t n = 0;
+    for (struct id_slot *s = NULL; id != 0 && (s = id_map_next(&t->forms, id, s)) != NULL;) {
+        struct alert_form *f = (struct alert_form *)(uintptr_t)s->value;
 
-    LABELS_EACH (&l, it)
-        n += it->value.n;
-    return n;
-}
-
-static char *put_names(char *to, uint32_t *name_n, struct labels l)
-{
-    LABELS_EACH (&l, it) {
-        *name_n++ = (uint32_t)it->name.n;
-        to = put(to, it->name);
+        if (alert_words_same_names(&f->pattern, words))
+            return f;
     }
-    return to;
+    return NULL;
 }
 
-static char *put_values(char *to, uint32_t *value_n, struct labels l)
+/* One with these names that is likely to be of the same rule: Prometheus names that in
+ * generatorURL, others name the alert there, or nothing. */
+static struct alert_form *form_for(struct alert_texts *t, const struct alert_words *words)
 {
-    LABELS_EACH (&l, it) {
-        *value_n++ = (uint32_t)it->value.n;
-        to = put(to, it->value);
+    struct str url = words->generator_url, name;
+    struct alert_form *f = t->last;
+    uint64_t names, ids[2];
+
+    if (f != NULL && url.n > 0 && bytes_eq_str(f->pattern.generator_url, url) &&
+        alert_words_same_names(&f->pattern, words))
+        return f;
+    name = labels_get(words->labels, STR("alertname"));
+    names = names_hash(words->annotations, names_hash(words->labels, 0));
+    ids[0] = url.n > 0 ? xxh64(url.p, url.n, names) : 0;
+    ids[1] = xxh64(name.p, name.n, ~names);
+    if ((f = form_find(t, ids[0], words)) != NULL || (f = form_find(t, ids[1], words)) != NULL)
+        return f;
+    f = form_new(words);
+    t->bytes += f->bytes;
+    for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
+        f->ids[i] = ids[i];
+        if (ids[i] != 0)
+            id_map_add(&t->forms, ids[i], (uintptr_t)f);
     }
-    return to;
-}
-
-/* Writes the content of the alert's form into t->wanted. */
-static void want_form(struct alert_texts *t, const struct alert_input *in)
-{
-    size_t labels = names_bytes(in->labels), annotations = names_bytes(in->annotations);
-    size_t n = in->labels.n + in->annotations.n;
-    size_t bytes =
-        sizeof(struct content) + n * sizeof(uint32_t) + labels + annotations + in->generator_url.n;
-    struct content *c;
-    char *to;
-
-    buf_reset(&t->wanted);
-    buf_reserve(&t->wanted, bytes);
-    assert(t->wanted.cap > bytes && bytes <= UINT32_MAX); /* far below a buffer's bound */
-    c = (struct content *)(void *)t->wanted.p;
-    *c = (struct content){.labels_n = (uint32_t)in->labels.n,
-                          .annotations_n = (uint32_t)in->annotations.n,
-                          .label_names_bytes = (uint32_t)labels,
-                          .annotation_names_bytes = (uint32_t)annotations,
-                          .generator_n = (uint32_t)in->generator_url.n};
-    to = (char *)(c->name_n + n);
-    to = put_names(to, c->name_n, in->labels);
-    to = put_names(to, c->name_n + in->labels.n, in->annotations);
-    (void)put(to, in->generator_url);
-    t->wanted.n = bytes;
-}
-
-static struct alert_form *form_ref(struct alert_texts *t, const struct alert_input *in)
-{
-    struct alert_form *f;
-    unsigned hash;
-
-    want_form(t, in);
-    hash = (unsigned)xxh64(t->wanted.p, t->wanted.n, 0);
-    HASH_FIND_BYHASHVALUE(hh, t->forms, t->wanted.p, t->wanted.n, hash, f);
-    if (f == NULL) {
-        f = xmalloc(offsetof(struct alert_form, content) + t->wanted.n);
-        f->refs = 0;
-        f->bytes = t->wanted.n;
-        memcpy(&f->content, t->wanted.p, t->wanted.n);
-        HASH_ADD_KEYPTR_BYHASHVALUE(hh, t->forms, &f->content, f->bytes, hash, f);
-        t->bytes += sizeof(*f) + f->bytes;
-    }
-    f->refs++;
     return f;
 }
 
@@ -125,39 +126,45 @@ static void form_unref(struct alert_texts *t, struct alert_form *f)
 {
     if (--f->refs > 0)
         return;
-    HASH_DELETE(hh, t->forms, f);
-    t->bytes -= sizeof(*f) + f->bytes;
+    for (size_t i = 0; i < ARRAY_SIZE(f->ids); i++)
+        id_map_drop(&t->forms, f->ids[i], (uintptr_t)f);
+    if (t->last == f)
+        t->last = NULL;
+    t->bytes -= f->bytes;
     free(f);
-}
-
-void alert_texts_init(struct alert_texts *t)
-{
-    *t = (struct alert_texts){0};
-    buf_init(&t->wanted, 0);
 }
 
 void alert_texts_clear(struct alert_texts *t)
 {
-    assert(t->forms == NULL);
-    buf_clear(&t->wanted);
+    assert(t->forms.n == 0);
+    id_map_clear(&t->forms);
+    alert_packer_clear(&t->packer);
 }
 
 /* ---- texts ---- */
 
-struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_input *in)
+static size_t text_bytes(size_t packed_n)
 {
-    size_t n = in->labels.n + in->annotations.n, labels = values_bytes(in->labels);
-    size_t bytes =
-        sizeof(struct alert_text) + n * sizeof(uint32_t) + labels + values_bytes(in->annotations);
-    struct alert_text *text = xmalloc(bytes);
-    char *to = (char *)(text->value_n + n);
+    size_t n = offsetof(struct alert_text, packed) + packed_n;
 
-    assert(bytes <= UINT32_MAX);
-    *text = (struct alert_text){
-        .form = form_ref(t, in), .bytes = (uint32_t)bytes, .labels_bytes = (uint32_t)labels};
-    to = put_values(to, text->value_n, in->labels);
-    (void)put_values(to, text->value_n + in->labels.n, in->annotations);
-    t->bytes += bytes;
+    return n > sizeof(struct alert_text) ? n : sizeof(struct alert_text);
+}
+
+struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_words *words)
+{
+    struct alert_form *f = t->last = form_for(t, words);
+    struct alert_packed p = alert_pack(&t->packer, &f->pattern, words);
+    struct alert_text *text = xmalloc(text_bytes(p.bytes.n));
+
+    assert(p.bytes.n < BIT(30));
+    f->refs++;
+    *text = (struct alert_text){.form = f,
+                                .n = p.bytes.n & (BIT(30) - 1),
+                                .plain_labels = f->plain_labels && json_plain(p.label_bytes),
+                                .plain_annotations =
+                                    f->plain_annotations && json_plain(p.annotation_bytes)};
+    memcpy(text->packed, p.bytes.p, p.bytes.n);
+    t->bytes += text_bytes(text->n);
     return text;
 }
 
@@ -165,157 +172,186 @@ void alert_text_free(struct alert_texts *t, struct alert_text *text)
 {
     if (text == NULL)
         return;
-    t->bytes -= text->bytes;
+    t->bytes -= text_bytes(text->n);
     form_unref(t, text->form);
     free(text);
 }
 
-struct alert_text *alert_text_copy(const struct alert_text *text, struct arena *arena)
+enum alert_likeness alert_text_compare(const struct alert_text *text,
+                                       const struct alert_words *words)
 {
-    size_t form_bytes = offsetof(struct alert_form, content) + text->form->bytes;
-    struct alert_text *copy = arena_alloc_raw(arena, text->bytes);
+    const struct alert_words *pattern = &text->form->pattern;
+    struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
 
-    memcpy(copy, text, text->bytes);
-    copy->form = arena_alloc_raw(arena, form_bytes);
-    memcpy(copy->form, text->form, form_bytes);
-    return copy;
+    if (pattern->labels.n != words->labels.n)
+        return ALERT_OTHER_LABELS;
+    for (size_t i = 0; i < words->labels.n; i++) {
+        const struct label *ours = &pattern->labels.v[i], *theirs = &words->labels.v[i];
+
+        if (!bytes_eq_str(ours->name, theirs->name) ||
+            !bytes_eq_str(alert_unpack_label(&u, ours->value), theirs->value))
+            return ALERT_OTHER_LABELS;
+    }
+    if (pattern->annotations.n != words->annotations.n)
+        return ALERT_OTHER_WORDS;
+    for (size_t i = 0; i < words->annotations.n; i++) {
+        const struct label *ours = &pattern->annotations.v[i], *theirs = &words->annotations.v[i];
+
+        if (!bytes_eq_str(ours->name, theirs->name) ||
+            !alert_unpack_is(&u, ours->value, theirs->value))
+            return ALERT_OTHER_WORDS;
+    }
+    return alert_unpack_is(&u, pattern->generator_url, words->generator_url) ? ALERT_SAME_WORDS
+                                                                             : ALERT_OTHER_WORDS;
 }
 
-struct str alert_text_generator(const struct alert_text *text)
+struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena)
 {
-    const struct content *c = &text->form->content;
+    struct alert_words words;
+    bool whole = alert_unpack(&text->form->pattern, alert_text_packed(text), arena, &words);
 
-    return (struct str){.p = names_of(c) + c->label_names_bytes + c->annotation_names_bytes,
-                        .n = c->generator_n};
+    assert(whole);
+    return words;
 }
 
-/* ---- pairs ---- */
-
-static const char *values_of(const struct alert_text *text)
+struct labels alert_text_labels(const struct alert_text *text, struct arena *arena)
 {
-    const struct content *c = &text->form->content;
+    struct labels pattern = text->form->pattern.labels;
+    struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
+    struct label *v = arena_alloc_raw(arena, pattern.n * sizeof(*v));
 
-    return (const char *)(text->value_n + c->labels_n + c->annotations_n);
-}
-
-struct alert_pairs alert_text_labels(const struct alert_text *text)
-{
-    const struct content *c = &text->form->content;
-
-    return (struct alert_pairs){.name = names_of(c),
-                                .value = values_of(text),
-                                .name_n = c->name_n,
-                                .value_n = text->value_n,
-                                .n = c->labels_n,
-                                .names_bytes = c->label_names_bytes,
-                                .values_bytes = text->labels_bytes};
+    for (size_t i = 0; i < pattern.n; i++)
+        v[i] = (struct label){pattern.v[i].name, alert_unpack_label(&u, pattern.v[i].value)};
+    return (struct labels){.v = v, .n = pattern.n};
 }
 
 struct str alert_text_label(const struct alert_text *text, struct str name)
 {
-    const struct content *c = &text->form->content;
-    const char *known = names_of(c), *value = values_of(text);
+    struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
 
-    for (size_t i = 0; i < c->labels_n; i++) {
-        if (c->name_n[i] == name.n && memcmp(known, name.p, name.n) == 0)
-            return (struct str){.p = value, .n = text->value_n[i]};
-        known += c->name_n[i];
-        value += text->value_n[i];
+    LABELS_EACH (&text->form->pattern.labels, it) {
+        struct str value = alert_unpack_label(&u, it->value);
+
+        if (bytes_eq_str(it->name, name))
+            return value;
     }
     return STR_EMPTY;
 }
 
-struct alert_pairs alert_text_annotations(const struct alert_text *text)
-{
-    const struct content *c = &text->form->content;
-    const char *value = values_of(text) + text->labels_bytes;
+/* ---- JSON: straight from the pieces where nothing needs an escape, which is the rule ---- */
 
-    return (struct alert_pairs){.name = names_of(c) + c->label_names_bytes,
-                                .value = value,
-                                .name_n = c->name_n + c->labels_n,
-                                .value_n = text->value_n + c->labels_n,
-                                .n = c->annotations_n,
-                                .names_bytes = c->annotation_names_bytes,
-                                .values_bytes = (size_t)((const char *)text + text->bytes - value)};
+/* {"name":"value",…} */
+static size_t object_room(const struct alert_text *text, size_t pairs, size_t pattern_bytes)
+{
+    return pattern_bytes + text->n + pairs * (sizeof("\"\":\"\",") - 1) + 2;
 }
 
-bool alert_pairs_eq(struct alert_pairs p, struct labels l)
+static char *put_name(char *to, char before, struct str name)
 {
-    struct str name, value;
-
-    if (p.n != l.n)
-        return false;
-    LABELS_EACH (&l, it) {
-        if (!alert_pairs_next(&p, &name, &value) || !str_eq(name, it->name) ||
-            !str_eq(value, it->value))
-            return false;
-    }
-    return true;
-}
-
-struct labels alert_pairs_labels(struct alert_pairs p, struct arena *arena)
-{
-    size_t n = p.n;
-    struct label *v = ARENA_ARRAY(arena, struct label, n);
-
-    for (struct label *l = v; alert_pairs_next(&p, &l->name, &l->value);)
-        l++;
-    return (struct labels){.v = v, .n = n};
-}
-
-bool alert_pairs_plain(const struct alert_pairs *p)
-{
-    return json_plain((struct str){.p = p->name, .n = p->names_bytes}) &&
-           json_plain((struct str){.p = p->value, .n = p->values_bytes});
-}
-
-/* "name":"value", for each pair. */
-#define PAIR_EXTRA (sizeof("\"\":\"\",") - 1)
-
-static char *put_quoted(char *to, struct str s)
-{
+    *to++ = before;
     *to++ = '"';
-    to = put(to, s);
-    *to++ = '"';
-    return to;
+    return bytes_put(bytes_put(to, name), STR("\":\""));
 }
 
-static void add_plain(struct buf *b, struct alert_pairs p)
+static char *put_labels(char *to, struct alert_unpacker *u, struct labels pattern)
 {
-    size_t bytes = p.names_bytes + p.values_bytes + p.n * PAIR_EXTRA + 2;
-    struct str name, value;
-    bool first = true;
-    char *to;
-
-    buf_reserve(b, bytes);
-    assert(b->cap - b->n > bytes); /* what the table holds is far below a buffer's bound */
-    to = b->p + b->n;
-    *to++ = '{';
-    for (; alert_pairs_next(&p, &name, &value); first = false) {
-        if (!first)
-            *to++ = ',';
-        to = put_quoted(to, name);
-        *to++ = ':';
-        to = put_quoted(to, value);
+    for (size_t i = 0; i < pattern.n; i++) {
+        to = put_name(to, i == 0 ? '{' : ',', pattern.v[i].name);
+        to = bytes_put(to, alert_unpack_label(u, pattern.v[i].value));
+        *to++ = '"';
     }
-    *to++ = '}';
-    *to = '\0';
-    b->n = (size_t)(to - b->p);
+    return bytes_put(to, pattern.n > 0 ? STR("}") : STR("{}"));
 }
 
-void alert_pairs_add_json(struct buf *b, struct alert_pairs p, bool plain)
+static char *put_annotations(char *to, struct alert_unpacker *u, struct labels pattern)
+{
+    for (size_t i = 0; i < pattern.n; i++) {
+        to = put_name(to, i == 0 ? '{' : ',', pattern.v[i].name);
+        to = alert_unpack_to(u, pattern.v[i].value, to);
+        *to++ = '"';
+    }
+    return bytes_put(to, pattern.n > 0 ? STR("}") : STR("{}"));
+}
+
+static void add_escaped_labels(struct buf *b, struct alert_unpacker *u, struct labels pattern)
 {
     struct json_writer w = {.out = b};
-    struct str name, value;
 
-    if (plain) {
-        add_plain(b, p);
-        return;
-    }
     json_open_object(&w);
-    while (alert_pairs_next(&p, &name, &value)) {
-        json_key_str(&w, name);
-        json_add_str(&w, value);
+    LABELS_EACH (&pattern, it) {
+        json_key_str(&w, it->name);
+        json_add_str(&w, alert_unpack_label(u, it->value));
     }
     json_close_object(&w);
+}
+
+void alert_text_add_labels_json(struct buf *b, const struct alert_text *text)
+{
+    const struct alert_form *f = text->form;
+    struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
+
+    if (text->plain_labels)
+        buf_filled(b,
+                   put_labels(buf_room(b, object_room(text, f->pattern.labels.n, f->label_bytes)),
+                              &u, f->pattern.labels));
+    else
+        add_escaped_labels(b, &u, f->pattern.labels);
+}
+
+static struct str labels_json(const struct alert_text *text, struct alert_unpacker *u,
+                              struct arena *arena)
+{
+    const struct alert_form *f = text->form;
+    struct buf b = BUF_EMPTY;
+    char *to;
+
+    if (!text->plain_labels) {
+        add_escaped_labels(&b, u, f->pattern.labels);
+        return buf_take(&b, arena);
+    }
+    to = arena_alloc_raw(arena, object_room(text, f->pattern.labels.n, f->label_bytes));
+    return (struct str){to, (size_t)(put_labels(to, u, f->pattern.labels) - to)};
+}
+
+static struct str annotations_json(const struct alert_text *text, struct alert_unpacker *u,
+                                   struct arena *arena)
+{
+    struct labels pattern = text->form->pattern.annotations;
+    struct buf b = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+    size_t room = object_room(text, pattern.n, text->form->annotation_bytes);
+    char *to;
+
+    if (text->plain_annotations) {
+        to = arena_alloc_raw(arena, room);
+        return (struct str){to, (size_t)(put_annotations(to, u, pattern) - to)};
+    }
+    buf_reserve(&b, room);
+    json_open_object(&w);
+    LABELS_EACH (&pattern, it) {
+        json_key_str(&w, it->name);
+        json_add_str(&w, alert_unpack_text(u, it->value, arena));
+    }
+    json_close_object(&w);
+    return buf_take(&b, arena);
+}
+
+struct alert_json alert_text_json(const struct alert_text *text, struct arena *arena)
+{
+    const struct alert_form *f = text->form;
+    struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
+    struct alert_json json = {.labels = labels_json(text, &u, arena), .generator_url = STR_EMPTY};
+    struct buf b = BUF_EMPTY;
+    struct str url;
+
+    json.annotations = annotations_json(text, &u, arena);
+    url = alert_unpack_text(&u, f->pattern.generator_url, arena);
+    if (url.p == f->pattern.generator_url.p && f->url_json.n > 0) {
+        json.generator_url = f->url_json;
+    } else if (url.n > 0) {
+        buf_reserve(&b, 2 * url.n);
+        add_quoted(&b, url);
+        json.generator_url = buf_take(&b, arena);
+    }
+    return json;
 }

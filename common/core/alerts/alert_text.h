@@ -1,52 +1,62 @@
-/* The texts of an alert, packed. Alerts of one rule have the names of their labels and annotations
- * in common, and generatorURL: these lie once, in a form that is found by its content and counted.
- * What an alert has of its own is the values. */
+/* The texts of an alert. Alerts of one rule have the names of their labels and annotations in
+ * common, and most of their words: these lie once, in a form that is counted. An alert has what
+ * differs from it (alert_pack.h). */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/base/id_map.h"
+#include "common/core/alerts/alert_pack.h"
 
-struct alert_text;
-struct alert_form;
+struct alert_form {
+    struct alert_words pattern; /* the first alert's; long values are cut */
+    struct str url_json;        /* its generatorURL, in quotes; "" when it needs no escape */
+    size_t label_bytes, annotation_bytes; /* of the pattern's names and values */
+    bool plain_labels, plain_annotations; /* none of them needs an escape in JSON */
+    uint64_t ids[2];                      /* by which it is found; 0: none */
+    size_t refs, bytes;
+    struct {
+        uint64_t block; /* the last one that has it */
+        size_t number;  /* there */
+    } written;          /* the edge's */
+    struct label v[];   /* then the texts */
+};
+
+struct alert_text {
+    struct alert_form *form;
+    uint32_t n : 30;
+    bool plain_labels : 1, plain_annotations : 1;
+    char packed[];
+};
 
 struct alert_texts {
-    struct alert_form *forms;
-    struct buf wanted; /* the content of the form that is looked for */
-    size_t bytes;      /* of all texts and forms */
+    struct id_map forms;
+    struct alert_form *last; /* that was asked for; NULL: it is gone */
+    struct alert_packer packer;
+    size_t bytes; /* of all texts and forms */
 };
 
-void alert_texts_init(struct alert_texts *t);
 void alert_texts_clear(struct alert_texts *t); /* every text is gone */
 
-struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_input *in);
+struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_words *words);
 void alert_text_free(struct alert_texts *t, struct alert_text *text); /* NULL is fine */
-struct alert_text *alert_text_copy(const struct alert_text *text, struct arena *arena);
-struct str alert_text_generator(const struct alert_text *text);
-struct str alert_text_label(const struct alert_text *text, struct str name); /* "" when absent */
 
-/* Labels or annotations, read one after the other. */
-struct alert_pairs {
-    const char *name, *value;
-    const uint32_t *name_n, *value_n;
-    size_t n;                         /* pairs left */
-    size_t names_bytes, values_bytes; /* of all of them */
-};
-struct alert_pairs alert_text_labels(const struct alert_text *text);
-struct alert_pairs alert_text_annotations(const struct alert_text *text);
-
-static inline bool alert_pairs_next(struct alert_pairs *p, struct str *ret_name,
-                                    struct str *ret_value)
+static inline struct str alert_text_packed(const struct alert_text *text)
 {
-    if (p->n == 0)
-        return false;
-    p->n--;
-    *ret_name = (struct str){.p = p->name, .n = *p->name_n++};
-    *ret_value = (struct str){.p = p->value, .n = *p->value_n++};
-    p->name += ret_name->n;
-    p->value += ret_value->n;
-    return true;
+    return (struct str){.p = text->packed, .n = text->n};
 }
 
-bool alert_pairs_eq(struct alert_pairs p, struct labels l);
-struct labels alert_pairs_labels(struct alert_pairs p, struct arena *arena); /* texts are lent */
-bool alert_pairs_plain(const struct alert_pairs *p); /* no text needs an escape in JSON */
-void alert_pairs_add_json(struct buf *b, struct alert_pairs p, bool plain);
+enum alert_likeness { ALERT_OTHER_LABELS, ALERT_OTHER_WORDS, ALERT_SAME_WORDS };
+
+enum alert_likeness alert_text_compare(const struct alert_text *text,
+                                       const struct alert_words *words);
+
+/* Arrays lie in the arena; texts there too, or they are lent. */
+struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena);
+struct labels alert_text_labels(const struct alert_text *text, struct arena *arena);
+struct str alert_text_label(const struct alert_text *text, struct str name); /* "" when absent */
+
+/* JSON: two objects, and a text that is "" when there is none. They lie in the arena. */
+struct alert_json {
+    struct str labels, annotations, generator_url;
+};
+struct alert_json alert_text_json(const struct alert_text *text, struct arena *arena);
+void alert_text_add_labels_json(struct buf *b, const struct alert_text *text);

@@ -2,10 +2,9 @@
 
 #include "common/base/hash.h"
 #include "common/core/alerts/alert_blocks.h"
-#include "common/core/alerts/alert_index.h"
 #include "common/core/alerts/alert_limit.h"
+#include "common/core/alerts/alert_lookup.h"
 #include "common/core/alerts/alert_reading.h"
-#include "common/core/alerts/alert_text.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -22,8 +21,7 @@ struct alerts {
     size_t n, max, firing;
     struct alert_blocks blocks;
     struct alert_texts texts;
-    struct heap ends;
-    struct alert_index *pairs;
+    struct alert_lookup *lookup;
     struct alert_limit *limit; /* lent; NULL: none */
     uint64_t collisions, refused_full;
     uint64_t changes;
@@ -31,27 +29,33 @@ struct alerts {
 
 /* ---- texts ---- */
 
-struct alert alert_copy(const struct alert *a, struct arena *arena)
-{
-    struct alert ret = *a;
-
-    ret.text = alert_text_copy(a->text, arena);
-    return ret;
-}
-
 struct labels alert_labels(const struct alert *a, struct arena *arena)
 {
-    return alert_pairs_labels(alert_text_labels(a->text), arena);
+    return alert_text_labels(a->text, arena);
+}
+
+struct alert_words alert_words(const struct alert *a, struct arena *arena)
+{
+    return alert_text_words(a->text, arena);
+}
+
+struct alert_words alert_words_copy(const struct alert *a, struct arena *arena)
+{
+    struct alert_words words = alert_words(a, arena);
+
+    return (struct alert_words){.labels = labels_copy(arena, words.labels),
+                                .annotations = labels_copy(arena, words.annotations),
+                                .generator_url = arena_str(arena, words.generator_url)};
 }
 
 struct labels alert_annotations(const struct alert *a, struct arena *arena)
 {
-    return alert_pairs_labels(alert_text_annotations(a->text), arena);
+    return alert_words(a, arena).annotations;
 }
 
-struct str alert_generator_url(const struct alert *a)
+struct str alert_generator_url(const struct alert *a, struct arena *arena)
 {
-    return alert_text_generator(a->text);
+    return alert_words(a, arena).generator_url;
 }
 
 struct str alert_label(const struct alert *a, struct str name)
@@ -59,14 +63,14 @@ struct str alert_label(const struct alert *a, struct str name)
     return alert_text_label(a->text, name);
 }
 
-void alert_add_labels_json(struct buf *b, const struct alert *a)
+struct alert_json alert_json(const struct alert *a, struct arena *arena)
 {
-    alert_pairs_add_json(b, alert_text_labels(a->text), a->plain_labels);
+    return alert_text_json(a->text, arena);
 }
 
-void alert_add_annotations_json(struct buf *b, const struct alert *a)
+void alert_add_labels_json(struct buf *b, const struct alert *a)
 {
-    alert_pairs_add_json(b, alert_text_annotations(a->text), a->plain_annotations);
+    alert_text_add_labels_json(b, a->text);
 }
 
 uint64_t alert_xxh64(const struct alert *a, struct arena *arena)
@@ -88,20 +92,13 @@ static bool is_known(void *arg, uint64_t fp)
     return alerts_find(arg, fp) != NULL;
 }
 
-static uint64_t pair_hash(struct str name, struct str value)
-{
-    return xxh64(value.p, value.n, xxh64(name.p, name.n, 0));
-}
-
 struct alerts *alerts_new(size_t alerts_max)
 {
     struct alerts *t = xcalloc(1, sizeof(*t));
 
     t->max = alerts_max;
-    t->pairs = alert_index_new(is_known, t);
+    t->lookup = alert_lookup_new(&t->blocks, is_known, t);
     alert_blocks_init(&t->blocks);
-    alert_texts_init(&t->texts);
-    heap_init(&t->ends);
     set_buckets(t, BUCKETS_MIN);
     return t;
 }
@@ -117,7 +114,6 @@ void alerts_free(struct alerts *t)
 {
     if (t == NULL)
         return;
-    heap_clear(&t->ends); /* touches its nodes, which are the alerts */
     for (size_t i = 0; i < t->buckets; i++) {
         for (struct alert *a = t->bucket[i], *next; a != NULL; a = next) {
             next = a->next;
@@ -125,7 +121,7 @@ void alerts_free(struct alerts *t)
         }
     }
     free(t->bucket);
-    alert_index_free(t->pairs);
+    alert_lookup_free(t->lookup);
     alert_texts_clear(&t->texts);
     alert_blocks_clear(&t->blocks);
     free(t);
@@ -174,6 +170,27 @@ struct alert *alerts_find(const struct alerts *t, uint64_t fp)
     return a != NULL && a->fp == fp ? a : NULL;
 }
 
+/* Each loop waits for what the one before has asked for, but for all alerts at the same time. */
+void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        __builtin_prefetch(&t->bucket[v[i].fp >> t->shift]);
+    for (size_t i = 0; i < n; i++)
+        __builtin_prefetch(t->bucket[v[i].fp >> t->shift]);
+    for (size_t i = 0; i < n; i++) {
+        const struct alert *a = t->bucket[v[i].fp >> t->shift];
+
+        if (a != NULL && a->fp < v[i].fp)
+            __builtin_prefetch(a->next);
+    }
+    for (size_t i = 0; i < n; i++) {
+        const struct alert *a = alerts_find(t, v[i].fp);
+
+        if (a != NULL)
+            alert_prefetch(a);
+    }
+}
+
 struct alert *alerts_from(const struct alerts *t, uint64_t fp)
 {
     struct alert *a = *place_of(t, fp);
@@ -181,6 +198,22 @@ struct alert *alerts_from(const struct alerts *t, uint64_t fp)
     for (size_t i = (size_t)(fp >> t->shift) + 1; a == NULL && i < t->buckets; i++)
         a = t->bucket[i];
     return a;
+}
+
+size_t alerts_many_from(const struct alerts *t, uint64_t fp, const struct alert **ret, size_t n)
+{
+    const struct alert *a = *place_of(t, fp);
+    size_t found = 0;
+
+    for (size_t i = (size_t)(fp >> t->shift) + 1; found < n; a = t->bucket[i++]) {
+        for (; a != NULL && found < n; a = a->next)
+            ret[found++] = a;
+        if (i == t->buckets)
+            break;
+        if (i + 2 * n < t->buckets)
+            __builtin_prefetch(t->bucket[i + 2 * n]);
+    }
+    return found;
 }
 
 size_t alerts_next(const struct alerts *t, size_t *place, struct alert **ret, size_t n)
@@ -213,20 +246,15 @@ static struct alert *insert(struct alerts *t, uint64_t fp)
     return a;
 }
 
-static void index_pairs(struct alerts *t, const struct alert *a,
-                        void (*change)(struct alert_index *ix, uint64_t pair, uint64_t fp))
-{
-    struct alert_pairs p = alert_text_labels(a->text);
-    struct str name, value;
-
-    while (alert_pairs_next(&p, &name, &value))
-        change(t->pairs, pair_hash(name, value), a->fp);
-}
-
 bool alerts_with_label(const struct alerts *t, struct str name, struct str value,
                        const uint64_t **ret, size_t *ret_n)
 {
-    return alert_index_find(t->pairs, pair_hash(name, value), ret, ret_n);
+    return alert_lookup_find(t->lookup, name, value, ret, ret_n);
+}
+
+bool alerts_index_more(struct alerts *t)
+{
+    return alert_lookup_more(t->lookup);
 }
 
 void alerts_remove(struct alerts *t, struct alert *a)
@@ -236,30 +264,22 @@ void alerts_remove(struct alerts *t, struct alert *a)
     assert(*p == a);
     *p = a->next;
     t->n--;
-    index_pairs(t, a, alert_index_remove);
+    alert_lookup_change(t->lookup, a, false);
     if (a->firing) {
         t->firing--;
         alert_limit_count(t->limit, alert_label(a, STR("alertname")), false);
     }
-    heap_remove(&t->ends, &a->ends);
     alert_free(t, a);
 }
 
-static void set_text(struct alerts *t, struct alert *a, const struct alert_input *in)
+static void set_text(struct alerts *t, struct alert *a, const struct alert_words *words)
 {
-    struct alert_pairs labels, annotations;
     struct alert_text *old = a->text;
 
-    if (old != NULL && alert_pairs_eq(alert_text_annotations(old), in->annotations) &&
-        str_eq(alert_text_generator(old), in->generator_url))
-        return; /* labels never change */
     t->changes++;
-    a->text = alert_text_new(&t->texts, in);
+    a->text = alert_text_new(&t->texts, words);
+    a->text_logged = false;
     alert_text_free(&t->texts, old); /* last: they may have the form in common */
-    labels = alert_text_labels(a->text);
-    annotations = alert_text_annotations(a->text);
-    a->plain_labels = alert_pairs_plain(&labels);
-    a->plain_annotations = alert_pairs_plain(&annotations);
 }
 
 /* Alertmanager's rule: what overlaps with what is known is one firing, which began with the earlier
@@ -288,10 +308,7 @@ static void merge(const struct alert *old, const struct alert_input *in, bool en
 static void set_firing(struct alerts *t, struct alert *a, bool firing, int64_t until_mono_ms,
                        struct now now)
 {
-    if (firing)
-        heap_set(&t->ends, &a->ends, until_mono_ms);
-    else
-        heap_remove(&t->ends, &a->ends);
+    alert_blocks_set_end(&t->blocks, a, firing ? until_mono_ms : TIME_NEVER);
     if (firing == a->firing)
         return;
     t->changes++;
@@ -307,7 +324,7 @@ static void set_firing(struct alerts *t, struct alert *a, bool firing, int64_t u
 static void doubt(struct alerts *t, struct alert *a, const struct alert_input *in, int64_t left_ms,
                   struct now now)
 {
-    heap_set(&t->ends, &a->ends, min_i64(a->ends.at_ms, now.mono_ms + left_ms));
+    alert_blocks_set_end(&t->blocks, a, min_i64(a->until_mono_ms, now.mono_ms + left_ms));
     alert_note_said(a, in, now);
 }
 
@@ -318,10 +335,12 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     struct alert *a = alerts_find(t, fp);
     int64_t starts = in->starts_wall_ms, ends = in->ends_wall_ms, until;
     struct alert_reading reading;
+    const struct alert_words words = {in->labels, in->annotations, in->generator_url};
     bool known = a != NULL, was_firing;
+    enum alert_likeness like = known ? alert_text_compare(a->text, &words) : ALERT_OTHER_WORDS;
 
     assert(in->starts_wall_ms != WALL_ABSENT && in->starts_wall_ms <= in->ends_wall_ms);
-    if (known && !alert_pairs_eq(alert_text_labels(a->text), in->labels)) {
+    if (like == ALERT_OTHER_LABELS) {
         t->collisions++;
         return -EEXIST;
     }
@@ -341,9 +360,10 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     else
         a = insert(t, fp);
     was_firing = a->firing;
-    set_text(t, a, in);
+    if (like != ALERT_SAME_WORDS)
+        set_text(t, a, &words);
     if (!known) /* labels never change */
-        index_pairs(t, a, alert_index_add);
+        alert_lookup_change(t->lookup, a, true);
     a->moved = was_firing && a->ends_wall_ms != ends;
     a->steady = reading.steady;
     t->changes += a->starts_wall_ms != starts;
@@ -356,7 +376,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
         a->turned_mono_ms = now.mono_ms;
     until = now.mono_ms + reading.left_ms;
     if (was_firing && ends != in->ends_wall_ms) /* the later end stands */
-        until = max_i64(until, a->ends.at_ms);
+        until = max_i64(until, a->until_mono_ms);
     set_firing(t, a, reading.left_ms > 0, until, now);
     alert_note_said(a, in, now);
     *ret = a;
@@ -384,16 +404,16 @@ int alerts_restore(struct alerts *t, const struct alert_input *in, bool firing, 
 void alerts_prolong(struct alerts *t, struct alert *a, int64_t left_ms, struct now now)
 {
     assert(a->firing);
-    if (a->ends.at_ms >= now.mono_ms + left_ms)
+    if (a->until_mono_ms >= now.mono_ms + left_ms)
         return;
-    heap_set(&t->ends, &a->ends, now.mono_ms + left_ms);
+    alert_blocks_set_end(&t->blocks, a, now.mono_ms + left_ms);
     a->ends_wall_ms = max_i64(a->ends_wall_ms, now.wall_ms + left_ms);
 }
 
 void alerts_give_up(struct alerts *t, struct alert *a, struct now now)
 {
     assert(a->firing);
-    heap_set(&t->ends, &a->ends, now.mono_ms);
+    alert_blocks_set_end(&t->blocks, a, now.mono_ms);
     a->ends_wall_ms = clamp_i64(now.wall_ms, a->starts_wall_ms, a->ends_wall_ms);
 }
 
@@ -403,28 +423,26 @@ void alerts_clock_forward(struct alerts *t, struct now now)
         for (struct alert *a = t->bucket[i]; a != NULL; a = a->next) {
             int64_t left = max_i64(a->ends_wall_ms - now.wall_ms, ALERTS_DOUBTED_MS);
 
-            if (a->firing && a->repeated && !a->timeout && now.mono_ms + left < a->ends.at_ms)
-                heap_set(&t->ends, &a->ends, now.mono_ms + left);
+            if (a->firing && a->repeated && !a->timeout && now.mono_ms + left < a->until_mono_ms)
+                alert_blocks_set_end(&t->blocks, a, now.mono_ms + left);
         }
     }
 }
 
 struct alert *alerts_expire(struct alerts *t, struct now now)
 {
-    struct heap_node *first = heap_first(&t->ends);
-    struct alert *a;
+    struct alert *a = alert_blocks_first_end(&t->blocks, now.mono_ms);
 
-    if (first == NULL || first->at_ms > now.mono_ms)
+    if (a == NULL)
         return NULL;
-    a = CONTAINER_OF(first, struct alert, ends);
     set_firing(t, a, false, TIME_NEVER, now);
     a->version++;
     return a;
 }
 
-int64_t alerts_next_ms(const struct alerts *t)
+int64_t alerts_next_ms(struct alerts *t)
 {
-    return heap_next_ms(&t->ends);
+    return alert_blocks_next_end_ms(&t->blocks);
 }
 
 struct alerts_stats alerts_stats(const struct alerts *t)
@@ -433,7 +451,7 @@ struct alerts_stats alerts_stats(const struct alerts *t)
                                  .firing = t->firing,
                                  .max = t->max,
                                  .text_bytes = t->texts.bytes,
-                                 .index_bytes = alert_index_bytes(t->pairs),
+                                 .index_bytes = alert_lookup_bytes(t->lookup),
                                  .collisions = t->collisions,
                                  .refused_full = t->refused_full};
 }

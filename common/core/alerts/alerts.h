@@ -16,10 +16,9 @@
 #include "common/base/heap.h"
 #include "common/base/now.h"
 #include "common/base/time_text.h"
-#include "common/core/model/labels.h"
+#include "common/core/alerts/alert_text.h"
 
 struct group_alert; /* common/core/group/groups.h */
-struct alert_text;  /* labels, annotations and generatorURL, packed */
 
 #define ALERT_SOURCES 4 /* replicas that are told apart; of more, those who spoke last */
 
@@ -42,28 +41,40 @@ struct alert {
     uint8_t severity;                 /* the overviews': its rank + 1, 0: nobody has asked */
     bool silenced : 1, inhibited : 1; /* the overviews' */
     bool firing;                      /* reported as such */
-    uint8_t counted; /* as which state the groups count it, 0: not at all; the groups' */
-    uint32_t place;  /* alert_blocks.h's */
-    bool grouped;    /* in the groups of all its routes; the groups' */
-    bool forwarded;  /* edge: an episode is open at the forwarding side */
-    bool plain_labels : 1, plain_annotations : 1; /* none of the texts needs an escape in JSON */
-    bool timeout : 1;                             /* endsAt was synthesised from resolve_timeout */
-    bool steady : 1;                              /* its source moves endsAt on as time goes */
+    uint8_t counted;      /* as which state the groups count it, 0: not at all; the groups' */
+    uint32_t place;       /* alert_blocks.h's */
+    bool grouped;         /* in the groups of all its routes; the groups' */
+    bool forwarded;       /* edge: an episode is open at the forwarding side */
+    bool timeout : 1;     /* endsAt was synthesised from resolve_timeout */
+    bool steady : 1;      /* its source moves endsAt on as time goes */
     bool moved : 1;       /* the last put changed endsAt of a firing alert */
-    bool stored : 1;      /* edge: there is a row of it in the store, though perhaps an older one */
-    bool late : 1;        /* edge: its row is still to be written */
+    bool own_row : 1;     /* edge: there is a row of it in the store, though perhaps an older one */
+    bool logged : 1;      /* edge: the same of a record in the log of alerts */
+    bool text_logged : 1; /* edge: and its texts are there as they are now */
+    bool late : 1;        /* edge: its row or record is still to be written */
     bool repeated : 1;    /* edge: its source has moved endsAt since it fired */
     bool overdue : 1;     /* edge: its end has passed, but its source could not be heard */
     bool was_grouped : 1; /* edge: in a group before the reload under way */
     int64_t ends_wall_ms; /* as stated or synthesised */
-    int64_t updated_wall_ms;               /* receipt */
-    struct heap_node ends;                 /* mono deadline; in the heap while firing */
-    int64_t turned_mono_ms;                /* since when it fires, or has ended */
+    int64_t updated_wall_ms; /* receipt */
+    int64_t until_mono_ms;   /* when it ends; TIME_NEVER unless it fires. Set by alert_blocks.h */
+    int64_t turned_mono_ms;  /* since when it fires, or has ended */
     struct alert_said said[ALERT_SOURCES]; /* who spoke last first */
     uint32_t heard_s;                      /* mono: the last statement of any */
     uint32_t version;                      /* rises with every put */
     uint64_t forward_txn; /* edge: the transaction with its last forwarded transition */
 };
+
+/* All of it will be read soon, with its texts. */
+static inline void alert_prefetch(const struct alert *a)
+{
+    __builtin_prefetch(&a->until_mono_ms);
+    __builtin_prefetch(&a->forward_txn);
+    __builtin_prefetch(a->groups);
+    __builtin_prefetch(a->text);
+    __builtin_prefetch((const char *)a->text + 64);
+    __builtin_prefetch((const char *)a->text + 128);
+}
 
 enum alert_change {
     ALERT_NEW,       /* firing, not known before */
@@ -107,6 +118,9 @@ void alerts_free(struct alerts *t); /* no alert may be in a group any more */
 MUST_CHECK int alerts_put(struct alerts *t, const struct alert_input *in, struct now now,
                           struct alert **ret, enum alert_change *ret_change);
 
+/* Before many are put, or looked for: has the processor fetch what that will read, all at once. */
+void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n);
+
 /* What was known before a restart, of an alert that is not in the table: firing for left_ms more,
  * or resolved. Errors as alerts_put. */
 MUST_CHECK int alerts_restore(struct alerts *t, const struct alert_input *in, bool firing,
@@ -125,7 +139,7 @@ void alerts_clock_forward(struct alerts *t, struct now now);
 
 /* The next firing alert whose endsAt has passed, now resolved; NULL when there is none. */
 struct alert *alerts_expire(struct alerts *t, struct now now);
-int64_t alerts_next_ms(const struct alerts *t); /* mono; TIME_NEVER for none */
+int64_t alerts_next_ms(struct alerts *t); /* mono; TIME_NEVER for none */
 
 /* Removes it; it must be in no group. */
 void alerts_remove(struct alerts *t, struct alert *a);
@@ -134,15 +148,19 @@ struct alert *alerts_find(const struct alerts *t, uint64_t fp); /* NULL */
 /* The alert with the least fingerprint ≥ fp; NULL at the end. Listing goes on with fp + 1, whatever
  * has changed meanwhile. */
 struct alert *alerts_from(const struct alerts *t, uint64_t fp);
+/* The same of the next n, fewer at the end: faster than one by one. */
+size_t alerts_many_from(const struct alerts *t, uint64_t fp, const struct alert **ret, size_t n);
 /* All of them, mostly the newest first, n at a time, fewer at the end; *place is 0 at first. This
  * is much faster than by fingerprint. One that is there from the first call to the last is returned
  * once. */
 size_t alerts_next(const struct alerts *t, size_t *place, struct alert **ret, size_t n);
 /* The fingerprints of the alerts that have this label: in no order, some twice, some of others or
  * of alerts that are gone; lent until the next change. False when more than ALERT_INDEX_LIST_MAX
- * have it, or had. */
+ * have it, or had; and, but for alertname, from the first question for a name until
+ * alerts_index_more has filed all alerts under it. */
 bool alerts_with_label(const struct alerts *t, struct str name, struct str value,
                        const uint64_t **ret, size_t *ret_n);
+bool alerts_index_more(struct alerts *t); /* a slice of that work; true: more is left */
 bool alerts_has_room(const struct alerts *t, size_t more);
 
 struct alerts_stats {
@@ -155,18 +173,17 @@ struct alerts_stats {
 };
 struct alerts_stats alerts_stats(const struct alerts *t);
 
-/* Views of the packed texts: the array lies in the arena, the texts are lent by the alert until its
- * next change. */
-/* The alert as it is now, to be looked at after its next change: its texts lie in the arena. */
-struct alert alert_copy(const struct alert *a, struct arena *arena);
+/* Views of the packed texts: they lie in the arena, or are lent by the alert until its next change.
+ */
 struct labels alert_labels(const struct alert *a, struct arena *arena);
+struct alert_words alert_words(const struct alert *a, struct arena *arena);
+struct alert_words alert_words_copy(const struct alert *a, struct arena *arena); /* none is lent */
 struct labels alert_annotations(const struct alert *a, struct arena *arena);
-struct str alert_generator_url(const struct alert *a);
+struct str alert_generator_url(const struct alert *a, struct arena *arena);
 struct str alert_label(const struct alert *a,
                        struct str name); /* "" when absent; allocates nothing */
-/* Their JSON objects. */
+struct alert_json alert_json(const struct alert *a, struct arena *arena);
 void alert_add_labels_json(struct buf *b, const struct alert *a);
-void alert_add_annotations_json(struct buf *b, const struct alert *a);
 uint64_t alert_xxh64(const struct alert *a, struct arena *arena); /* the notification log's hash */
 
 uint64_t alerts_digest(const struct alerts *t);

@@ -26,67 +26,74 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
 
 /* ---- slices ---- */
 
-static const struct alert *next_listed(const struct api_v2 *api, struct api_listing *l)
-{
-    const struct alert *a = NULL;
+#define AT_ONCE 16 /* alerts are fetched from memory */
 
-    while (a == NULL && l->fps_at < l->fps_n)
-        a = alerts_find(api->alerts, l->fps[l->fps_at++]);
-    return a;
+static size_t next_listed(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
+{
+    size_t n = 0;
+
+    while (n < AT_ONCE && l->fps_at < l->fps_n) {
+        v[n] = alerts_find(api->alerts, l->fps[l->fps_at++]);
+        n += v[n] != NULL;
+    }
+    return n;
 }
 
-/* *ahead is what the call before has found already: its texts come while it is not needed yet. */
-static const struct alert *next_of_table(const struct api_v2 *api, struct api_listing *l,
-                                         const struct alert **ahead)
+static size_t next_of_table(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
 {
-    const struct alert *a = *ahead;
+    size_t n = l->ended ? 0 : alerts_many_from(api->alerts, l->next_fp, v, AT_ONCE);
 
-    *ahead = NULL;
-    if (a == NULL && !l->ended)
-        a = alerts_from(api->alerts, l->next_fp);
-    l->ended = a == NULL || a->fp == UINT64_MAX;
-    if (l->ended)
-        return a;
-    l->next_fp = a->fp + 1;
-    *ahead = alerts_from(api->alerts, l->next_fp);
-    if (*ahead != NULL)
-        __builtin_prefetch((*ahead)->text);
-    return a;
+    l->ended = n == 0 || v[n - 1]->fp == UINT64_MAX;
+    if (!l->ended)
+        l->next_fp = v[n - 1]->fp + 1;
+    return n;
 }
 
-static void list(struct api_listing *l, const struct alert *a, const struct alert_status *status,
-                 struct buf *b)
+/* Returns what it has cost. */
+static size_t list(struct api_v2 *api, struct api_listing *l, const struct alert *a, struct now now,
+                   struct buf *b)
 {
-    if (l->comma)
-        buf_add_char(b, ',');
-    l->comma = true;
-    api_add_alert(b, a, status, NULL, 0);
+    struct alert_status status;
+
+    arena_reset(api->scratch);
+    if (!api_filter_alert(&l->filter, a, api->scratch) || !receivers_pass(&l->filter, a))
+        return 1;
+    api->status(api->arg, a, now, api->scratch, &status);
+    if (api_filter_status(&l->filter, &status)) {
+        if (l->comma)
+            buf_add_char(b, ',');
+        l->comma = true;
+        api_add_alert(b, a, &status, NULL, 0, api->scratch);
+    }
+    return 1 + API_COST_STATUS;
+}
+
+/* The listing goes on with `a`, though it was fetched. */
+static void put_back(struct api_listing *l, const struct alert *a)
+{
+    l->next_fp = a->fp;
+    l->ended = false;
+    while (l->fps != NULL && l->fps[--l->fps_at] != a->fp)
+        continue;
 }
 
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
-    struct arena *scratch = arena_new(0);
-    const struct alert *a = NULL, *ahead = NULL;
-    struct alert_status status;
-    size_t cost = 0;
+    const struct alert *v[AT_ONCE];
+    size_t cost = 0, n;
 
-    if (l->filter.labels.n == 0)
-        buf_reserve(b, API_SLICE_BYTES + KIB(8));
-    while (b->n < API_SLICE_BYTES && cost < API_SLICE_COST_MAX) {
-        a = l->fps != NULL ? next_listed(api, l) : next_of_table(api, l, &ahead);
-        if (a == NULL)
-            break;
-        cost++;
-        if (api_filter_alert(&l->filter, a, scratch) && receivers_pass(&l->filter, a)) {
-            cost += API_COST_STATUS;
-            api->status(api->arg, a, now, scratch, &status);
-            if (api_filter_status(&l->filter, &status))
-                list(l, a, &status, b);
+    while ((n = l->fps != NULL ? next_listed(api, l, v) : next_of_table(api, l, v)) > 0) {
+        for (size_t i = 0; i < n; i++)
+            alert_prefetch(v[i]);
+        for (size_t i = 0; i < n; i++) {
+            if (b->n >= API_SLICE_BYTES || cost >= API_SLICE_COST_MAX) {
+                put_back(l, v[i]);
+                return false;
+            }
+            cost += list(api, l, v[i], now, b);
         }
-        arena_reset(scratch);
     }
-    arena_free(scratch);
-    return a == NULL;
+    return true;
 }
 
 void api_v2_get_alerts(struct api_v2 *api, const struct engine_request *r, enum matcher_mode mode,

@@ -6,16 +6,29 @@
 #include <stdlib.h>
 
 struct sorted {
+    struct str job, instance;
+    const struct alert *alert;
+    struct arena *arena; /* for its labels, when those two do not decide */
     struct labels labels;
-    uint64_t fp;
 };
+
+static struct labels labels_of(struct sorted *s)
+{
+    if (s->labels.n == 0)
+        s->labels = alert_labels(s->alert, s->arena);
+    return s->labels;
+}
 
 static int compare(const void *x, const void *y)
 {
-    const struct sorted *a = x, *b = y;
-    int c = labels_cmp_alert(a->labels, b->labels);
+    struct sorted *a = *(struct sorted *const *)x, *b = *(struct sorted *const *)y;
+    int c = labels_cmp_first(a->job, b->job);
 
-    return c != 0 ? c : a->fp < b->fp ? -1 : 1;
+    if (c == 0)
+        c = labels_cmp_first(a->instance, b->instance);
+    if (c == 0)
+        c = labels_cmp(labels_of(a), labels_of(b));
+    return c != 0 ? c : a->alert->fp < b->alert->fp ? -1 : 1;
 }
 
 static int compare_names(const void *x, const void *y)
@@ -46,40 +59,48 @@ static bool group_may_pass(const struct api_filter *f, const struct group *group
     return true;
 }
 
+static bool passes(const struct api_v2 *api, const struct api_filter *f, const struct alert *a,
+                   struct now now, size_t *cost)
+{
+    struct alert_status status;
+
+    *cost += 2;
+    arena_reset(api->scratch);
+    if (!api_filter_alert(f, a, api->scratch))
+        return false;
+    if (f->active && f->silenced && f->inhibited)
+        return true;
+    *cost += API_COST_STATUS;
+    api->status(api->arg, a, now, api->scratch, &status);
+    return api_filter_status(f, &status);
+}
+
 /* The group's alerts that pass, into l->fps; true when there is one. */
 static bool choose(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                    struct now now, size_t *cost)
 {
-    const struct api_filter *f = &l->filter;
-    struct arena *scratch = arena_new(0), *kept = arena_new(0);
-    struct sorted *v = ARENA_ARRAY(kept, struct sorted, group_size(group));
-    bool any_state = f->active && f->silenced && f->inhibited;
-    struct alert_status status;
+    struct sorted *all = ARENA_ARRAY(l->group_arena, struct sorted, group_size(group));
+    struct sorted **v = ARENA_ARRAY(l->group_arena, struct sorted *, group_size(group));
     size_t n = 0;
 
     for (const struct group_alert *m = group_alerts(group); m != NULL; m = TAILQ_NEXT(m, link)) {
-        bool pass = api_filter_alert(f, m->alert, scratch);
-
-        if (pass && !any_state) {
-            api->status(api->arg, m->alert, now, scratch, &status);
-            pass = api_filter_status(f, &status);
-            *cost += API_COST_STATUS;
-        }
-        if (pass)
-            v[n++] = (struct sorted){.labels = alert_labels(m->alert, kept), .fp = m->alert->fp};
-        arena_reset(scratch);
-        *cost += 2;
+        alert_prefetch(m->alert);
+        if (passes(api, &l->filter, m->alert, now, cost))
+            all[n++] = (struct sorted){.alert = m->alert, .arena = l->group_arena};
+    }
+    for (size_t i = 0; i < n; i++) {
+        all[i].job = n > 1 ? alert_label(all[i].alert, STR("job")) : STR_EMPTY;
+        all[i].instance = n > 1 ? alert_label(all[i].alert, STR("instance")) : STR_EMPTY;
+        v[i] = &all[i];
     }
     if (n > 1)
-        qsort(v, n, sizeof(*v), compare);
-    free(l->fps);
-    l->fps = xcalloc(n + 1, sizeof(*l->fps));
+        qsort((void *)v, n, sizeof(struct sorted *), compare);
+    l->fps = xrealloc(l->fps, n + 1, sizeof(*l->fps));
     for (size_t i = 0; i < n; i++)
-        l->fps[i] = v[i].fp;
+        l->fps[i] = v[i]->alert->fp;
     l->fps_n = n;
     l->fps_at = 0;
-    arena_free(scratch);
-    arena_free(kept);
+    arena_reset(l->group_arena);
     return n > 0;
 }
 
@@ -104,7 +125,7 @@ static size_t receivers_of(const struct api_filter *f, const struct alert *a, st
 static void add_one(const struct api_v2 *api, struct api_listing *l, const struct alert *a,
                     struct str_list muted_by, struct now now, struct buf *b)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch = api->scratch;
     struct alert_status status;
     struct str *receivers;
     size_t n = receivers_of(&l->filter, a, scratch, &receivers);
@@ -116,8 +137,8 @@ static void add_one(const struct api_v2 *api, struct api_listing *l, const struc
     if (l->element_comma)
         buf_add_char(b, ',');
     l->element_comma = true;
-    api_add_alert(b, a, &status, receivers, n);
-    arena_free(scratch);
+    api_add_alert(b, a, &status, receivers, n, scratch);
+    arena_reset(scratch);
 }
 
 /* Alerts of the group that the listing is in; true when it is complete. */
@@ -135,22 +156,20 @@ static bool fill_group(const struct api_v2 *api, struct api_listing *l, const st
     return l->fps_at == l->fps_n;
 }
 
+/* group NULL: it has gone since the slice before. */
 static void close_group(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                         struct now now, struct buf *b, size_t *cost)
 {
-    struct arena *scratch = arena_new(0);
-
     buf_add_str(b, STR("],\"labels\":"));
-    api_add_labels(b, l->place.labels);
+    api_add_labels(b, group != NULL ? group_labels(group) : l->place.labels);
     buf_add_str(b, STR(",\"receiver\":{\"name\":"));
-    api_add_quoted(b, l->place.receiver);
+    api_add_quoted(b, group != NULL ? group_route(group)->receiver->name : l->place.receiver);
     buf_add_str(b, STR("},\"routeLabels\":"));
     if (group != NULL)
-        api_add_route_labels(api, b, group, scratch, now, cost);
+        api_add_route_labels(api, b, group, api->scratch, now, cost);
     else
         buf_add_str(b, STR("{}"));
     buf_add_char(b, '}');
-    arena_free(scratch);
 }
 
 /* The groups of the alerts that the filter can leave, when these are few. */
@@ -160,6 +179,8 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
     uint64_t *fps = api_candidates(api, &l->filter, &fps_n);
     struct alert *a;
 
+    l->place_arena = arena_new(512);
+    l->group_arena = arena_new(0);
     if (fps == NULL)
         return;
     for (size_t i = 0; i < fps_n; i++) {
@@ -191,49 +212,47 @@ static bool is_wanted(const struct api_listing *l, const struct group *group)
            bsearch(&serial, l->serials, l->serials_n, sizeof(*l->serials), compare_serials) != NULL;
 }
 
-/* Goes to the next group and into it when something of it is to be listed; NULL at the end. */
-static const struct group *step(const struct api_v2 *api, struct api_listing *l, struct now now,
-                                size_t *cost)
+/* Into the group, when something of it is to be listed. */
+static void enter(const struct api_v2 *api, struct api_listing *l, const struct group *group,
+                  struct now now, struct buf *b, size_t *cost)
 {
-    const struct group *group = groups_behind(api->groups, l->placed ? &l->place : NULL);
-
-    while (group != NULL && !is_wanted(l, group) && *cost < API_SLICE_COST_MAX) {
-        group = group_next(group);
-        *cost += 2;
-    }
-    if (group == NULL)
-        return NULL;
-    arena_free(l->place_arena);
-    l->place_arena = arena_new(512);
-    l->place = group_place(group, l->place_arena);
-    l->placed = true;
-    *cost += 5;
-    l->inside = is_wanted(l, group) && group_may_pass(&l->filter, group) &&
-                choose(api, l, group, now, cost);
-    return group;
+    *cost += 2;
+    if (!is_wanted(l, group))
+        return;
+    *cost += 3;
+    l->inside = group_may_pass(&l->filter, group) && choose(api, l, group, now, cost);
+    if (!l->inside)
+        return;
+    buf_add_str(b, l->comma ? STR(",{\"alerts\":[") : STR("{\"alerts\":["));
+    l->comma = true;
+    l->element_comma = false;
 }
 
+/* The place is looked for once a slice: within one, nothing changes. */
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
+    const struct group *group = l->inside ? groups_at(api->groups, &l->place) : NULL;
+    const struct group *next = groups_behind(api->groups, l->placed ? &l->place : NULL);
     size_t cost = 0;
 
     while (b->n < API_SLICE_BYTES && cost < API_SLICE_COST_MAX) {
-        const struct group *group;
-
+        if (!l->inside && next == NULL)
+            return true;
         if (!l->inside) {
-            if (step(api, l, now, &cost) == NULL)
-                return true;
-            if (!l->inside)
-                continue;
-            buf_add_str(b, l->comma ? STR(",{\"alerts\":[") : STR("{\"alerts\":["));
-            l->comma = true;
-            l->element_comma = false;
-        }
-        group = groups_at(api->groups, &l->place);
-        if (fill_group(api, l, group, now, b, &cost)) {
+            group = next;
+            next = group_next(group);
+            if (next != NULL)
+                group_prefetch(next);
+            enter(api, l, group, now, b, &cost);
+        } else if (fill_group(api, l, group, now, b, &cost)) {
             close_group(api, l, group, now, b, &cost);
             l->inside = false;
         }
+    }
+    if (group != NULL) {
+        arena_reset(l->place_arena);
+        l->place = group_place(group, l->place_arena);
+        l->placed = true;
     }
     return false;
 }

@@ -129,6 +129,11 @@ static void add_quoted_list(struct buf *b, struct str head, const struct str *v,
 
 static void add_status(struct buf *b, const struct alert_status *s)
 {
+    if (!s->suppressed && s->inhibited_by_n + s->muted_by_n + s->silenced_by_n == 0) {
+        buf_add_str(b, STR("\"status\":{\"inhibitedBy\":[],\"mutedBy\":[],\"silencedBy\":[],"
+                           "\"state\":\"active\"}"));
+        return;
+    }
     add_quoted_list(b, STR("\"status\":{\"inhibitedBy\":["), s->inhibited_by, s->inhibited_by_n);
     add_quoted_list(b, STR("],\"mutedBy\":["), s->muted_by, s->muted_by_n);
     add_quoted_list(b, STR("],\"silencedBy\":["), s->silenced_by, s->silenced_by_n);
@@ -145,12 +150,12 @@ static void add_receiver(struct buf *b, struct str name, bool last)
 
 /* Keys in Alertmanager's order. By hand, since a listing may have a million of them. */
 void api_add_alert(struct buf *b, const struct alert *a, const struct alert_status *status,
-                   const struct str *receivers, size_t receivers_n)
+                   const struct str *receivers, size_t receivers_n, struct arena *scratch)
 {
-    struct str url = alert_generator_url(a);
+    struct alert_json json = alert_json(a, scratch);
 
     buf_add_str(b, STR("{\"annotations\":"));
-    alert_add_annotations_json(b, a);
+    buf_add_str(b, json.annotations);
     buf_add_str(b, STR(",\"endsAt\":\""));
     time_add_rfc3339_ms(b, a->ends_wall_ms);
     buf_add_str(b, STR("\",\"fingerprint\":\""));
@@ -169,12 +174,12 @@ void api_add_alert(struct buf *b, const struct alert *a, const struct alert_stat
     buf_add_str(b, STR(",\"updatedAt\":\""));
     time_add_rfc3339_ms(b, a->updated_wall_ms);
     buf_add_char(b, '"');
-    if (url.n > 0) {
+    if (json.generator_url.n > 0) {
         buf_add_str(b, STR(",\"generatorURL\":"));
-        api_add_quoted(b, url);
+        buf_add_str(b, json.generator_url);
     }
     buf_add_str(b, STR(",\"labels\":"));
-    alert_add_labels_json(b, a);
+    buf_add_str(b, json.labels);
     buf_add_char(b, '}');
 }
 
@@ -197,6 +202,8 @@ struct api_v2 *api_v2_new(const struct alerts *alerts, const struct groups *grou
     api->external_url = external_url;
     api->status = status != NULL ? status : always_active;
     api->arg = arg;
+    api->scratch = arena_new(0);
+    buf_init(&api->slice, 0);
     return api;
 }
 
@@ -211,6 +218,7 @@ static void listing_free(struct api_listing *l)
 {
     api_filter_clear(&l->filter);
     arena_free(l->place_arena);
+    arena_free(l->group_arena);
     free(l->fps);
     free(l->serials);
     free(l);
@@ -227,6 +235,8 @@ void api_v2_free(struct api_v2 *api)
         HASH_DELETE(hh, api->by_request, l);
         listing_free(l);
     }
+    arena_free(api->scratch);
+    buf_clear(&api->slice);
     free(api);
 }
 
@@ -234,14 +244,20 @@ void api_v2_free(struct api_v2 *api)
 static struct str slice(struct api_v2 *api, struct api_listing *l, bool first, struct now now,
                         struct arena *a, bool *ret_done)
 {
-    struct buf b = BUF_EMPTY;
+    struct buf *b = &api->slice;
+    struct str text;
 
+    buf_reset(b);
     if (first)
-        buf_add_char(&b, '[');
-    *ret_done = l->fill(api, l, now, &b);
+        buf_add_char(b, '[');
+    *ret_done = l->fill(api, l, now, b);
+    arena_reset(api->scratch);
     if (*ret_done)
-        buf_add_str(&b, STR("]\n"));
-    return buf_take(&b, a);
+        buf_add_str(b, STR("]\n"));
+    text = arena_str(a, buf_str(b));
+    if (b->cap > 2 * API_SLICE_BYTES)
+        buf_clear(b);
+    return text;
 }
 
 static void too_many(const struct engine_request *r, struct out *out)

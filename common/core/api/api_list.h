@@ -36,7 +36,7 @@ bool api_filter_labels(const struct matchers *m, struct labels l);
 
 /* One element. receivers NULL: those of the alert's groups, in route order. */
 void api_add_alert(struct buf *b, const struct alert *a, const struct alert_status *status,
-                   const struct str *receivers, size_t receivers_n);
+                   const struct str *receivers, size_t receivers_n, struct arena *scratch);
 void api_add_quoted(struct buf *b, struct str s);
 void api_add_labels(struct buf *b, struct labels l); /* an object */
 
@@ -56,10 +56,10 @@ struct api_listing {
     size_t fps_n, fps_at;
 
     /* groups */
-    struct arena *place_arena;
-    struct group_place place; /* of the group being listed, or of the last one */
-    bool placed;              /* there is such a group */
-    uint64_t *serials;        /* NULL: all groups; else only these, sorted; owned */
+    struct arena *place_arena, *group_arena; /* the latter: for sorting its alerts */
+    struct group_place place;                /* of the group being listed, or of the last one */
+    bool placed;                             /* there is such a group */
+    uint64_t *serials;                       /* NULL: all groups; else only these, sorted; owned */
     size_t serials_n;
     bool element_comma; /* before its next alert */
     bool inside;        /* its alerts go on: fps and fps_at */
@@ -74,6 +74,8 @@ struct api_v2 {
     struct template_zones zones;
     void *arg;
     struct api_listing *by_request;
+    struct arena *scratch; /* for one element */
+    struct buf slice;      /* being written */
 };
 
 /* The fingerprints of all alerts that the filter's equalities can leave, sorted; to be freed. NULL:

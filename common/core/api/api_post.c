@@ -117,6 +117,19 @@ static struct str keep(struct reader *r, struct str key)
     return key.p == r->json.text.p ? arena_str(r->a, key) : key;
 }
 
+static void decode_plain_pairs(struct reader *r)
+{
+    size_t n;
+
+    _Static_assert(sizeof(struct label) == 2 * sizeof(struct str), "a name and a value");
+    do {
+        r->labels.v = vec_grow(r->labels.v, r->labels.n, &r->labels.cap, sizeof(*r->labels.v));
+        n = json_reader_plain_pairs(&r->json, (struct str *)(void *)(r->labels.v + r->labels.n),
+                                    r->labels.cap - r->labels.n);
+        r->labels.n += n;
+    } while (r->labels.n == r->labels.cap);
+}
+
 static int decode_map(struct reader *r, const char *name, struct label **ret, size_t *ret_n,
                       bool *ret_there)
 {
@@ -133,7 +146,8 @@ static int decode_map(struct reader *r, const char *name, struct label **ret, si
         return 0;
     }
     r->labels.n = 0;
-    for (json_reader_open(&r->json); json_reader_key(&r->json, &key);) {
+    json_reader_open(&r->json);
+    while (decode_plain_pairs(r), json_reader_key(&r->json, &key)) {
         struct label *l = VEC_PUSH(&r->labels);
 
         l->name = keep(r, key);
@@ -147,19 +161,24 @@ static int decode_map(struct reader *r, const char *name, struct label **ret, si
     return result;
 }
 
+static inline bool is_key(struct str key, struct str name)
+{
+    return key.n == name.n && (bytes_eq(key.p, name.p, name.n) || str_eq_nocase(key, name));
+}
+
 static int decode_member(struct reader *r, struct str key, struct posted *p)
 {
     bool there;
 
-    if (str_eq_nocase(key, STR("labels")))
+    if (is_key(key, STR("labels")))
         return decode_map(r, "labels", &p->labels, &p->labels_n, &p->has_labels);
-    if (str_eq_nocase(key, STR("annotations")))
+    if (is_key(key, STR("annotations")))
         return decode_map(r, "annotations", &p->annotations, &p->annotations_n, &there);
-    if (str_eq_nocase(key, STR("startsAt")))
+    if (is_key(key, STR("startsAt")))
         return decode_time(r, "startsAt", &p->starts_wall_ms);
-    if (str_eq_nocase(key, STR("endsAt")))
+    if (is_key(key, STR("endsAt")))
         return decode_time(r, "endsAt", &p->ends_wall_ms);
-    if (str_eq_nocase(key, STR("generatorURL")))
+    if (is_key(key, STR("generatorURL")))
         return decode_text(r, "generatorURL", &p->generator_url);
     json_reader_skip(&r->json);
     return 0;
@@ -375,12 +394,30 @@ static struct alert_input to_input(struct posted *p, int64_t resolve_timeout_ms,
     return in;
 }
 
+static void fingerprint_all(struct alert_input *v, size_t n)
+{
+    size_t i = 0;
+
+    for (; n - i >= LABELS_AT_ONCE; i += LABELS_AT_ONCE) {
+        struct labels l[LABELS_AT_ONCE];
+        uint64_t fps[LABELS_AT_ONCE];
+
+        for (size_t k = 0; k < LABELS_AT_ONCE; k++)
+            l[k] = v[i + k].labels;
+        labels_fingerprints(l, fps);
+        for (size_t k = 0; k < LABELS_AT_ONCE; k++)
+            v[i + k].fp = fps[k];
+    }
+    for (; i < n; i++)
+        v[i].fp = labels_fingerprint(v[i].labels);
+}
+
 static void apply_rules(struct posted *v, size_t n, const struct api_post_rules *rules,
                         struct now now, struct arena *a, struct api_post *ret)
 {
     struct buf errors CLEARED = BUF_UP_TO(MIB(1));
 
-    ret->v = ARENA_ARRAY(a, struct alert_input, n);
+    ret->v = arena_alloc_raw(a, n * sizeof(*ret->v));
     for (size_t i = 0; i < n; i++) {
         struct alert_input in;
         size_t before = errors.n;
@@ -390,7 +427,6 @@ static void apply_rules(struct posted *v, size_t n, const struct api_post_rules 
             continue;
         in = to_input(&v[i], rules->resolve_timeout_ms, now);
         fits = api_cut(&in, a, &cut);
-        in.fp = labels_fingerprint(in.labels);
         ret->cut += cut;
         if (in.ends_wall_ms > now.wall_ms)
             ret->received_firing++;
@@ -406,6 +442,7 @@ static void apply_rules(struct posted *v, size_t n, const struct api_post_rules 
         }
     }
     ret->errors = arena_str(a, buf_str(&errors));
+    fingerprint_all(ret->v, ret->n);
 }
 
 int api_post_parse(const struct engine_request *r, const struct api_post_rules *rules,

@@ -30,7 +30,7 @@ static struct notice notice_of(const struct api_v2 *api, const struct group *gro
                                   .starts_wall_ms = alert->starts_wall_ms,
                                   .ends_wall_ms = alert->firing ? WALL_ABSENT : alert->ends_wall_ms,
                                   .resolved = !alert->firing,
-                                  .generator_url = alert_generator_url(alert),
+                                  .generator_url = alert_generator_url(alert, a),
                                   .fp = alert->fp};
         resolved = resolved && !alert->firing;
     }

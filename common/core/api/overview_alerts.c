@@ -283,20 +283,22 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now, stru
     const struct overview_alerts *s = arg;
     const struct alert *a = alerts_find(s->api->alerts, ref.v[0]);
     struct alert_status status;
+    struct alert_words words;
     struct arena *scratch;
 
     if (a == NULL || !a->firing)
         return false;
     scratch = arena_new(0);
+    words = alert_words(a, scratch);
     s->api->status(s->api->arg, a, now, scratch, &status);
     json_open_object(w);
     json_key(w, "fingerprint");
     json_add_hex(w, a->fp);
     json_put_time(w, "starts_at", a->starts_wall_ms);
-    labels_put_json(w, "labels", alert_labels(a, scratch));
-    overview_put_annotations(w, alert_annotations(a, scratch));
-    if (alert_generator_url(a).n > 0 && alert_generator_url(a).n <= OVERVIEW_TEXT_MAX)
-        json_put_str(w, "generator_url", alert_generator_url(a));
+    labels_put_json(w, "labels", words.labels);
+    overview_put_annotations(w, words.annotations);
+    if (words.generator_url.n > 0 && words.generator_url.n <= OVERVIEW_TEXT_MAX)
+        json_put_str(w, "generator_url", words.generator_url);
     put_silences(s, &status, w);
     put_inhibitors(s, &status, w);
     put_muted(a, w);

@@ -44,7 +44,8 @@ void group_forget(struct groups *g, struct group *group)
 
 void groups_touch_all(struct groups *g)
 {
-    for (struct group *group = g->by_id; group != NULL; group = group->hh.next) {
+    for (struct group *group = TAILQ_FIRST(&g->all); group != NULL;
+         group = TAILQ_NEXT(group, link)) {
         if (!group->flushing)
             group_touch(g, group);
     }

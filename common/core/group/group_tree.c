@@ -114,10 +114,11 @@ static void retime(struct groups *g, struct group *group, const struct route *tw
 void groups_retarget(struct groups *g, const struct route *root, struct now now,
                      void (*on_drop)(struct group *group, void *arg), void *arg)
 {
-    struct group *group, *next, *kept = NULL;
+    struct group *group, *next;
 
     groups_follow(g, root);
-    HASH_ITER (hh, g->by_id, group, next) {
+    id_map_clear(&g->by_id); /* routes have other indexes */
+    TAILQ_FOREACH_SAFE (group, &g->all, link, next) {
         const struct route *twin = route_at(g, group->place);
         bool there = twin != NULL && str_eq(twin->key, group->route->key);
         bool same = there && groups_route_hash(twin) == groups_route_hash(group->route);
@@ -129,12 +130,10 @@ void groups_retarget(struct groups *g, const struct route *root, struct now now,
         }
         if (!same)
             retime(g, group, twin, now);
-        HASH_DELETE(hh, g->by_id, group);
         group->route = twin;
         group->id.route_index = twin->index;
-        HASH_ADD(hh, kept, id, sizeof(group->id), group);
+        groups_file(g, group);
     }
-    g->by_id = kept;
 }
 
 int groups_regroup(struct groups *g, const struct route *root, struct alert *a,

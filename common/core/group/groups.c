@@ -12,6 +12,7 @@ struct groups *groups_new(size_t groups_max)
     g->max = groups_max;
     heap_init(&g->timers);
     groups_order_init(g);
+    TAILQ_INIT(&g->all);
     TAILQ_INIT(&g->dirty);
     return g;
 }
@@ -22,29 +23,49 @@ void groups_set_late(struct groups *g, groups_late delay, void *arg)
     g->late_arg = arg;
 }
 
+static uint64_t id_hash(const struct group_id *id)
+{
+    return hash_mix(id->route_index, id->labels_fp);
+}
+
 static struct group *group_find(const struct groups *g, const struct group_id *id)
 {
-    struct group *found;
+    uint64_t hash = id_hash(id);
 
-    HASH_FIND(hh, g->by_id, id, sizeof(*id), found);
-    return found;
+    for (struct id_slot *s = NULL; (s = id_map_next(&g->by_id, hash, s)) != NULL;) {
+        struct group *group = (struct group *)(uintptr_t)s->value;
+
+        if (group->id.route_index == id->route_index && group->id.labels_fp == id->labels_fp)
+            return group;
+    }
+    return NULL;
+}
+
+void groups_file(struct groups *g, struct group *group)
+{
+    id_map_add(&g->by_id, id_hash(&group->id), (uintptr_t)group);
 }
 
 static struct group *group_new(struct groups *g, const struct route *r, struct labels labels,
                                const struct group_id *id)
 {
-    struct group *group = xcalloc(1, sizeof(*group));
+    size_t labels_bytes = labels_copy_bytes(labels);
     struct buf key CLEARED = BUF_EMPTY;
+    struct group *group;
+    char *texts;
 
-    group->id = *id;
-    group->route = r;
-    group->place = g->place_of[r->index];
-    group->arena = arena_new(256);
-    group->labels = labels_copy(group->arena, labels);
+    buf_reserve(&key, 256);
     route_add_group_key(&key, r, labels);
-    group->key = arena_str(group->arena, buf_str(&key));
+    group = xmalloc(sizeof(*group) + labels_bytes + key.n + 1);
+    texts = (char *)(group + 1);
+    *group = (struct group){.id = *id,
+                            .route = r,
+                            .place = g->place_of[r->index],
+                            .labels = labels_copy_to(texts, labels),
+                            .key = {memcpy(texts + labels_bytes, key.p, key.n + 1), key.n}};
     TAILQ_INIT(&group->alerts);
-    HASH_ADD(hh, g->by_id, id, sizeof(group->id), group);
+    TAILQ_INSERT_TAIL(&g->all, group, link);
+    groups_file(g, group);
     group_order_add(g, group);
     g->n++;
     return group;
@@ -53,13 +74,13 @@ static struct group *group_new(struct groups *g, const struct route *r, struct l
 void groups_free_group(struct groups *g, struct group *group)
 {
     assert(group->n == 0);
-    HASH_DELETE(hh, g->by_id, group);
+    id_map_drop(&g->by_id, id_hash(&group->id), (uintptr_t)group);
+    TAILQ_REMOVE(&g->all, group, link);
     group_order_remove(g, group);
     heap_remove(&g->timers, &group->timer);
     group_forget(g, group);
     free(group->flush.v);
     free(group->muted_by.v);
-    arena_free(group->arena);
     free(group);
     g->n--;
 }
@@ -81,9 +102,8 @@ static void member_add(const struct groups *g, struct group *group, struct alert
 
     while (*tail != NULL && (*tail)->group->route->index < group->route->index)
         tail = &(*tail)->next;
-    m = xcalloc(1, sizeof(*m));
-    m->alert = a;
-    m->group = group;
+    m = xmalloc(sizeof(*m));
+    *m = (struct group_alert){.alert = a, .group = group};
     if (!a->firing)
         m->told = UINT32_MAX; /* its source repeats that it has ended */
     else if (!g->started)
@@ -156,8 +176,9 @@ void groups_free(struct groups *g)
 
     if (g == NULL)
         return;
-    HASH_ITER (hh, g->by_id, group, next)
+    TAILQ_FOREACH_SAFE (group, &g->all, link, next)
         groups_drop(g, group);
+    id_map_clear(&g->by_id);
     heap_clear(&g->timers);
     groups_rows_clear(g);
     free(g->places);
@@ -242,7 +263,8 @@ int groups_insert(struct groups *g, const struct route *root, struct alert *a, s
     struct labels labels;
 
     if (a->grouped) { /* labels never change, so neither do the routes */
-        count_alert(g, a);
+        if (a->firing != (a->counted != 0))
+            count_alert(g, a);
         return 0;
     }
     if (g->root != root)
@@ -373,7 +395,8 @@ void group_hasten_within(struct groups *g, struct group *group, int64_t delay_ms
 
 void groups_hasten(struct groups *g, groups_settings settings, void *arg, struct now now)
 {
-    for (struct group *group = g->by_id; group != NULL; group = group->hh.next) {
+    for (struct group *group = TAILQ_FIRST(&g->all); group != NULL;
+         group = TAILQ_NEXT(group, link)) {
         if (!group->flushing && group->refused_by != 0 && group->refused_by != settings(group, arg))
             group_hasten(g, group, 0, now);
     }
@@ -474,7 +497,7 @@ uint64_t groups_digest(const struct groups *g)
     const struct group *group;
     uint64_t sum = 0;
 
-    for (group = g->by_id; group != NULL; group = group->hh.next) {
+    for (group = TAILQ_FIRST(&g->all); group != NULL; group = TAILQ_NEXT(group, link)) {
         uint64_t h = hash_mix(group->id.labels_fp, group->id.route_index);
 
         h = hash_mix(h, group->n);

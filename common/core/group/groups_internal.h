@@ -7,7 +7,7 @@
 #include "common/base/vec.h"
 #include "common/core/group/groups.h"
 
-struct group_id { /* no padding: it is hashed as bytes */
+struct group_id {
     uint64_t route_index;
     uint64_t labels_fp;
 };
@@ -21,19 +21,19 @@ struct group_row_id {
 #define COUNTED_STATES (GROUP_ALERT_SUPPRESSED + 2)
 
 struct group {
-    UT_hash_handle hh;
+    /* What an alert that joins it needs stands together. */
     struct group_id id;
-    struct skip_node sorted;
-    /* What lists ask of every alert's groups stands together. */
-    uint64_t serial; /* rises with every group that is made */
-    const struct route *route;
-    struct str_list muted_by; /* one block */
-    struct labels labels;
-    struct arena *arena; /* labels and key */
-    struct str key;
     TAILQ_HEAD(, group_alert) alerts;
     size_t n;
     size_t states[COUNTED_STATES]; /* firing alerts, by group_alert->counted */
+    /* So does what lists ask of every alert's groups. */
+    const struct route *route;
+    uint64_t serial;          /* rises with every group that is made */
+    struct str_list muted_by; /* one block */
+    struct labels labels;     /* they lie behind the group, as does its key */
+    struct str key;
+    struct skip_node sorted;
+    TAILQ_ENTRY(group) link;
     struct heap_node timer;
     bool flushing; /* `flush` is under way */
     bool due;      /* the timer ran out meanwhile, at due_at */
@@ -65,7 +65,8 @@ struct group_timer {
 };
 
 struct groups {
-    struct group *by_id;
+    TAILQ_HEAD(, group) all; /* the oldest first */
+    struct id_map by_id;
     struct skip sorted;
     uint64_t serial; /* the last one given */
     struct heap timers;
@@ -88,6 +89,7 @@ struct groups {
     void *late_arg;
 };
 
+void groups_file(struct groups *g, struct group *group); /* in by_id */
 int groups_insert_all(struct groups *g, struct route_list routes, struct alert *a,
                       struct labels labels, struct group_wanted wanted, struct now now,
                       struct arena *scratch);

@@ -1,6 +1,7 @@
 #include "common/core/model/labels.h"
 
 #include "common/base/ascii.h"
+#include "common/base/bytes.h"
 #include "common/base/hash.h"
 #include "common/base/json.h"
 #include "common/base/utf8.h"
@@ -12,7 +13,7 @@
 struct str labels_get(struct labels l, struct str name)
 {
     LABELS_EACH (&l, it) {
-        if (str_eq(it->name, name))
+        if (bytes_eq_str(it->name, name))
             return it->value;
     }
     return STR_EMPTY;
@@ -47,22 +48,20 @@ int labels_cmp(struct labels a, struct labels b)
     return 0;
 }
 
+int labels_cmp_first(struct str a, struct str b)
+{
+    if ((a.n == 0) != (b.n == 0))
+        return a.n != 0 ? -1 : 1;
+    return str_cmp(a, b);
+}
+
 int labels_cmp_alert(struct labels a, struct labels b)
 {
-    static const struct str keys[] = {STR_INIT("job"), STR_INIT("instance")};
+    int c = labels_cmp_first(labels_get(a, STR("job")), labels_get(b, STR("job")));
 
-    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        struct str va = labels_get(a, keys[i]), vb = labels_get(b, keys[i]);
-
-        if ((va.n == 0) != (vb.n == 0))
-            return va.n != 0 ? -1 : 1;
-
-        int by_value = str_cmp(va, vb);
-
-        if (by_value != 0)
-            return by_value;
-    }
-    return labels_cmp(a, b);
+    if (c == 0)
+        c = labels_cmp_first(labels_get(a, STR("instance")), labels_get(b, STR("instance")));
+    return c != 0 ? c : labels_cmp(a, b);
 }
 
 static void merge(const struct label *from, size_t low, size_t mid, size_t high, struct label *to)
@@ -98,15 +97,23 @@ static void sort_by_name(struct label *v, size_t n)
     free(other);
 }
 
+/* Most names differ in their first byte. */
+static inline int name_cmp(struct str a, struct str b)
+{
+    return a.n > 0 && b.n > 0 && a.p[0] != b.p[0] ? (uint8_t)a.p[0] - (uint8_t)b.p[0]
+                                                  : str_cmp(a, b);
+}
+
 static size_t sort(struct label *v, size_t n, bool keep_empty)
 {
-    size_t kept = 0;
-    bool sorted = true;
+    size_t kept = 0, in_order = 0;
 
-    for (size_t i = 1; i < n && sorted; i++)
-        sorted = str_cmp(v[i - 1].name, v[i].name) <= 0;
-    if (!sorted)
-        sort_by_name(v, n);
+    while (in_order < n && (keep_empty || v[in_order].value.n > 0) &&
+           (in_order == 0 || name_cmp(v[in_order - 1].name, v[in_order].name) < 0))
+        in_order++;
+    if (in_order == n)
+        return n;
+    sort_by_name(v, n);
     for (size_t i = 0; i < n; i++) {
         bool last_of_name = i + 1 == n || !str_eq(v[i].name, v[i + 1].name);
 
@@ -149,12 +156,36 @@ static size_t flat_bytes(struct labels l)
     return n;
 }
 
-static char *flat_add(char *to, struct str s, char end)
+static inline char *flat_add(char *to, struct str s, char end)
 {
-    if (s.n != 0)
-        memcpy(to, s.p, s.n);
-    to[s.n] = end;
-    return to + s.n + 1;
+    to = bytes_put(to, s);
+    *to = end;
+    return to + 1;
+}
+
+static void flatten(char *to, struct labels l)
+{
+    LABELS_EACH (&l, it)
+        to = flat_add(flat_add(to, it->name, (char)SEPARATOR), it->value, (char)SEPARATOR);
+}
+
+void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LABELS_AT_ONCE])
+{
+    char flat[LABELS_AT_ONCE][1024];
+    struct str texts[LABELS_AT_ONCE];
+
+    for (size_t i = 0; i < LABELS_AT_ONCE; i++) {
+        size_t n = flat_bytes(l[i]);
+
+        texts[i] = (struct str){.p = flat[i], .n = n <= sizeof(flat[i]) ? n : 0};
+        if (texts[i].n > 0)
+            flatten(flat[i], l[i]);
+    }
+    fnv1a_64_of_four(texts, ret);
+    for (size_t i = 0; i < LABELS_AT_ONCE; i++) {
+        if (texts[i].n == 0)
+            ret[i] = labels_fingerprint(l[i]);
+    }
 }
 
 uint64_t labels_xxh64(struct labels l)
@@ -162,27 +193,32 @@ uint64_t labels_xxh64(struct labels l)
     char small[1024] = ""; /* gcc cannot see that an empty set reads nothing of it */
     size_t n = flat_bytes(l);
     char *flat = n <= sizeof(small) ? small : xmalloc(n);
-    char *to = flat;
+    uint64_t h;
 
-    LABELS_EACH (&l, it) {
-        to = flat_add(to, it->name, (char)SEPARATOR);
-        to = flat_add(to, it->value, (char)SEPARATOR);
-    }
-
-    uint64_t h = xxh64(flat, n, 0);
-
+    flatten(flat, l);
+    h = xxh64(flat, n, 0);
     if (flat != small)
         free(flat);
     return h;
 }
 
+size_t labels_copy_bytes(struct labels l)
+{
+    return l.n * sizeof(struct label) + flat_bytes(l);
+}
+
 struct labels labels_copy(struct arena *a, struct labels l)
+{
+    return labels_copy_to(l.n > 0 ? arena_alloc_raw(a, labels_copy_bytes(l)) : NULL, l);
+}
+
+struct labels labels_copy_to(void *room, struct labels l)
 {
     if (l.n == 0)
         return (struct labels){0};
 
-    struct label *v = ARENA_ARRAY(a, struct label, l.n);
-    char *to = arena_alloc_raw(a, flat_bytes(l));
+    struct label *v = room;
+    char *to = (char *)(v + l.n);
 
     for (size_t i = 0; i < l.n; i++) {
         v[i] = (struct label){.name = {.p = to, .n = l.v[i].name.n}};

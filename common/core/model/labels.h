@@ -28,6 +28,7 @@ bool labels_eq(struct labels a, struct labels b);
  * comes first), then labels_cmp. */
 int labels_cmp(struct labels a, struct labels b);
 int labels_cmp_alert(struct labels a, struct labels b);
+int labels_cmp_first(struct str a, struct str b); /* the same of two jobs, or two instances */
 
 /* Sorts in place, drops empty values; returns the new count. Of duplicate names the last wins. */
 size_t labels_sort(struct label *v, size_t n);
@@ -35,11 +36,17 @@ size_t labels_sort_all(struct label *v, size_t n); /* the same, and empty values
 
 /* FNV-1a over name 0xFF value 0xFF …: Prometheus' fingerprint. */
 uint64_t labels_fingerprint(struct labels l);
+/* The same of several, in half the time. */
+#define LABELS_AT_ONCE 4
+void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LABELS_AT_ONCE]);
 uint64_t labels_xxh64(
     struct labels l); /* the same bytes through xxHash64: the notification log's alert hash */
 
 /* Array and texts, each text NUL-terminated. */
 struct labels labels_copy(struct arena *a, struct labels l);
+/* The same into room of labels_copy_bytes, aligned as a pointer is. */
+struct labels labels_copy_to(void *room, struct labels l);
+size_t labels_copy_bytes(struct labels l);
 /* Set or replace; "" removes. Only the array is new: the texts are lent. */
 struct labels labels_with(struct arena *a, struct labels l, struct str name, struct str value);
 

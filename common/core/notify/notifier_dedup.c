@@ -48,15 +48,16 @@ static void end(struct content *c)
 
 static struct notice_alert notice_of(const struct flush_item *item, struct arena *a)
 {
-    struct alert alert = alert_copy(item->group_alert->alert, a);
+    const struct alert *alert = item->group_alert->alert;
+    struct alert_words words = alert_words_copy(alert, a);
 
-    return (struct notice_alert){.labels = alert_labels(&alert, a),
-                                 .annotations = alert_annotations(&alert, a),
-                                 .starts_wall_ms = alert.starts_wall_ms,
-                                 .ends_wall_ms = item->resolved ? alert.ends_wall_ms : WALL_ABSENT,
+    return (struct notice_alert){.labels = words.labels,
+                                 .annotations = words.annotations,
+                                 .starts_wall_ms = alert->starts_wall_ms,
+                                 .ends_wall_ms = item->resolved ? alert->ends_wall_ms : WALL_ABSENT,
                                  .resolved = item->resolved,
-                                 .generator_url = alert_generator_url(&alert),
-                                 .fp = alert.fp};
+                                 .generator_url = words.generator_url,
+                                 .fp = alert->fp};
 }
 
 void content_read(const struct flush *f, struct arena *a, struct content *c)

@@ -109,12 +109,62 @@ static void every_position_of_a_string_is_looked_at(void **state UNUSED)
     }
 }
 
+/* A line for each member that is a string, and then the fault. */
+static void read_object(struct str text, size_t most, struct buf *ret)
+{
+    struct json_reader r;
+    struct str key, pairs[4];
+
+    json_reader_init(&r, text, false);
+    assert_int_equal(json_reader_kind(&r), JSON_OBJECT);
+    json_reader_open(&r);
+    for (;;) {
+        size_t n = json_reader_plain_pairs(&r, pairs, most);
+
+        for (size_t i = 0; i < 2 * n; i++)
+            buf_add_fmt(ret, STR_FMT "\n", STR_ARG(pairs[i]));
+        if (!json_reader_key(&r, &key))
+            break;
+        buf_add_fmt(ret, STR_FMT "\n", STR_ARG(key));
+        if (json_reader_kind(&r) != JSON_STRING) {
+            json_reader_skip(&r);
+            continue;
+        }
+        key = json_reader_str(&r, NULL);
+        buf_add_fmt(ret, STR_FMT "\n", STR_ARG(key));
+    }
+    buf_add_str(ret, str_from(r.fault));
+    json_reader_clear(&r);
+}
+
+/* Whichever byte is changed to whichever that matters, or the text is cut. */
+static void plain_pairs_are_those_that_are_read_one_by_one(void **state UNUSED)
+{
+    static const char whole[] =
+        "{\"a\":\"b\",\"\":\"\",\"longer than sixteen bytes\":\"c\",\"d\":1}";
+    static const char others[] = "\"\\,:} x\n";
+
+    for (size_t i = 1; i < sizeof(whole) - 1; i++) {
+        for (size_t k = 0; k < sizeof(others); k++) {
+            struct buf slow CLEARED = BUF_EMPTY, fast CLEARED = BUF_EMPTY;
+            char changed[sizeof(whole)];
+
+            memcpy(changed, whole, sizeof(whole));
+            changed[i] = others[k];
+            read_object(str_from(changed), 0, &slow);
+            read_object(str_from(changed), 2, &fast);
+            assert_string_equal(fast.p, slow.p);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_known_shape_is_read_in_place),
         cmocka_unit_test(what_is_skipped_is_checked),
         cmocka_unit_test(every_position_of_a_string_is_looked_at),
+        cmocka_unit_test(plain_pairs_are_those_that_are_read_one_by_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

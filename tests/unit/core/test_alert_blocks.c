@@ -73,9 +73,43 @@ static void a_walk_meets_once_whatever_stays(void **state)
     alert_blocks_clear(&w.blocks);
 }
 
+static int64_t first_end(const struct world *w)
+{
+    int64_t first = TIME_NEVER;
+
+    for (size_t i = 0; i < w->n; i++)
+        first = min_i64(first, w->v[i]->until_mono_ms);
+    return first;
+}
+
+static void the_first_end_is_that_of_the_list(void **state)
+{
+    struct world w = {0};
+
+    (void)state;
+    alert_blocks_init(&w.blocks);
+    rand_seed(&w.rand, 6);
+    for (int64_t now_ms = 0; now_ms < 10000; now_ms++) {
+        struct alert *a;
+
+        change(&w);
+        for (size_t i = 0; i < 3 && w.n > 0; i++)
+            alert_blocks_set_end(&w.blocks, w.v[rand_below(&w.rand, w.n)],
+                                 now_ms + rand_between(&w.rand, 0, 2000));
+        while ((a = alert_blocks_first_end(&w.blocks, now_ms)) != NULL) {
+            assert_true(a->until_mono_ms <= now_ms && a->until_mono_ms == first_end(&w));
+            alert_blocks_set_end(&w.blocks, a, TIME_NEVER);
+        }
+        assert_true(first_end(&w) > now_ms);
+        assert_int_equal(alert_blocks_next_end_ms(&w.blocks), first_end(&w));
+    }
+    alert_blocks_clear(&w.blocks);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_walk_meets_once_whatever_stays)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_walk_meets_once_whatever_stays),
+                                       cmocka_unit_test(the_first_end_is_that_of_the_list)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -250,7 +250,8 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     struct alert_input in = input(0, 60, false);
     struct arena *arena = arena_new(0);
     struct alerts *t = alerts_new(3);
-    struct alert *a[3], copy;
+    struct alert_words copy;
+    struct alert *a[3];
     enum alert_change change;
     size_t one;
 
@@ -263,17 +264,17 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     labels[1].value = STR("2");
     assert_int_equal(alerts_put(t, &in, at(0), &a[1], &change), 0);
     assert_true(alerts_stats(t).text_bytes - one < in.generator_url.n);
-    copy = alert_copy(a[1], arena);
+    copy = alert_words_copy(a[1], arena);
 
     in.generator_url = STR("/moved");
     assert_int_equal(alerts_put(t, &in, at(1), &a[1], &change), 0);
-    assert_str_eq(alert_generator_url(a[1]), "/moved");
+    assert_str_eq(alert_generator_url(a[1], arena), "/moved");
     alerts_remove(t, a[0]); /* and with it what it had in common with the copy */
     assert_str_eq(alert_label(a[1], STR("instance")), "2");
     assert_str_eq(alert_annotations(a[1], arena).v[0].value, "down");
     alerts_free(t);
-    assert_str_eq(alert_label(&copy, STR("instance")), "2");
-    assert_int_equal(alert_generator_url(&copy).p[0], 'h');
+    assert_str_eq(labels_get(copy.labels, STR("instance")), "2");
+    assert_int_equal(copy.generator_url.p[0], 'h');
     arena_free(arena);
 }
 
@@ -331,12 +332,16 @@ static void texts_become_json(void **state)
             .ends_wall_ms = 1000};
         enum alert_change change;
         struct alert *a;
+        struct arena *arena = arena_new(0);
         struct buf b;
 
         buf_init(&b, 0);
         assert_int_equal(alerts_put(t, &in, (struct now){0}, &a, &change), 0);
         alert_add_labels_json(&b, a);
-        alert_add_annotations_json(&b, a);
+        assert_str_eq(alert_json(a, arena).labels, b.p);
+        assert_str_eq(alert_json(a, arena).generator_url, "\"http://x/?a\\u0026b\"");
+        buf_add_str(&b, alert_json(a, arena).annotations);
+        arena_free(arena);
         assert_str_eq(buf_str(&b), cases[i].want);
         buf_clear(&b);
         alerts_free(t);

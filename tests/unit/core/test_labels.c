@@ -177,6 +177,22 @@ static int teardown(void **state)
     return 0;
 }
 
+static void fingerprints_at_once_are_those_of_each(void **state UNUSED)
+{
+    static char long_value[2000];
+    const struct label a[] = {P("a", "b")}, b[] = {P("alertname", "Down"), P("job", "\xc3\xa4")};
+    const struct label c[] = {{STR("long"), {long_value, sizeof(long_value)}}};
+    const struct labels sets[] = {LABELS_OF(b), LABELS_OF(a), LABELS_OF(b),
+                                  LABELS_OF(a), LABELS_OF(c), {0}};
+    uint64_t got[LABELS_AT_ONCE];
+
+    for (size_t from = 0; from + LABELS_AT_ONCE <= ARRAY_SIZE(sets); from++) {
+        labels_fingerprints(&sets[from], got);
+        for (size_t i = 0; i < LABELS_AT_ONCE; i++)
+            assert_int_equal(got[i], labels_fingerprint(sets[from + i]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +204,7 @@ int main(void)
         cmocka_unit_test(orders),
         cmocka_unit_test(with_sets_replaces_and_removes),
         cmocka_unit_test(names),
+        cmocka_unit_test(fingerprints_at_once_are_those_of_each),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -39,7 +39,7 @@ static void what_is_written_is_read_back(void **state)
     a->repeated = true;
     a->forwarded = true;
     buf_init(&b, 0);
-    alert_row_add(&b, a, now);
+    alert_row_add(&b, a, now, arena);
     assert_int_equal(alert_row_read(buf_str(&b), arena, &row, &err), 0);
     assert_whole(&row);
     assert_int_equal(row.left_ms, 59000);

@@ -406,7 +406,7 @@ static void each_alert_of_a_post_has_its_own_times(void **state)
 
         assert_int_equal(a->starts_wall_ms, d.now.wall_ms + cases[i].starts_h * MS_PER_H);
         assert_int_equal(a->ends_wall_ms, d.now.wall_ms + cases[i].ends_h * MS_PER_H);
-        assert_str_eq(alert_generator_url(a), cases[i].url);
+        assert_str_eq(alert_generator_url(a, d.arena), cases[i].url);
     }
     assert_int_equal(n, ARRAY_SIZE(cases));
     edge_teardown(&d);

@@ -161,7 +161,7 @@ static void an_owed_resolve_is_sent(void **state)
     edge_restart(&d, CONFIG, NULL); /* told: it is not owed any more */
     driver_advance(&d, MS_PER_H);
     assert_int_equal(driver_open_sends(&d), 0);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 0);
+    assert_int_equal(edge_stored_alerts(&d), 0);
     assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 0);
     edge_teardown(&d);
 }
@@ -369,7 +369,7 @@ static void refused_rows_are_put_again(void **state)
     d.manual_store = true;
     edge_post(&d, ALERT("Down", "a", FAR));
     edge_post(&d, ALERT("Up", "a", FAR));
-    alerts = rows_of(&d, EDGE_ROW_ALERT);
+    alerts = edge_stored_alerts(&d);
     groups = rows_of(&d, EDGE_ROW_GROUP);
     assert_int_equal(alerts, 2);
     assert_int_equal(groups, 2);
@@ -381,7 +381,7 @@ static void refused_rows_are_put_again(void **state)
     driver_stored(&d, d.txn, STORE_FULL);
     driver_stored(&d, d.txn, STORE_OK);
     driver_settle(&d);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), alerts);
+    assert_int_equal(edge_stored_alerts(&d), alerts);
     assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), groups);
     edge_teardown(&d);
 }
@@ -404,7 +404,7 @@ static void a_failing_store_is_spared_and_caught_up_with(void **state)
     assert_int_equal(d.txn, txn);
     driver_stored(&d, txn, STORE_OK);
     driver_settle(&d);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 2);
+    assert_int_equal(edge_stored_alerts(&d), 2);
     assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 1); /* Down's: the flush of Up is under way */
     edge_teardown(&d);
 }

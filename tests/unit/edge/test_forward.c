@@ -24,15 +24,6 @@
     "[{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\"}," \
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T00:00:00Z\"}]"
 
-static size_t alert_rows(const struct driver *d)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < d->rows.n; i++)
-        n += d->rows.v[i].kind == EDGE_ROW_ALERT;
-    return n;
-}
-
 /* The test's own alert; the edge adds some about its uplink, which never answers here. */
 static const struct alert *the_alert(struct driver *d)
 {
@@ -57,16 +48,16 @@ static const struct driver_send *the_send(struct driver *d)
     return s;
 }
 
-static void every_alert_that_fires_has_a_row(void **state)
+static void every_alert_that_fires_is_stored(void **state)
 {
     struct driver d;
 
     (void)state;
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, WARNING);
-    assert_int_equal(alert_rows(&d), 1);
+    assert_int_equal(edge_stored_alerts(&d), 1);
     edge_post(&d, CRITICAL);
-    assert_int_equal(alert_rows(&d), 2);
+    assert_int_equal(edge_stored_alerts(&d), 2);
     edge_teardown(&d);
 }
 
@@ -227,7 +218,7 @@ static void rows_that_the_store_refused_are_put_again(void **state)
         }
     }
     driver_stored(&d, d.txn, STORE_OK);
-    assert_int_equal(alert_rows(&d), 1);
+    assert_int_equal(edge_stored_alerts(&d), 1);
     edge_teardown(&d);
 }
 
@@ -298,7 +289,7 @@ static void a_repeated_alert_survives_a_restart_with_grace(void **state)
     edge_restart(&d, CONFIG, FEDERATION);
     assert_true(the_alert(&d)->firing && the_alert(&d)->forwarded);
     assert_int_equal(the_alert(&d)->starts_wall_ms, DRIVER_WALL_START - MS_PER_DAY);
-    assert_true(str_eq_c(alert_generator_url(the_alert(&d)), "http://p/"));
+    assert_true(str_eq_c(alert_generator_url(the_alert(&d), d.arena), "http://p/"));
     driver_advance(&d, 5 * MS_PER_MIN - 1); /* one minute was left, five are given */
     assert_true(the_alert(&d)->firing);
     assert_null(the_send(&d)); /* the log knows that the team was told */
@@ -328,8 +319,9 @@ static void a_resolved_alert_stays_resolved_over_a_restart(void **state)
     assert_non_null(the_send(&d));
     assert_non_null(strstr(the_send(&d)->body.p, "\"status\":\"resolved\""));
     driver_deliver(&d, the_send(&d)->id, 200);
-    driver_advance(&d, MS_PER_H);        /* swept, with its row */
-    assert_int_equal(alert_rows(&d), 1); /* that of the edge's own alarm: its uplink is down */
+    driver_advance(&d, MS_PER_H); /* swept, with its row */
+    assert_int_equal(edge_stored_alerts(&d),
+                     1); /* that of the edge's own alarm: its uplink is down */
     assert_null(the_alert(&d));
     edge_teardown(&d);
 }
@@ -406,7 +398,7 @@ static void new_forward_matchers_take_what_is_firing(void **state)
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, WARNING);
     edge_reconfigure(&d, CONFIG, FEDERATION "forward: {matchers: ['severity=\"warning\"']}\n");
-    assert_int_equal(alert_rows(&d), 1);
+    assert_int_equal(edge_stored_alerts(&d), 1);
     assert_true(the_alert(&d)->forwarded);
     edge_teardown(&d);
 }
@@ -437,7 +429,7 @@ static void bad_rows_are_counted_and_left(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_alert_that_fires_has_a_row),
+        cmocka_unit_test(every_alert_that_fires_is_stored),
         cmocka_unit_test(only_what_somebody_waits_for_is_written_at_once),
         cmocka_unit_test(the_answer_waits_for_the_disk),
         cmocka_unit_test(a_failing_store_is_answered_503_and_notified_all_the_same),

@@ -106,11 +106,11 @@ static void a_burst_takes_a_quarter_of_the_queue(void **state)
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 0);
+    assert_int_equal(edge_stored_alerts(&d), 0);
     catch_up(&d);
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_int_equal(d.refused, 0);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 5000);
+    assert_int_equal(edge_stored_alerts(&d), 5000);
     assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 10);
     assert_int_equal(rows_of(&d, EDGE_ROW_NFLOG), 10);
     assert_metric(&d, "tocsin_rows_late{kind=\"alerts\"} 0\n");
@@ -162,11 +162,27 @@ static void what_is_gone_meanwhile_leaves_no_row(void **state)
     burst(&d, "warning", 0, 50, DAY_END);
     catch_up(&d);
     assert_int_equal(d.refused, 0);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 3050);
+    assert_int_equal(edge_stored_alerts(&d), 3050);
     edge_restart(&d, CONFIG, NULL);
     assert_int_equal(alerts_known(&d), 3050);
     edge_teardown(&d);
     edge_setup_options.alerts_gc_ms = 0;
+}
+
+#define SILENCES 8
+#define SILENCE_PATH_BYTES 64
+
+static void make_silence(struct driver *d, char ret_path[SILENCE_PATH_BYTES])
+{
+    uint64_t id = driver_request(
+        d, "POST", "/api/v2/silences", "",
+        "{\"matchers\":[{\"name\":\"a\",\"value\":\"b\",\"isRegex\":false}],\"startsAt\":"
+        "\"2026-01-01T00:00:00Z\",\"endsAt\":\"" DAY_END
+        "\",\"createdBy\":\"me\",\"comment\":\"c\"}");
+
+    catch_up(d);
+    (void)snprintf(ret_path, SILENCE_PATH_BYTES, "/api/v2/silence/%.36s",
+                   driver_reply(d, id)->body.p + strlen("{\"silenceID\":\""));
 }
 
 /* Criticals have the whole queue; when that is full they are refused before anything is done. */
@@ -175,11 +191,13 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
     struct driver d;
     unsigned n = 0;
     uint64_t id, first;
+    char silences[SILENCES][SILENCE_PATH_BYTES];
     size_t known;
 
     (void)state;
     setup(&d, FEDERATION, MIB(1));
-    catch_up(&d);
+    for (size_t i = 0; i < SILENCES; i++)
+        make_silence(&d, silences[i]);
     burst(&d, "warning", 0, 3000, DAY_END);
     first = post(&d, "critical", 0, 1, DAY_END);
     assert_int_equal(status(&d, first), 0); /* it waits for the disk */
@@ -191,8 +209,8 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
     assert_non_null(strstr(driver_reply(&d, id)->headers.p, "Retry-After: 5"));
     assert_true(n > 100 && d.queue_peak > KIB(900));
     assert_int_equal(alerts_known(&d), known);
-    id = driver_request(&d, "DELETE", "/api/v2/silence/2f7c1d3e-0000-4000-8000-000000000001", "",
-                        "");
+    for (size_t i = 0; i < SILENCES; i++) /* the first may still find room */
+        id = driver_request(&d, "DELETE", silences[i], "", "");
     assert_int_equal(status(&d, id), 503);
     burst(&d, "warning", 5000, 1000, DAY_END); /* the others go on */
     assert_int_equal(d.refused, 0);
@@ -263,7 +281,7 @@ static void what_a_stuck_store_refuses_is_put_again(void **state)
     catch_up(&d);
     id = post(&d, "critical", 0, 1000, DAY_END);
     assert_int_equal(status(&d, id), 200);
-    assert_int_equal(rows_of(&d, EDGE_ROW_ALERT), 1000);
+    assert_int_equal(edge_stored_alerts(&d), 1000);
     assert_int_equal(rows_of(&d, EDGE_ROW_SPOOL), 1000);
     edge_restart(&d, CONFIG, FEDERATION);
     assert_int_equal(alerts_known(&d), 1000);

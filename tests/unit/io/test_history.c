@@ -1,4 +1,5 @@
 /* What happened is written beside everything else, found again, and bounded. */
+#include "common/base/rand.h"
 #include "common/io/clock.h"
 #include "common/io/history.h"
 #include "common/io/history_file.h"
@@ -263,7 +264,8 @@ static void it_is_read_on_from_any_line(void **state)
 
 static void it_survives_a_restart_and_stays_within_its_size(void **state)
 {
-    char text[1100];
+    char text[200];
+    struct rand rand;
     struct world w;
 
     (void)state;
@@ -272,9 +274,16 @@ static void it_survives_a_restart_and_stays_within_its_size(void **state)
     history_free(w.history);
     open_history(&w, MS_PER_DAY, MIB(1));
     assert_int_equal(count(ask(&w, "alertname=Oldest", 10), "\"at_ms\""), 1);
-    (void)snprintf(text, sizeof(text), "\"alertname\":\"Many\",\"text\":\"%0200d\"", 0);
-    for (unsigned i = 0; i < 40000; i++)
+    rand_seed(&rand, 1);
+    for (unsigned i = 0; i < 40000; i++) { /* what no compression makes small */
+        char noise[2][37];
+
+        rand_uuid(&rand, noise[0]);
+        rand_uuid(&rand, noise[1]);
+        (void)snprintf(text, sizeof(text), "\"alertname\":\"Many\",\"text\":\"%s%s\"", noise[0],
+                       noise[1]);
         alert(&w, 2, text, true);
+    }
     history_free(w.history);
     open_history(&w, MS_PER_DAY, MIB(1));
     alert(&w, 3, "\"alertname\":\"Newest\"", true);

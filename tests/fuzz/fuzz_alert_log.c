@@ -1,0 +1,45 @@
+#include "tests/fuzz/fuzz.h"
+
+#include "edge/core/alert_log.h"
+
+static void assert_same(uint64_t fp, struct alert_row *again, void *arg)
+{
+    struct alert_row *row = arg;
+
+    assert(fp == labels_fingerprint(row->in.labels));
+    assert(labels_eq(again->in.labels, row->in.labels));
+    assert(labels_eq(again->in.annotations, row->in.annotations));
+    assert(str_eq(again->in.generator_url, row->in.generator_url));
+    assert(again->firing == row->firing);
+    row->forwarded = true; /* it has come back */
+}
+
+/* What can be read is written so that the same comes back. */
+static void write_again(uint64_t fp, struct alert_row *row, void *arg)
+{
+    struct alert_log_block block = {.bytes = BUF_EMPTY};
+    struct alert_log_reader reader = {0};
+    struct alerts *t = alerts_new(1);
+    struct alert *a;
+
+    (void)fp;
+    (void)arg;
+    assert(alerts_restore(t, &row->in, row->firing, 1000, (struct now){0}, &a) == 0);
+    alert_log_add_alert(&block, a, (struct now){0});
+    assert(alert_log_read(&reader, buf_str(&block.bytes), assert_same, row, NULL) == 0);
+    assert(row->forwarded);
+    alert_log_reader_clear(&reader);
+    buf_clear(&block.bytes);
+    alerts_free(t);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct alert_log_reader reader = {0};
+    struct err err = {0};
+
+    if (alert_log_read(&reader, fuzz_text(data, size), write_again, NULL, &err) < 0)
+        assert(err.text[0] != '\0');
+    alert_log_reader_clear(&reader);
+    return 0;
+}

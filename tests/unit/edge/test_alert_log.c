@@ -1,0 +1,217 @@
+/* The log of alerts: its bytes, and that a start finds the last word on each alert, whenever the
+ * crash has come and whatever the store has refused before. */
+#include "edge/core/edge_internal.h"
+
+#include "common/base/rand.h"
+#include "common/base/vec.h"
+#include "tests/lib/edge_setup.h"
+#include "tests/lib/test.h"
+
+#define CONFIG \
+    "route: {receiver: nobody, group_wait: 1s, group_interval: 1s, group_by: [alertname]}\n" \
+    "receivers: [{name: nobody}]\n"
+#define ALERTS 2500 /* more than are written anew in one step */
+#define ENDED UINT32_MAX
+
+/* ---- bytes, as docs/formats/edge-store.md has them ---- */
+
+#define FP(last) "\0\0\0\0\0\0\0" last
+#define FORM "F\1\1a\1x\1\1s\14disk 7 fails\3url"
+/* Firing from 1000 to 1005 with 4 left; a="y", s="disk 12 fails", the form's URL. */
+#define ALERT(fp) "A" FP(fp) "\1\xe8\7\5\4\0\13\7\2\16\5\2\1\6\0y12"
+#define STATE(fp, left) "S" FP(fp) "\5\xe8\7\11" left
+
+static void add_line(uint64_t fp, struct alert_row *row, void *arg)
+{
+    buf_add_fmt(arg, "%d " STR_FMT " " STR_FMT " " STR_FMT " %d-%d %d%s%s\n", (int)fp,
+                STR_ARG(row->in.labels.v[0].value), STR_ARG(row->in.annotations.v[0].value),
+                STR_ARG(row->in.generator_url), (int)row->in.starts_wall_ms,
+                (int)row->in.ends_wall_ms, (int)row->left_ms, row->firing ? " fires" : "",
+                row->repeated ? " repeated" : "");
+}
+
+static void the_newest_record_counts(void **state)
+{
+    static const struct str newest_first[] = {
+        STR_INIT("\1G" FP("\3") STATE("\2", "\7") STATE("\2", "\10") STATE("\11", "\1")),
+        STR_INIT("\1" STATE("\2", "\1") FORM ALERT("\4") "G" FP("\4") "G" FP("\1") ALERT("\1")),
+        STR_INIT("\1" FORM ALERT("\1") ALERT("\2") ALERT("\3"))};
+    struct alert_log_reader r = {0};
+    struct buf told CLEARED = BUF_EMPTY;
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(newest_first); i++)
+        assert_int_equal(alert_log_read(&r, newest_first[i], add_line, &told, NULL), 0);
+    assert_string_equal(told.p, "1 y disk 12 fails url 1000-1005 4 fires\n"
+                                "2 y disk 12 fails url 1000-1009 8 fires repeated\n");
+    alert_log_reader_clear(&r);
+}
+
+static void a_malformed_block_gives_what_stands_before_the_fault(void **state)
+{
+    static const struct {
+        struct str block;
+        bool tells;
+    } cases[] = {
+        {STR_INIT(""), false},
+        {STR_INIT("\2" FORM ALERT("\1")), false},
+        {STR_INIT("\1" ALERT("\1")), false},
+        {STR_INIT("\1F\2\1b\1x\1a\1x\0\0" ALERT("\1")), false},
+        {STR_INIT("\1" FORM ALERT("\1") "X" FP("\2")), true},
+        {STR_INIT("\1" FORM ALERT("\1") "G\0\0"), true},
+        {STR_INIT("\1" FORM ALERT("\1") "A" FP("\2") "\1\1\1\1\0\2\1\7"), true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct alert_log_reader r = {0};
+        struct buf told CLEARED = BUF_EMPTY;
+
+        assert_int_equal(alert_log_read(&r, cases[i].block, add_line, &told, NULL), -EINVAL);
+        assert_int_equal(told.n > 0, cases[i].tells);
+        alert_log_reader_clear(&r);
+    }
+}
+
+/* ---- an edge ---- */
+
+struct world {
+    struct driver d;
+    struct rand rand;
+    uint32_t said[ALERTS];   /* the number in its annotation; 0: never; or ENDED */
+    uint32_t stored[ALERTS]; /* what of that the store is known to have */
+    bool since[ALERTS];      /* something was said of it since */
+    uint32_t words;
+    uint64_t rewrites;
+};
+
+static void post_some(struct world *w, size_t n)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    size_t from = (size_t)rand_below(&w->rand, ALERTS);
+
+    for (size_t k = 0; k < n; k++) {
+        size_t i = (from + k) % ALERTS;
+        bool fires = w->said[i] != 0 && w->said[i] != ENDED;
+        bool ends = rand_chance(&w->rand, fires ? 7000 : 1000);
+
+        w->since[i] = true;
+        if (ends || !fires) /* what a source says of one that goes on firing is not written */
+            w->said[i] = ends ? ENDED : ++w->words;
+        buf_add_fmt(
+            &b,
+            "%c{\"labels\":{\"alertname\":\"A%zu\",\"n\":\"%zu\"},\"annotations\":{\"says\":"
+            "\"%u\",\"why\":\"%0*d\"},\"startsAt\":\"2025-12-31T00:00:00Z\",\"endsAt\":\"%s\"}",
+            k == 0 ? '[' : ',', i % 7, i, w->said[i], (int)rand_below(&w->rand, 300), 1,
+            ends    ? "2025-12-31T12:00:00Z"
+            : k % 2 ? "2026-02-01T00:00:00Z"
+                    : "2026-02-02T00:00:00Z");
+    }
+    buf_add_char(&b, ']');
+    assert_int_equal(edge_post(&w->d, b.p), 200);
+}
+
+static void catch_up(struct world *w)
+{
+    do
+        driver_settle(&w->d);
+    while (driver_commit(&w->d));
+    memcpy(w->stored, w->said, sizeof(w->stored));
+    memset(w->since, 0, sizeof(w->since));
+}
+
+static uint32_t number_of(struct str text)
+{
+    uint64_t n = 0;
+
+    assert_true(str_to_u64(text, &n));
+    return (uint32_t)n;
+}
+
+/* What was not known to be stored may be there or not; nothing older than what was. */
+static void crash(struct world *w)
+{
+    uint32_t found[ALERTS] = {0};
+    const struct alerts *t;
+
+    w->rewrites += edge_of(w->d.engine)->alert_rows.anew.times;
+    edge_restart(&w->d, CONFIG, NULL);
+    t = edge_of(w->d.engine)->alerts;
+    for (const struct alert *a = alerts_from(t, 0); a != NULL; a = alerts_from(t, a->fp + 1)) {
+        if (a->firing && alert_label(a, STR("n")).n > 0)
+            found[number_of(alert_label(a, STR("n")))] =
+                number_of(labels_get(alert_annotations(a, w->d.arena), STR("says")));
+    }
+    for (size_t i = 0; i < ALERTS; i++) {
+        uint32_t stored = w->stored[i] == ENDED ? 0 : w->stored[i];
+
+        if (!w->since[i])
+            assert_int_equal(found[i], stored);
+        else
+            assert_true(found[i] == 0 || found[i] >= stored);
+        w->said[i] = w->stored[i] = found[i];
+        w->since[i] = false;
+    }
+}
+
+static size_t log_bytes(const struct driver *d)
+{
+    size_t n = 0;
+
+    VEC_EACH (&d->rows, const struct driver_row, r)
+        n += r->kind == EDGE_ROW_ALERT_LOG ? r->value.n : 0;
+    return n;
+}
+
+static void live(struct world *w, size_t queue_max, unsigned refusals_per_10000)
+{
+    edge_setup_options.store_queue_bytes = queue_max;
+    edge_setup_options.alerts_gc_ms = 5 * MS_PER_S;
+    edge_setup(&w->d, CONFIG, NULL);
+    for (size_t round = 0; round < 400; round++) {
+        w->d.queue_max = rand_chance(&w->rand, refusals_per_10000) ? 1 : queue_max;
+        post_some(w, 1 + (size_t)rand_below(&w->rand, 300));
+        if (rand_chance(&w->rand, 1000))
+            driver_advance(&w->d, 3 * MS_PER_S);
+        w->d.queue_max = queue_max;
+        if (rand_chance(&w->rand, 3000))
+            (void)driver_commit(&w->d);
+        if (rand_chance(&w->rand, 1000))
+            catch_up(w);
+        if (rand_chance(&w->rand, 500))
+            crash(w);
+    }
+    catch_up(w);
+    assert_true(log_bytes(&w->d) < MIB(3));
+    crash(w);
+    assert_true(w->rewrites >= 2);
+}
+
+static void a_start_finds_the_last_word(void **state)
+{
+    static const struct {
+        size_t queue_max;
+        unsigned refusals_per_10000;
+    } cases[] = {{MIB(64), 0}, {KIB(256), 0}, {MIB(1), 1500}};
+    static struct world w;
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        memset(&w, 0, sizeof(w));
+        rand_seed(&w.rand, i);
+        live(&w, cases[i].queue_max, cases[i].refusals_per_10000);
+        assert_int_equal(w.d.refused > 0, cases[i].refusals_per_10000 > 0);
+        edge_teardown(&w.d);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_newest_record_counts),
+        cmocka_unit_test(a_malformed_block_gives_what_stands_before_the_fault),
+        cmocka_unit_test(a_start_finds_the_last_word),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
