@@ -5,6 +5,7 @@ import os
 import signal
 import sqlite3
 import subprocess
+import time
 from pathlib import Path
 
 from cluster import Cluster, free_port_base, request, wait_for
@@ -29,7 +30,7 @@ def test_there_and_back(tmp_path: Path) -> None:
     def post(numbers: range, ends: str) -> None:
         assert c.post_alerts("site", "e", [
             {"labels": {"alertname": f"A{n % 3}", "n": str(n)}, "annotations": {"summary": f'"{n}" <of> many'},
-             "generatorURL": f"http://p/?n={n}&x", "startsAt": "2020-01-01T00:00:00Z", "endsAt": ends} for n in numbers]) == 200
+             "generatorURL": f"http://p/?n={n}&x", "endsAt": ends} for n in numbers]) == 200
 
     def shown() -> list[object]:
         return [{k: v for k, v in a.items() if k != "updatedAt"} for a in request(url + "/api/v2/alerts")[1]]
@@ -44,7 +45,7 @@ def test_there_and_back(tmp_path: Path) -> None:
         assert c.kill("site/e", signal.SIGTERM) == 0
         change_to(NEW)
         post(range(200, 3000), "2100-01-01T00:00:00Z")
-        post(range(100, 300), "2020-01-02T00:00:00Z")
+        post(range(100, 300), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
         before = shown()
         assert len(before) == 2800
         assert "stop the daemon first" in downgrade().stderr
