@@ -21,6 +21,7 @@ struct taking {
     struct now now;
     size_t members_at; /* rows before it are of earlier alerts: they are in the ledger's order */
     struct row_found *incidents, *room;
+    struct arena *scratch;
 };
 
 /* ---- texts of rows ---- */
@@ -266,17 +267,20 @@ static void note_entry(struct taking *t, const struct row_op *row)
     struct str id = str_sub(row->key, 0, INCIDENT_ID_N), at = STR_EMPTY, what = STR_EMPTY;
     struct str who = STR_EMPTY, text = STR_EMPTY, as = STR_EMPTY, node = STR_EMPTY;
     const struct ledger_row *page = NULL;
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     int64_t at_wall_ms = 0;
     struct json_writer *w;
     char word[WHAT_MAX];
 
-    if (json_parse_object(row->value, &o, NULL) < 0 ||
+    if (t->scratch == NULL)
+        t->scratch = arena_new(0);
+    arena_reset(t->scratch);
+    if (json_view_parse_object(row->value, t->scratch, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("at", &at), INTO("what", &what), INTO("who", &who),
                  INTO("text", &text), INTO("incident", &as), INTO("node", &node)) < 0 ||
         !str_eq_c(node, t->node) || /* kept for another one, which has lost it */
         time_parse(at, &at_wall_ms, NULL) < 0)
-        goto out;
+        return;
     if (str_eq_c(what, "paged") || str_eq_c(what, "page refused"))
         page = page_of(t, id, who);
     word_of(what, word);
@@ -295,8 +299,6 @@ static void note_entry(struct taking *t, const struct row_op *row)
     if (page != NULL)
         add_page(page, w);
     history_end(t->history);
-out:
-    json_object_put(o);
 }
 
 /* ---- others ---- */
@@ -337,4 +339,5 @@ void history_facts_take(struct history *h, const char *node, const struct engine
     }
     HASH_CLEAR(hh, t.incidents);
     free(t.room);
+    arena_free(t.scratch);
 }

@@ -20,5 +20,13 @@ void *arena_alloc_raw(struct arena *a, size_t n); /* the same, contents undefine
 void *arena_alloc_array(struct arena *a, size_t count,
                         size_t size); /* zeroed; aborts on overflow */
 
+/* struct arena *a CLEARED_ARENA = arena_new(0);
+ * It is freed wherever the block that declares it is left. */
+#define CLEARED_ARENA __attribute__((cleanup(arena_free_at)))
+static inline void arena_free_at(struct arena **a)
+{
+    arena_free(*a);
+}
+
 struct str arena_str(struct arena *a, struct str s); /* a copy, NUL-terminated behind its end */
 struct str arena_fmt(struct arena *a, const char *fmt, ...) PRINTF_LIKE(2, 3); /* NUL-terminated */

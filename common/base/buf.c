@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #define CAP_FIRST 64
+#define DIGITS_MAX 20
 
 char buf_nothing[1];
 
@@ -116,14 +117,22 @@ void buf_add_vfmt(struct buf *b, const char *fmt, va_list ap)
 
 void buf_add_u64(struct buf *b, uint64_t v)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
+    char digits[2 * DIGITS_MAX] = "";
+    size_t at = DIGITS_MAX;
 
-    do {
-        digits[--at] = (char)('0' + v % 10);
-        v /= 10;
-    } while (v != 0);
-    buf_add(b, digits + at, sizeof(digits) - at);
+    for (; v >= 100; v /= 100) { /* each division waits for the one before */
+        unsigned two = (unsigned)(v % 100);
+
+        digits[--at] = (char)('0' + two % 10);
+        digits[--at] = (char)('0' + two / 10);
+    }
+    digits[--at] = (char)('0' + v % 10);
+    if (v >= 10)
+        digits[--at] = (char)('0' + v / 10);
+    if (DIGITS_MAX < b->cap - b->n && !b->overflow)
+        buf_filled(b, (char *)memcpy(b->p + b->n, digits + at, DIGITS_MAX) + DIGITS_MAX - at);
+    else
+        buf_add(b, digits + at, DIGITS_MAX - at);
 }
 
 void buf_add_i64(struct buf *b, int64_t v)

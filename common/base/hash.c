@@ -192,12 +192,18 @@ uint64_t hash_mix(uint64_t a, uint64_t b)
     return h ^ h >> 33;
 }
 
+/* What OpenSSL is asked for by name is kept: the look-up takes longer than a short text's hash. It
+ * fails only without memory or provider. */
 void sha256(const void *p, size_t n, uint8_t ret[SHA256_BYTES])
 {
+    static _Thread_local EVP_MD *method;
     unsigned length = 0;
-    int ok = EVP_Digest(n != 0 ? p : "", n, ret, &length, EVP_sha256(), NULL);
+    int ok;
 
-    assert(ok == 1 && length == SHA256_BYTES); /* fails only without memory or provider */
+    if (method == NULL)
+        method = EVP_MD_fetch(NULL, "SHA256", NULL);
+    ok = EVP_Digest(n != 0 ? p : "", n, ret, &length, method, NULL);
+    assert(ok == 1 && length == SHA256_BYTES);
 }
 
 void sha256_hex(const void *p, size_t n, char ret[2 * SHA256_BYTES + 1])
@@ -208,15 +214,37 @@ void sha256_hex(const void *p, size_t n, char ret[2 * SHA256_BYTES + 1])
     hex_text(digest, sizeof(digest), ret);
 }
 
+static const unsigned char *bytes_of(struct str s)
+{
+    return (const unsigned char *)(s.n != 0 ? s.p : "");
+}
+
+static EVP_MAC_CTX *hmac_new(void)
+{
+    char name[] = "SHA256";
+    const OSSL_PARAM digest[] = {OSSL_PARAM_utf8_string("digest", name, sizeof(name) - 1),
+                                 OSSL_PARAM_END};
+    EVP_MAC *mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
+    EVP_MAC_CTX *context = mac != NULL ? EVP_MAC_CTX_new(mac) : NULL;
+    bool ok = context != NULL && EVP_MAC_CTX_set_params(context, digest) == 1;
+
+    assert(ok);
+    EVP_MAC_free(mac);
+    return context;
+}
+
 void hmac_sha256(struct str key, struct str message, uint8_t ret[SHA256_BYTES])
 {
-    unsigned length = 0;
-    const void *done;
+    static _Thread_local EVP_MAC_CTX *context;
+    size_t length = 0;
+    bool ok;
 
-    assert(key.n <= INT_MAX);
-    done = HMAC(EVP_sha256(), key.n != 0 ? key.p : "", (int)key.n,
-                (const unsigned char *)(message.n != 0 ? message.p : ""), message.n, ret, &length);
-    assert(done != NULL && length == SHA256_BYTES);
+    if (context == NULL)
+        context = hmac_new();
+    ok = EVP_MAC_init(context, bytes_of(key), key.n, NULL) == 1 &&
+         EVP_MAC_update(context, bytes_of(message), message.n) == 1 &&
+         EVP_MAC_final(context, ret, &length, SHA256_BYTES) == 1;
+    assert(ok && length == SHA256_BYTES);
 }
 
 bool hmac_sha1(struct str key, struct str message, uint8_t ret[SHA1_BYTES])

@@ -119,6 +119,24 @@ static struct json_object *read_value(struct builder *b)
     return NULL;
 }
 
+int json_fault(const struct json_reader *r, const char *text, struct err *err)
+{
+    return err_set(err, r->fault == json_too_deep ? -E2BIG : -EINVAL,
+                   "invalid JSON at byte %zu: %s", (size_t)(r->at - text), r->fault);
+}
+
+int json_check_text(struct str text, struct err *err)
+{
+    size_t valid;
+
+    if (text.n > INT_MAX / 3)
+        return err_set(err, -EFBIG, "JSON text of %zu bytes is too long", text.n);
+    valid = utf8_valid_run(text);
+    return valid == text.n
+               ? 0
+               : err_set(err, -EILSEQ, "invalid JSON at byte %zu: invalid UTF-8", valid);
+}
+
 static int read_text(struct str text, struct json_opt opt, struct json_object **ret,
                      struct err *err)
 {
@@ -136,8 +154,7 @@ static int read_text(struct str text, struct json_opt opt, struct json_object **
     json_reader_clear(r);
     buf_clear(&b.keys);
     if (r->fault != NULL)
-        return err_set(err, r->fault == json_too_deep ? -E2BIG : -EINVAL,
-                       "invalid JSON at byte %zu: %s", (size_t)(r->at - text.p), r->fault);
+        return json_fault(r, text.p, err);
     *ret = o;
     return 0;
 }
@@ -145,16 +162,14 @@ static int read_text(struct str text, struct json_opt opt, struct json_object **
 int json_parse(struct str text, struct json_opt opt, struct json_object **ret, struct err *err)
 {
     struct buf repaired;
-    size_t valid;
-    int r;
+    int r = json_check_text(text, opt.repair_utf8 ? NULL : err);
 
-    if (text.n > INT_MAX / 3)
-        return err_set(err, -EFBIG, "JSON text of %zu bytes is too long", text.n);
-    valid = utf8_valid_run(text);
-    if (valid == text.n)
+    if (r == 0)
         return read_text(text, opt, ret, err);
     if (!opt.repair_utf8)
-        return err_set(err, -EILSEQ, "invalid JSON at byte %zu: invalid UTF-8", valid);
+        return r;
+    if (r != -EILSEQ)
+        return json_check_text(text, err);
     buf_init(&repaired, 3 * text.n);
     utf8_add_repaired(&repaired, text);
     r = read_text(buf_str(&repaired), opt, ret, err);

@@ -26,6 +26,10 @@ MUST_CHECK int json_parse(struct str text, struct json_opt opt, struct json_obje
                           struct err *err);
 MUST_CHECK int json_parse_object(struct str text, struct json_object **ret, struct err *err);
 
+/* For other readers, the same errors: before a text is read, and of a reader with a fault. */
+MUST_CHECK int json_check_text(struct str text, struct err *err);
+MUST_CHECK int json_fault(const struct json_reader *r, const char *text, struct err *err);
+
 /* The value of the key, in any case of its ASCII letters (an exact match before others, then the
  * last); lent. NULL when it is absent or null, or o is no object. */
 struct json_object *json_find_nocase(struct json_object *o, const char *key);

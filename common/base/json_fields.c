@@ -1,28 +1,25 @@
 #include "common/base/json_fields.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
-static int get_text(struct json_object *o, const struct json_field *f, char **to, struct err *err)
-{
-    struct str text = STR_EMPTY;
-    int r = json_get_str(o, f->name, &text, err);
+/* ---- reading: first what JSON has, then what the field makes of it ---- */
 
-    if (r < 0 || (text.n == 0 && *to != NULL))
-        return r;
+static int set_text(const struct json_field *f, struct str text, char **to)
+{
+    if (text.n == 0 && *to != NULL)
+        return 0;
     free(*to);
     text = f->max > 0 ? str_sub(text, 0, f->max) : text;
     *to = text.n == 0 && f->optional ? NULL : xstrndup(text.p, text.n);
     return 0;
 }
 
-static int get_chars(struct json_object *o, const struct json_field *f, char *to, struct err *err)
+static int set_chars(const struct json_field *f, struct str text, char *to, struct err *err)
 {
-    struct str text = STR_EMPTY;
-    int r = json_get_str(o, f->name, &text, err);
-
-    if (r < 0 || text.n == 0)
-        return r;
+    if (text.n == 0)
+        return 0;
     if (text.n >= f->size)
         return err_set(err, -ERANGE, "\"%s\" is too long", f->name);
     memset(to, 0, f->size);
@@ -30,34 +27,34 @@ static int get_chars(struct json_object *o, const struct json_field *f, char *to
     return 0;
 }
 
-static int get_hex(struct json_object *o, const struct json_field *f, uint64_t *to, struct err *err)
-{
-    struct str text = STR_EMPTY;
-    int r = json_get_str(o, f->name, &text, err);
-
-    if (r < 0 || text.n == 0 || str_to_hex_u64(text, to))
-        return r;
-    return err_set(err, -EINVAL, "\"%s\" is no hexadecimal number", f->name);
-}
-
 /* Both of 32 bits; whoever counts on has room for one more. */
-static int get_int(struct json_object *o, const struct json_field *f, unsigned *to, struct err *err)
+static int set_int(const struct json_field *f, int64_t v, unsigned *to, struct err *err)
 {
     bool is_signed = f->type == FIELD_INT;
-    int64_t min = is_signed ? INT32_MIN : 0, max = is_signed ? INT32_MAX : UINT32_MAX - 1;
-    int64_t v = is_signed ? (int64_t)(int)*to : (int64_t)*to;
-    int r = json_get_i64(o, f->name, &v, err);
 
-    if (r < 0)
-        return r;
-    if (v < min || v > max)
+    if (v < (is_signed ? INT32_MIN : 0) || v > (is_signed ? INT32_MAX : UINT32_MAX - 1))
         return err_set(err, -ERANGE, "\"%s\" is out of range", f->name);
     *to = (unsigned)v;
     return 0;
 }
 
+static int set_from_text(const struct json_field *f, struct str text, void *to, struct err *err)
+{
+    if (f->type == FIELD_TEXT)
+        return set_text(f, text, to);
+    if (f->type == FIELD_CHARS)
+        return set_chars(f, text, to, err);
+    if (text.n == 0 || str_to_hex_u64(text, to))
+        return 0;
+    return err_set(err, -EINVAL, "\"%s\" is no hexadecimal number", f->name);
+}
+
 static int get_field(struct json_object *o, const struct json_field *f, void *to, struct err *err)
 {
+    struct str text = STR_EMPTY;
+    int64_t v = INT64_MIN; /* absent */
+    int r;
+
     switch (f->type) {
     case FIELD_U64:
         return json_get_u64(o, f->name, to, err);
@@ -65,23 +62,31 @@ static int get_field(struct json_object *o, const struct json_field *f, void *to
         return json_get_i64(o, f->name, to, err);
     case FIELD_UNSIGNED:
     case FIELD_INT:
-        return get_int(o, f, to, err);
+        r = json_get_i64(o, f->name, &v, err);
+        return r < 0 || v == INT64_MIN ? r : set_int(f, v, to, err);
     case FIELD_BOOL:
         return json_get_bool(o, f->name, to, err);
     case FIELD_STR:
         return json_get_str(o, f->name, to, err);
     case FIELD_TEXT:
-        return get_text(o, f, to, err);
     case FIELD_CHARS:
-        return get_chars(o, f, to, err);
     case FIELD_HEX:
-        return get_hex(o, f, to, err);
+        r = json_get_str(o, f->name, &text, err);
+        return r < 0 ? r : set_from_text(f, text, to, err);
     case FIELD_ARRAY:
         return json_get_array(o, f->name, to, err);
     case FIELD_OBJECT:
         return json_get_object(o, f->name, to, err);
+    case FIELD_ARRAY_VIEW:
+    case FIELD_OBJECT_VIEW:
+        break;
     }
     abort();
+}
+
+static void *place_of(const struct json_field *f, void *to)
+{
+    return f->into != NULL ? f->into : (char *)to + f->offset;
 }
 
 int json_get_fields(struct json_object *o, const struct json_field *table, size_t n, void *to,
@@ -90,9 +95,76 @@ int json_get_fields(struct json_object *o, const struct json_field *table, size_
     int r = 0;
 
     for (const struct json_field *f = table; r == 0 && f < table + n; f++)
-        r = get_field(o, f, f->into != NULL ? f->into : (char *)to + f->offset, err);
+        r = get_field(o, f, place_of(f, to), err);
     return r;
 }
+
+/* The greatest and the least are refused as json.h has to. */
+static int set_number(const struct json_field *f, const struct json_view *v, void *to,
+                      struct err *err)
+{
+    uint64_t u;
+    int64_t i;
+
+    if (f->type == FIELD_U64 && json_view_u64(v, &u) && u != UINT64_MAX) {
+        *(uint64_t *)to = u;
+        return 0;
+    }
+    if (f->type == FIELD_U64 || !json_view_i64(v, &i) || i == INT64_MIN)
+        return err_set(err, -ERANGE, "\"%s\" is out of range", f->name);
+    if (f->type != FIELD_I64)
+        return set_int(f, i, to, err);
+    *(int64_t *)to = i;
+    return 0;
+}
+
+static int view_field(const struct json_view *o, const struct json_field *f, void *to,
+                      struct err *err)
+{
+    static const enum json_kind kinds[] = {
+        [FIELD_U64] = JSON_NUMBER,        [FIELD_I64] = JSON_NUMBER,
+        [FIELD_UNSIGNED] = JSON_NUMBER,   [FIELD_INT] = JSON_NUMBER,
+        [FIELD_BOOL] = JSON_BOOL,         [FIELD_STR] = JSON_STRING,
+        [FIELD_TEXT] = JSON_STRING,       [FIELD_CHARS] = JSON_STRING,
+        [FIELD_HEX] = JSON_STRING,        [FIELD_ARRAY_VIEW] = JSON_ARRAY,
+        [FIELD_OBJECT_VIEW] = JSON_OBJECT};
+    static const char *const names[] = {[JSON_NUMBER] = "an integer",
+                                        [JSON_BOOL] = "true or false",
+                                        [JSON_STRING] = "a string",
+                                        [JSON_ARRAY] = "an array",
+                                        [JSON_OBJECT] = "an object"};
+    const struct json_view *v = json_view_find(o, (struct str){f->name, f->name_n});
+    enum json_kind kind = kinds[f->type];
+
+    assert(kind != JSON_END);
+    if (v == NULL)
+        return f->type == FIELD_TEXT ? set_text(f, STR_EMPTY, to) : 0;
+    if (v->kind != kind || (kind == JSON_NUMBER && !v->truth))
+        return err_set(err, -EINVAL, "\"%s\" must be %s", f->name, names[kind]);
+    if (kind == JSON_NUMBER)
+        return set_number(f, v, to, err);
+    if (kind == JSON_BOOL)
+        *(bool *)to = v->truth;
+    else if (kind != JSON_STRING)
+        *(const struct json_view **)to = v;
+    else if (f->type == FIELD_STR)
+        *(struct str *)to = v->text;
+    else
+        return set_from_text(f, v->text, to, err);
+    return 0;
+}
+
+int json_view_get_fields(const struct json_view *o, const struct json_field *table, size_t n,
+                         void *to, struct err *err)
+{
+    int r = 0;
+
+    for (const struct json_field *f = table; r == 0 && f < table + n; f++)
+        r = view_field(o, f, place_of(f, to), err);
+    return r;
+}
+
+/* ---- writing ---- */
 
 static struct kv value_of(const struct json_field *f, const void *at)
 {
@@ -117,6 +189,8 @@ static struct kv value_of(const struct json_field *f, const void *at)
         return KV_HEX(f->name, *(const uint64_t *)at);
     case FIELD_ARRAY:
     case FIELD_OBJECT:
+    case FIELD_ARRAY_VIEW:
+    case FIELD_OBJECT_VIEW:
         break; /* these are only read */
     }
     abort();

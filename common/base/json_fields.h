@@ -1,5 +1,5 @@
 /* The fields of an object, read by name: into a struct, by a table that writes them as well, or
- * into variables.
+ * into variables. The object is json-c's or a view.
  *
  *     static const struct json_field fields[] = {
  *         JSON_FIELD(struct mark, "target", target),
@@ -15,9 +15,11 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 
 struct json_field {
     const char *name;
+    size_t name_n;
     enum json_field_type {
         FIELD_U64,
         FIELD_I64,
@@ -30,6 +32,8 @@ struct json_field {
         FIELD_HEX,   /* uint64_t, as text of up to 16 digits */
         FIELD_ARRAY, /* struct json_object *, of that type */
         FIELD_OBJECT,
+        FIELD_ARRAY_VIEW, /* const struct json_view *, when the object is one */
+        FIELD_OBJECT_VIEW,
     } type;
     size_t offset;
     void *into; /* the variable; NULL: it is in a struct, at that offset */
@@ -51,30 +55,41 @@ struct json_field {
 
 #define JSON_FIELD(of, name_, member, ...) \
     { \
-        .name = (name_), .type = JSON_TYPE(&((of *)0)->member), .offset = offsetof(of, member), \
-        .size = sizeof(((of *)0)->member), __VA_ARGS__ \
+        .name = (name_), .name_n = __builtin_strlen(name_), .type = JSON_TYPE(&((of *)0)->member), \
+        .offset = offsetof(of, member), .size = sizeof(((of *)0)->member), __VA_ARGS__ \
     }
 #define JSON_FIELD_HEX(of, name_, member) \
     { \
-        .name = (name_), .type = FIELD_HEX, .offset = offsetof(of, member) \
+        .name = (name_), .name_n = __builtin_strlen(name_), .type = FIELD_HEX, \
+        .offset = offsetof(of, member) \
     }
 
 #define INTO_AS(type_, name_, p) \
-    ((struct json_field){.name = (name_), .type = (type_), .into = (p), .size = sizeof(*(p))})
+    ((struct json_field){.name = (name_), \
+                         .name_n = __builtin_strlen(name_), \
+                         .type = (type_), \
+                         .into = (p), \
+                         .size = sizeof(*(p))})
 #define INTO(name, p) INTO_AS(JSON_TYPE(p), name, p)
 #define INTO_HEX(name, p) INTO_AS(FIELD_HEX, name, p)
-#define INTO_ARRAY(name, p) INTO_AS(FIELD_ARRAY, name, p) /* struct json_object ** */
-#define INTO_OBJECT(name, p) INTO_AS(FIELD_OBJECT, name, p)
+#define INTO_LIST(kind, name, p) \
+    INTO_AS(_Generic((p), struct json_object **: kind, const struct json_view **: kind##_VIEW), name, p)
+#define INTO_ARRAY(name, p) INTO_LIST(FIELD_ARRAY, name, p)
+#define INTO_OBJECT(name, p) INTO_LIST(FIELD_OBJECT, name, p)
 
+#define JSON_GETTER(o) \
+    _Generic((o), struct json_object *: json_get_fields, const struct json_view *: json_view_get_fields)
 #define JSON_GET_FIELDS(o, table, to, err) \
-    json_get_fields((o), (table), ARRAY_SIZE(table), (to), (err))
+    JSON_GETTER(o)((o), (table), ARRAY_SIZE(table), (to), (err))
 #define JSON_GET(o, err, ...) \
-    json_get_fields((o), (const struct json_field[]){__VA_ARGS__}, \
-                    sizeof((const struct json_field[]){__VA_ARGS__}) / sizeof(struct json_field), \
-                    NULL, (err))
+    JSON_GETTER(o) \
+    ((o), (const struct json_field[]){__VA_ARGS__}, \
+     sizeof((const struct json_field[]){__VA_ARGS__}) / sizeof(struct json_field), NULL, (err))
 #define JSON_PUT_FIELDS(w, table, from) json_put_fields((w), (table), ARRAY_SIZE(table), (from))
 
 MUST_CHECK int json_get_fields(struct json_object *o, const struct json_field *table, size_t n,
                                void *to, struct err *err);
+MUST_CHECK int json_view_get_fields(const struct json_view *o, const struct json_field *table,
+                                    size_t n, void *to, struct err *err);
 void json_put_fields(struct json_writer *w, const struct json_field *table, size_t n,
                      const void *from);

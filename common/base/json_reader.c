@@ -7,6 +7,8 @@
 #include <emmintrin.h>
 #endif
 
+#define QUOTED_AT_ONCE 900
+
 const char json_too_deep[] = "nested too deeply";
 
 void json_reader_init(struct json_reader *r, struct str text, bool allow_lone)
@@ -163,6 +165,30 @@ static inline const char *plain_end(const char *p, const char *end)
     return p;
 }
 
+/* JSON within a string has a quote every few bytes: from one to the next, as far as that is all
+ * there is, or there is room. Returns where it has got to. */
+static const char *copy_quoted(struct buf *b, const char *p, const char *end)
+{
+    const char *last = end - p > QUOTED_AT_ONCE + 32 ? p + QUOTED_AT_ONCE : end - 32;
+    char *to = buf_room(b, (size_t)(last - p) + 32);
+
+    while (p < last) {
+        size_t plain = (size_t)(plain_end(p, p + 16) - p);
+
+        memcpy(to, p, 16);
+        to += plain;
+        p += plain;
+        if (plain == 16)
+            continue;
+        if (p[0] != '\\' || p[1] != '"')
+            break;
+        *to++ = '"';
+        p += 2;
+    }
+    buf_filled(b, to);
+    return p;
+}
+
 /* The rest of a string that began at `from`, and has an escape or a fault at r->at. */
 static struct str read_escaped(struct json_reader *r, const char *from)
 {
@@ -174,6 +200,8 @@ static struct str read_escaped(struct json_reader *r, const char *from)
         } else if (*r->at == '"') {
             r->at++;
             break;
+        } else if (*r->at == '\\' && r->end - r->at > 32 && r->at[1] == '"') {
+            r->at = copy_quoted(&r->text, r->at, r->end);
         } else if (*r->at == '\\') {
             read_escape(r);
         } else {

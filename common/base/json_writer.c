@@ -1,3 +1,4 @@
+#include "common/base/bytes.h"
 #include "common/base/float_text.h"
 #include "common/base/json.h"
 #include "common/base/time_text.h"
@@ -8,23 +9,35 @@
 #include <emmintrin.h>
 #endif
 
+#define FIRST_BYTES 1000 /* most need no more, and malloc keeps such blocks at hand */
+#define BIT64(n) (UINT64_C(1) << (n))
+
 void json_writer_init(struct json_writer *w, struct buf *out)
 {
     *w = (struct json_writer){.out = out};
 }
 
-/* Before any value: the comma, unless a key has just been written. */
-static void before_value(struct json_writer *w)
+/* Whether a comma is due before it: not when a key has just been written. */
+static inline bool begin_value(struct json_writer *w)
 {
+    bool comma = w->need_comma;
+
     assert(w->depth == 0 || w->after_key == ((w->objects >> w->depth & 1) != 0));
-    if (w->need_comma)
-        buf_add_char(w->out, ',');
     w->need_comma = true;
     w->after_key = false;
+    return comma;
+}
+
+static inline void before_value(struct json_writer *w)
+{
+    if (begin_value(w))
+        buf_add_char(w->out, ',');
 }
 
 static void open(struct json_writer *w, char bracket, bool object)
 {
+    if (w->out->cap == 0)
+        buf_reserve(w->out, FIRST_BYTES);
     before_value(w);
     assert(w->depth < JSON_WRITER_DEPTH_MAX);
     w->depth++;
@@ -62,32 +75,57 @@ void json_close_array(struct json_writer *w)
 }
 
 /* Bytes that stand for themselves in a string; those from 0x80 on need a look at the whole rune. */
-static bool is_plain(uint8_t c)
+static inline bool is_plain(uint8_t c)
 {
-    return c >= 0x20 && c < 0x80 && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
+    static const uint64_t below_64 =
+        ~(BIT64(0x20) - 1) & ~(BIT64('"') | BIT64('&') | BIT64('<') | BIT64('>'));
+
+    return c < 64 ? (below_64 >> c & 1) != 0 : c < 0x80 && c != '\\';
 }
 
-static size_t plain_run(const char *p, size_t n)
+#ifdef __SSE2__
+static inline __m128i load16(const char *p)
+{
+    return _mm_loadu_si128((const __m128i *)(const void *)p);
+}
+
+/* A bit for each byte that is not plain. As signed bytes, control characters and those from 0x80 on
+ * are all below the space; '<' and '>' differ in one bit. */
+static inline unsigned odd_bytes(__m128i v)
+{
+    __m128i odd = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
+
+    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
+    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
+    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('&')));
+    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(_mm_or_si128(v, _mm_set1_epi8(2)), _mm_set1_epi8('>')));
+    return (unsigned)_mm_movemask_epi8(odd);
+}
+
+/* Of 4 to 16 bytes, by pieces that overlap. */
+static inline bool few_are_plain(const char *p, size_t n)
+{
+    if (n >= 8)
+        return odd_bytes(
+                   _mm_set_epi64x((int64_t)bytes_load8(p), (int64_t)bytes_load8(p + n - 8))) == 0;
+    return odd_bytes(_mm_set1_epi64x(
+               (int64_t)((uint64_t)bytes_load4(p) << 32 | bytes_load4(p + n - 4)))) == 0;
+}
+#endif
+
+static inline size_t plain_run(const char *p, size_t n)
 {
     size_t i = 0;
 
 #ifdef __SSE2__
     for (; n - i >= 16; i += 16) {
-        __m128i v = _mm_loadu_si128((const __m128i *)(const void *)(p + i));
-        /* As signed bytes, control characters and those from 0x80 on are all below the space; '<'
-         * and '>' differ in one bit. */
-        __m128i bad = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
-        int mask;
+        unsigned odd = odd_bytes(load16(p + i));
 
-        bad = _mm_or_si128(bad, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-        bad = _mm_or_si128(bad, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
-        bad = _mm_or_si128(bad, _mm_cmpeq_epi8(v, _mm_set1_epi8('&')));
-        bad = _mm_or_si128(bad,
-                           _mm_cmpeq_epi8(_mm_or_si128(v, _mm_set1_epi8(2)), _mm_set1_epi8('>')));
-        mask = _mm_movemask_epi8(bad);
-        if (mask != 0)
-            return i + (size_t)__builtin_ctz((unsigned)mask);
+        if (odd != 0)
+            return i + (size_t)__builtin_ctz(odd);
     }
+    if (n >= 16 ? odd_bytes(load16(p + n - 16)) == 0 : n >= 4 && few_are_plain(p, n))
+        return n;
 #endif
     while (i < n && is_plain((uint8_t)p[i]))
         i++;
@@ -99,57 +137,95 @@ bool json_plain(struct str s)
     return plain_run(s.p, s.n) == s.n;
 }
 
-static void add_escape(struct buf *b, uint32_t rune)
+static char *put_escape(char *to, uint32_t rune)
 {
     static const char named[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
                                  ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
 
-    buf_add_char(b, '\\');
+    *to++ = '\\';
     if (rune < sizeof(named) && named[rune] != 0) {
-        buf_add_char(b, named[rune]);
-        return;
+        *to++ = named[rune];
+        return to;
     }
-    buf_add_char(b, 'u');
+    *to++ = 'u';
     for (unsigned shift = 16; shift > 0;) {
         shift -= 4;
-        buf_add_char(b, "0123456789abcdef"[rune >> shift & 15]);
+        *to++ = "0123456789abcdef"[rune >> shift & 15];
+    }
+    return to;
+}
+
+/* The rune at *i, which is no plain byte. */
+static inline char *put_odd(char *to, struct str s, size_t *i)
+{
+    uint32_t rune;
+    size_t length;
+
+    if (s.p[*i] == '"') { /* JSON within a string has many */
+        ++*i;
+        return bytes_put(to, STR("\\\""));
+    }
+    length = utf8_decode(str_sub(s, *i, s.n), &rune);
+    *i += length;
+    if (rune >= 0x80 && rune != 0x2028 && rune != 0x2029 && !(rune == 0xFFFD && length == 1))
+        return bytes_put(to, (struct str){s.p + *i - length, length});
+    return put_escape(to, rune);
+}
+
+static void add_escaped(struct buf *b, struct str s)
+{
+    char piece[1024];
+
+    for (size_t i = 0; i < s.n;) {
+        char *to = piece;
+
+        while (i < s.n && to < piece + sizeof(piece) - 32) {
+#ifdef __SSE2__
+            if (s.n - i >= 16) {
+                size_t plain = (size_t)__builtin_ctz(odd_bytes(load16(s.p + i)) | 1U << 16);
+
+                memcpy(to, s.p + i, 16);
+                to += plain;
+                i += plain;
+                if (plain == 16)
+                    continue;
+            }
+#endif
+            if (is_plain((uint8_t)s.p[i]))
+                *to++ = s.p[i++];
+            else
+                to = put_odd(to, s, &i);
+        }
+        buf_add(b, piece, (size_t)(to - piece));
     }
 }
 
-static void add_string(struct buf *b, struct str s)
+/* With the comma before it, and the colon of a key. */
+static inline void add_string(struct buf *b, bool comma, struct str s, bool colon)
 {
-    size_t from = 0, i = 0;
+    bool plain = plain_run(s.p, s.n) == s.n;
+    char *to;
 
-    if (s.n == 0)
-        s = STR_EMPTY; /* p may be NULL */
-    buf_add_char(b, '"');
-    for (;;) {
-        uint32_t rune;
-        size_t length;
-
-        i += plain_run(s.p + i, s.n - i);
-        if (i == s.n)
-            break;
-        length = utf8_decode(str_sub(s, i, s.n), &rune);
-        if (rune >= 0x80 && rune != 0x2028 && rune != 0x2029 && !(rune == 0xFFFD && length == 1)) {
-            i += length;
-            continue;
-        }
-        buf_add(b, s.p + from, i - from);
-        add_escape(b, rune);
-        from = i += length;
+    if (!plain || s.n + 4 >= b->cap - b->n || b->overflow) {
+        buf_add_str(b, comma ? STR(",\"") : STR("\""));
+        if (plain)
+            buf_add(b, s.p, s.n);
+        else
+            add_escaped(b, s);
+        buf_add_str(b, colon ? STR("\":") : STR("\""));
+        return;
     }
-    buf_add(b, s.p + from, i - from);
-    buf_add_char(b, '"');
+    to = b->p + b->n;
+    *to = ',';
+    to[comma] = '"';
+    to = bytes_put(to + comma + 1, s);
+    buf_filled(b, bytes_put(to, STR("\":")) - !colon);
 }
 
 void json_key_str(struct json_writer *w, struct str key)
 {
     assert(w->depth > 0 && (w->objects >> w->depth & 1) != 0 && !w->after_key);
-    if (w->need_comma)
-        buf_add_char(w->out, ',');
-    add_string(w->out, key);
-    buf_add_char(w->out, ':');
+    add_string(w->out, w->need_comma, key, true);
     w->need_comma = false;
     w->after_key = true;
 }
@@ -161,8 +237,7 @@ void json_key(struct json_writer *w, const char *key)
 
 void json_add_str(struct json_writer *w, struct str s)
 {
-    before_value(w);
-    add_string(w->out, s);
+    add_string(w->out, begin_value(w), s, false);
 }
 
 void json_add_i64(struct json_writer *w, int64_t v)

@@ -8,11 +8,14 @@
 
 static inline unsigned map_hash(const void *key, size_t n)
 {
-    uint64_t h = fnv1a_64(FNV1A_64_BASIS, key, n);
-
-    return (unsigned)(h ^ (h >> 32));
+    return (unsigned)xxh64(key, n, 0);
 }
 
 #define HASH_FUNCTION(keyptr, keylen, hashv) ((hashv) = map_hash((keyptr), (keylen)))
 #define uthash_fatal(msg) abort()
 #include <uthash.h>
+
+/* A table grows when a chain gets so long. Each link is a miss of the cache: at uthash's 10 a
+ * look-up among 100 000 takes half a microsecond. */
+#undef HASH_BKT_CAPACITY_THRESH
+#define HASH_BKT_CAPACITY_THRESH 5U

@@ -54,7 +54,8 @@ struct engine_output engine_step(struct engine *e, const struct engine_input *in
     out.o.wake_mono_ms = e->ops->step(e, in, &out);
     if (out.o.rows_n > 0) {
         out.o.txn = e->next_txn++;
-        out.o.rows_soon = out.soon_n == out.o.rows_n;
+        if (out.soon_n == out.o.rows_n)
+            out.o.rows_wait_ms = ENGINE_SOON_MS;
     }
     return out.o;
 }
@@ -149,6 +150,11 @@ void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str val
 {
     out_put(out, kind, key, value);
     out->soon_n++;
+}
+
+void out_let_rows_wait(struct out *out, int64_t ms)
+{
+    out->o.rows_wait_ms = ms;
 }
 
 void out_delete(struct out *out, uint32_t kind, struct str key)

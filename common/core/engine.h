@@ -265,8 +265,8 @@ struct engine_output {
     size_t sends_n;
     const struct row_op *rows; /* one transaction, atomic; none when rows_n == 0 */
     size_t rows_n;
-    bool rows_soon; /* the store may hold it back for a moment, so that more go to disk at once */
-    uint64_t txn;   /* names that transaction in ENGINE_STORED; rises by one each */
+    int64_t rows_wait_ms; /* the store may hold it back so long, so that more go to disk at once */
+    uint64_t txn;         /* names that transaction in ENGINE_STORED; rises by one each */
     const struct log_record *logs;
     size_t logs_n;
     const struct ledger_row *ledger;
@@ -323,6 +323,7 @@ size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_
 uint64_t out_send(struct out *out, const struct engine_send *send);
 uint64_t out_next_send_id(struct out *out); /* to file the id before the send is written */
 
+#define ENGINE_SOON_MS 50 /* rows that are put soon may wait so long */
 /* Overhead of a transaction in the store's queue; an operation has that of a struct row_op. */
 #define ENGINE_TXN_BYTES 64
 
@@ -332,6 +333,7 @@ void out_delete(struct out *out, uint32_t kind, struct str key);
 /* The same as out_put for a row that neither an answer nor a send waits for: a transaction of
  * nothing else need not be written at once. */
 void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value);
+void out_let_rows_wait(struct out *out, int64_t ms); /* all of this step; less than those do */
 uint64_t out_txn(const struct out *out); /* the number that this step's rows have, or will have if
                                             any are added */
 bool out_has_rows(const struct out *out);

@@ -87,7 +87,7 @@ void carry_out(struct daemon *d, const struct engine_output *o)
 {
     d->stays = o->stays;
     if (o->rows_n > 0 &&
-        (o->rows_soon ? store_put_soon : store_put)(d->store, o->txn, o->rows, o->rows_n) < 0) {
+        store_put_within(d->store, o->txn, o->rows, o->rows_n, o->rows_wait_ms) < 0) {
         struct pending_input *p = later(d, ENGINE_STORED);
 
         p->input.stored.txn = o->txn;
@@ -99,8 +99,7 @@ void carry_out(struct daemon *d, const struct engine_output *o)
         cluster_carry_out(d, &o->cluster);
     for (size_t i = 0; i < o->replies_n; i++)
         daemon_reply(d, &o->replies[i]);
-    for (size_t i = 0; i < o->logs_n; i++)
-        log_out(&o->logs[i]);
+    log_out_all(o->logs, o->logs_n);
     for (size_t i = 0; i < o->ledger_n; i++)
         d->ledger[o->ledger[i].verdict]++;
     if (d->events != NULL && o->events_n > 0)

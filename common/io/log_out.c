@@ -90,6 +90,7 @@ static bool append(const struct log_record *record)
     struct buf line CLEARED = BUF_UP_TO(LOG_OUT_LINE_MAX);
     bool fits;
 
+    buf_reserve(&line, 512);
     format(&line, record);
     end_line(&line);
     fits = out.waiting.n + line.n <= LOG_OUT_BUFFER_MAX - KIB(1); /* room for the note below */
@@ -129,21 +130,35 @@ static void say_dropped(void)
         out.dropped_unsaid = 0;
 }
 
-void log_out(const struct log_record *record)
+void log_out_all(const struct log_record *v, size_t n)
 {
-    if (!log_out_wants(record->level))
-        return;
-    lock();
-    flush_locked();
-    say_dropped();
-    if (append(record)) {
-        out.stats.written++;
-    } else {
-        out.stats.dropped++;
-        out.dropped_unsaid++;
+    bool locked = false;
+
+    for (const struct log_record *record = v; n > 0; n--, record++) {
+        if (!log_out_wants(record->level))
+            continue;
+        if (!locked)
+            lock();
+        if (!locked || out.waiting.n >= PIPE_BUF - KIB(1)) /* whole lines a write, as a rule */
+            flush_locked();
+        locked = true;
+        say_dropped();
+        if (append(record)) {
+            out.stats.written++;
+        } else {
+            out.stats.dropped++;
+            out.dropped_unsaid++;
+        }
     }
+    if (!locked)
+        return;
     flush_locked();
     unlock();
+}
+
+void log_out(const struct log_record *record)
+{
+    log_out_all(record, 1);
 }
 
 void log_out_flush(void)

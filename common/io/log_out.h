@@ -21,6 +21,7 @@ bool log_out_wants(enum log_level level);
 
 /* Writes the record unless its level is below the setting. Time is read here. */
 void log_out(const struct log_record *record);
+void log_out_all(const struct log_record *v, size_t n); /* with fewer system calls */
 void log_out_flush(void); /* tries to write what waits; call it at every tick and at the end */
 
 struct log_out_stats {

@@ -2,10 +2,10 @@
 
 #include "common/base/queue.h"
 #include "common/base/str.h"
+#include "common/io/thread.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -74,17 +74,11 @@ static void keep(const char *state)
 /* late.lock is held. */
 static void start_late(void)
 {
-    pthread_attr_t detached;
     pthread_t thread;
-    sigset_t all, old;
 
-    (void)pthread_attr_init(&detached);
-    (void)pthread_attr_setdetachstate(&detached, PTHREAD_CREATE_DETACHED);
-    sigfillset(&all); /* signals are the loop's */
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    late.running = pthread_create(&thread, &detached, send_late, NULL) == 0;
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    (void)pthread_attr_destroy(&detached);
+    late.running = thread_start(&thread, send_late, NULL) == 0;
+    if (late.running)
+        (void)pthread_detach(thread);
 }
 
 void service_notify(const char *state)

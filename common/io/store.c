@@ -76,11 +76,12 @@ static int refuse_size(struct store *s)
     return -EMSGSIZE;
 }
 
-static int put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n, bool soon)
+int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, size_t n,
+                     int64_t wait_ms)
 {
     size_t bytes = sizeof(struct txn) + n * sizeof(struct row_op);
     struct txn *t = NULL;
-    bool failing, alone;
+    bool failing, sooner;
 
     for (size_t i = 0; i < n; i++) {
         if (ops[i].key.n > ROW_KEY_MAX || (!ops[i].remove && ops[i].value.n > ROW_VALUE_MAX))
@@ -109,18 +110,22 @@ static int put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n
     copy_ops(t, ops, n);
 
     store_lock(s);
-    alone = TAILQ_EMPTY(&s->queue);
-    if (alone)
-        s->soon_ms = clock_mono_ms() + STORE_SOON_MS;
+    if (TAILQ_EMPTY(&s->queue))
+        s->wait_ms = s->soon_ms = TIME_NEVER;
+    sooner = wait_ms > 0 && wait_ms < s->wait_ms;
+    if (sooner) {
+        s->wait_ms = wait_ms;
+        s->soon_ms = min_i64(s->soon_ms, clock_mono_ms() + wait_ms);
+    }
     TAILQ_INSERT_TAIL(&s->queue, t, entry);
     s->queue_txns++;
     s->put_id = txn;
-    if (!soon)
+    if (wait_ms == 0)
         s->awaited_id = txn;
     failing = s->failing;
     if (failing)
         store_report_failed_locked(s);
-    else if (alone || store_is_due_locked(s)) /* alone: its time is to be waited for */
+    else if (sooner || store_is_due_locked(s)) /* sooner: its time is to be waited for */
         pthread_cond_signal(&s->work_cond);
     store_unlock(s);
     if (failing)
@@ -130,12 +135,7 @@ static int put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n
 
 int store_put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n)
 {
-    return put(s, txn, ops, n, false);
-}
-
-int store_put_soon(struct store *s, uint64_t txn, const struct row_op *ops, size_t n)
-{
-    return put(s, txn, ops, n, true);
+    return store_put_within(s, txn, ops, n, 0);
 }
 
 void store_dispatch(struct store *s)

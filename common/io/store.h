@@ -12,8 +12,8 @@
  * transaction after the one named by the report before it, up to and including its own `txn`
  * (those that store_put refused have had their answer and are passed over).
  *
- * Transactions that nobody waits for (store_put_soon) wait for company: up to 50 ms, until a batch
- * is full, or until one comes that somebody waits for. A commit costs a sync, and whole pages
+ * Transactions that nobody waits for (store_put_within) wait for company: up to 50 ms, until a
+ * batch is full, or until one comes that somebody waits for. A commit costs a sync, and whole pages
  * however little has changed in them.
  *
  * Failure. An error at COMMIT means "unknown": the rows may or may not be there after a crash.
@@ -125,8 +125,9 @@ MUST_CHECK int store_load(struct store *s, struct store_opening *opening, uint64
  * when an operation is beyond the bounds of row.h: the same, but no `recovered` follows. */
 MUST_CHECK int store_put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n);
 
-/* The same, but the writer may let it wait for others, STORE_SOON_MS at most. */
-MUST_CHECK int store_put_soon(struct store *s, uint64_t txn, const struct row_op *ops, size_t n);
+/* The same, but the writer may let it wait for others so long. */
+MUST_CHECK int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, size_t n,
+                                int64_t wait_ms);
 
 /* Calls on_stored for the reports that wait. */
 void store_dispatch(struct store *s);

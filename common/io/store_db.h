@@ -72,6 +72,11 @@ MUST_CHECK int store_db_scan(struct store_db *d, uint64_t any_order,
                              void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
                              struct err *err);
 
+/* The same, sooner where there is a second processor. on_row must not use the connection. */
+MUST_CHECK int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
+                                   void (*on_row)(const struct store_db_row *row, void *arg),
+                                   void *arg, struct err *err);
+
 typedef bool (*store_on_row)(const struct store_db_row *row, void *arg); /* false: no more */
 
 /* Rows as they lie in the file, however wrong that is: places after `after` upwards, or all down to

@@ -251,7 +251,7 @@ int store_load(struct store *s, struct store_opening *opening, uint64_t any_orde
     int rc = -EIO;
 
     for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
-        rc = store_db_scan(&s->db, any_order, load_row, &l, &local);
+        rc = store_db_scan_ahead(&s->db, any_order, load_row, &l, &local);
         if (rc == 0)
             break;
         load_again(&l);

@@ -45,6 +45,7 @@ struct store {
     uint64_t put_id;      /* newest transaction accepted */
     uint64_t awaited_id;  /* newest one that is to be written at once */
     int64_t soon_ms;      /* when the others in the queue are */
+    int64_t wait_ms;      /* the least that one of them may wait */
     uint64_t reported_id; /* newest one that has a report */
     uint64_t owed_id;     /* newest one that failed, or had come before one that was refused */
     uint64_t durable_id;  /* newest one on disk */

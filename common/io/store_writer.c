@@ -5,10 +5,10 @@
 #include "common/io/clock.h"
 #include "common/io/store_copy.h"
 #include "common/io/store_private.h"
+#include "common/io/thread.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <signal.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -209,7 +209,8 @@ static void batch_done(struct store *s, size_t txns, uint64_t ops, int64_t us)
         free(t);
     }
     s->busy_since_ms = 0;
-    s->soon_ms = clock_mono_ms() + STORE_SOON_MS; /* for those that came meanwhile */
+    s->soon_ms =
+        clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS); /* for those that came meanwhile */
     s->durable_id = last_id;
     s->stats.commits++;
     s->stats.txns += txns;
@@ -378,10 +379,11 @@ bool store_work_idle(struct store *s, bool long_idle)
 }
 
 /* Whether there is more to do than at the beginning of a wait, when something was queued or not. */
-static bool has_news_locked(const struct store *s, bool queued)
+static bool has_news_locked(const struct store *s, bool queued, int64_t soon_ms)
 {
     return !s->failing &&
-           (s->owes_recovered || (queued ? store_is_due_locked(s) : !TAILQ_EMPTY(&s->queue)));
+           (s->owes_recovered ||
+            (queued ? s->soon_ms < soon_ms || store_is_due_locked(s) : !TAILQ_EMPTY(&s->queue)));
 }
 
 /* Waits for work; true when the wait ran out after IDLE_CHECKPOINT_MS or more. */
@@ -391,7 +393,7 @@ static bool wait_for_work(struct store *s, bool *ret_stop)
                           ? MEASURE_EVERY_MS
                           : IDLE_CHECKPOINT_MS;
     struct timespec until;
-    int64_t until_ns;
+    int64_t until_ns, soon_ms;
     bool queued;
     int rc = 0;
 
@@ -401,13 +403,14 @@ static bool wait_for_work(struct store *s, bool *ret_stop)
         wait_ms = clamp_i64(s->hwm_next_ms - clock_mono_ms(), 1, HWM_EVERY_MS);
     store_lock(s);
     queued = !s->failing && !TAILQ_EMPTY(&s->queue);
+    soon_ms = s->soon_ms;
     if (queued)
-        wait_ms = clamp_i64(s->soon_ms - clock_mono_ms(), 1, wait_ms);
+        wait_ms = clamp_i64(soon_ms - clock_mono_ms(), 1, wait_ms);
     clock_gettime(CLOCK_MONOTONIC, &until);
     until_ns = (int64_t)until.tv_nsec + wait_ms % MS_PER_S * 1000000;
     until.tv_sec += wait_ms / MS_PER_S + until_ns / 1000000000;
     until.tv_nsec = until_ns % 1000000000;
-    while (rc == 0 && !s->stop && !has_news_locked(s, queued))
+    while (rc == 0 && !s->stop && !has_news_locked(s, queued, soon_ms))
         rc = pthread_cond_timedwait(&s->work_cond, &s->mutex, &until);
     *ret_stop = s->stop;
     store_unlock(s);
@@ -431,17 +434,9 @@ static void *writer_main(void *arg)
 
 void store_start_writer(struct store *s)
 {
-    sigset_t all;
-    sigset_t before;
-    int rc;
-
     if (s->manual || s->running)
         return;
-    sigfillset(&all); /* signals are the loop's */
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    rc = pthread_create(&s->thread, NULL, writer_main, s);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (rc != 0)
+    if (thread_start(&s->thread, writer_main, s) < 0)
         abort(); /* as for memory: a restart is cheap */
     s->running = true;
 }

@@ -1,11 +1,11 @@
 #include "common/io/worker.h"
 
 #include "common/base/queue.h"
+#include "common/io/thread.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 
 struct job {
     STAILQ_ENTRY(job) link;
@@ -79,7 +79,6 @@ int worker_submit(struct worker_pool *pool, loop_fn work, loop_fn done, void *ar
 int worker_pool_new(struct loop *loop, unsigned threads, size_t queue_max, struct worker_pool **ret)
 {
     struct worker_pool *pool = xcalloc(1, sizeof(*pool) + threads * sizeof(pool->threads[0]));
-    sigset_t all, old;
     int r = 0;
 
     assert(threads > 0 && queue_max > 0);
@@ -88,18 +87,14 @@ int worker_pool_new(struct loop *loop, unsigned threads, size_t queue_max, struc
     STAILQ_INIT(&pool->waiting);
     pthread_mutex_init(&pool->lock, NULL);
     pthread_cond_init(&pool->wake, NULL);
-    /* Signals are the loop's: the threads inherit a mask that blocks them all. */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
     while (r == 0 && pool->threads_n < threads) {
-        r = pthread_create(&pool->threads[pool->threads_n], NULL, worker_main, pool);
+        r = thread_start(&pool->threads[pool->threads_n], worker_main, pool);
         if (r == 0)
             pool->threads_n++;
     }
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (r != 0) {
         worker_pool_free(pool);
-        return -r;
+        return r;
     }
     *ret = pool;
     return 0;

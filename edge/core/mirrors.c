@@ -49,7 +49,7 @@ struct edge_mirrors {
     int64_t expire_mono_ms;
     struct {
         size_t all, own; /* registers that the node lacks; and of them, what it once said itself */
-        size_t of[REG_CLASSES];
+        struct reg *after[REG_CLASSES]; /* it has all up to this one; NULL: nothing is known */
     } lacking[EDGE_MIRRORS_NODES_MAX];
     struct { /* those with the node's bit in under_way: few of many */
         struct reg **v;
@@ -140,7 +140,6 @@ static void count(struct edge_mirrors *m, const struct reg *r, int by)
         if ((r->receipts & BIT(i)) != 0)
             continue;
         m->lacking[i].all += (size_t)by;
-        m->lacking[i].of[r->class] += (size_t)by;
         if (str_eq_c(reg_origin(r), m->nodes[i]))
             m->lacking[i].own += (size_t)by;
     }
@@ -150,9 +149,22 @@ static void set_receipts(struct edge_mirrors *m, struct reg *r, unsigned receipt
 {
     if (r->receipts == receipts)
         return;
+    for (size_t i = 0; i < m->nodes_n; i++) {
+        if ((r->receipts & ~receipts & BIT(i)) != 0)
+            m->lacking[i].after[r->class] = NULL;
+    }
     count(m, r, -1);
     r->receipts = receipts;
     count(m, r, 1);
+}
+
+static void unfile(struct edge_mirrors *m, struct reg *r)
+{
+    for (size_t i = 0; i < m->nodes_n; i++) {
+        if (m->lacking[i].after[r->class] == r)
+            m->lacking[i].after[r->class] = TAILQ_PREV(r, reg_list, link);
+    }
+    TAILQ_REMOVE(&m->regs[r->class], r, link);
 }
 
 /* No answer of those nodes speaks of this version any more. */
@@ -206,26 +218,27 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
 static enum reg_class classify(struct str body, int64_t *ret_resolved_wall_ms)
 {
     enum reg_class class = REG_ACKED; /* and what is no incident's */
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct str state = STR_EMPTY;
 
     *ret_resolved_wall_ms = 0;
-    if (json_parse_object(body, &o, NULL) == 0 && json_get_str(o, "state", &state, NULL) == 0) {
+    if (json_view_parse_object(body, a, &o, NULL) == 0 &&
+        JSON_GET(o, NULL, INTO("state", &state)) == 0) {
         if (str_eq_c(state, "resolved"))
             class = REG_OVER;
         else if (str_eq_c(state, "triggered"))
             class = REG_OPEN;
     }
     if (class == REG_OVER)
-        (void)!json_get_i64(o, "resolved_at_ms", ret_resolved_wall_ms, NULL);
-    json_object_put(o);
+        (void)!JSON_GET(o, NULL, INTO("resolved_at_ms", ret_resolved_wall_ms));
     return class;
 }
 
-static bool parse(struct json_object *o, struct mirror_text *ret)
+static bool parse(const struct json_view *o, struct mirror_text *ret)
 {
     *ret = (struct mirror_text){0};
-    return json_object_is_type(o, json_type_object) &&
+    return json_view_is(o, JSON_OBJECT) &&
            JSON_GET(o, NULL, INTO("incident", &ret->incident), INTO("origin", &ret->origin),
                     INTO("epoch", &ret->epoch), INTO("ver", &ret->ver), INTO("body", &ret->body),
                     INTO("mac", &ret->mac), INTO("hint", &ret->hint),
@@ -304,7 +317,7 @@ static void reg_set(struct edge_mirrors *m, struct reg *r, const struct mirror_t
     memcpy(r->mac, t->mac.p, MAC_CHARS);
     stop_waiting(m, r, ~0U);
     count(m, r, -1);
-    TAILQ_REMOVE(&m->regs[r->class], r, link);
+    unfile(m, r);
     r->class = classify(t->body, &r->resolved_wall_ms);
     TAILQ_INSERT_TAIL(&m->regs[r->class], r, link);
     r->receipts = node_bit(m, find_node(m, t->origin)); /* who wrote it has it */
@@ -318,7 +331,7 @@ static void reg_drop(struct edge_mirrors *m, struct reg *r, struct out *out)
     stop_waiting(m, r, ~0U);
     count(m, r, -1);
     HASH_DEL(m->by_key, r);
-    TAILQ_REMOVE(&m->regs[r->class], r, link);
+    unfile(m, r);
     m->stats.registers--;
     reg_free(r);
 }
@@ -367,13 +380,13 @@ static int cmp_ver(const struct reg *r, const struct mirror_text *t)
 
 void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, struct now now)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct mirror_text t;
 
     if (row->kind != EDGE_ROW_MIRROR)
         return;
-    if (json_parse(row->value, (struct json_opt){0}, &o, NULL) == 0 && parse(o, &t) &&
-        find(m, &t) == NULL) {
+    if (json_view_parse(row->value, a, &o, NULL) == 0 && parse(o, &t) && find(m, &t) == NULL) {
         struct reg *r = reg_new(m, &t);
 
         t.taken.mono_ms = now.mono_ms - max_i64(now.wall_ms - max_i64(t.taken.wall_ms, 0), 0);
@@ -383,7 +396,6 @@ void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, stru
     } else {
         m->stats.refused++; /* the globals hand it down again */
     }
-    json_object_put(o);
 }
 
 static bool take(struct edge_mirrors *m, const struct mirror_text *t, size_t from, struct out *out)
@@ -405,15 +417,15 @@ static bool take(struct edge_mirrors *m, const struct mirror_text *t, size_t fro
     return cmp < 0;
 }
 
-size_t edge_mirrors_take(struct edge_mirrors *m, struct json_object *list, size_t from,
+size_t edge_mirrors_take(struct edge_mirrors *m, const struct json_view *list, size_t from,
                          struct now now, struct out *out)
 {
     size_t news = 0;
 
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct mirror_text t;
 
-        if (parse(it.o, &t)) {
+        if (parse(it, &t)) {
             t.taken = now;
             news += take(m, &t, from, out);
         } else {
@@ -437,19 +449,15 @@ bool edge_mirrors_lacking_own(const struct edge_mirrors *m, size_t node)
     return m->lacking[node].own > 0;
 }
 
-/* Where to begin to look for what the node lacks of a class, NULL when that is nothing. What has
- * changed stands at the end: when all of it fits into a request it is looked for from there, so
- * that in a storm no request goes through what everybody has. */
-static struct reg *first_lacking(const struct edge_mirrors *m, size_t node, int class, size_t most)
+/* The first of a class that the node lacks; NULL: none. In a storm no request goes through what it
+ * has got by those before. */
+static struct reg *first_lacking(struct edge_mirrors *m, size_t node, int class)
 {
-    size_t left = m->lacking[node].of[class];
-    struct reg *r;
+    struct reg **after = &m->lacking[node].after[class];
+    struct reg *r = *after != NULL ? TAILQ_NEXT(*after, link) : TAILQ_FIRST(&m->regs[class]);
 
-    if (left == 0 || left > most)
-        return left == 0 ? NULL : TAILQ_FIRST(&m->regs[class]);
-    r = TAILQ_LAST(&m->regs[class], reg_list);
-    while ((r->receipts & BIT(node)) != 0 || --left > 0)
-        r = TAILQ_PREV(r, reg_list, link);
+    for (; r != NULL && (r->receipts & BIT(node)) != 0; r = TAILQ_NEXT(r, link))
+        *after = r;
     return r;
 }
 
@@ -461,7 +469,7 @@ size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_
 
     json_open_array(&w);
     for (int class = REG_CLASSES - 1; class >= 0; class --) {
-        struct reg *r = first_lacking(m, node, class, n_max - n);
+        struct reg *r = first_lacking(m, node, class);
 
         for (; r != NULL && n < n_max && b->n - begin <= bytes_max; r = TAILQ_NEXT(r, link)) {
             if ((r->receipts & BIT(node)) != 0)

@@ -16,7 +16,7 @@
 #define EDGE_MIRRORS_JOURNAL_MAX 500 /* registers in one journal request */
 
 struct edge_mirrors;
-struct json_object;
+struct json_view;
 
 struct edge_mirrors *edge_mirrors_new(void);
 void edge_mirrors_free(struct edge_mirrors *m);
@@ -26,7 +26,7 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
 
 /* Takes the registers of a directives answer of node `from` (which has them all). Returns how many
  * were news; malformed ones are skipped and counted. */
-size_t edge_mirrors_take(struct edge_mirrors *m, struct json_object *list, size_t from,
+size_t edge_mirrors_take(struct edge_mirrors *m, const struct json_view *list, size_t from,
                          struct now now, struct out *out);
 
 /* Some register has no receipt of it. */

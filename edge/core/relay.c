@@ -104,18 +104,17 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
                          const struct engine_delivery *d, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[CHANNEL_POLL];
-    struct json_object *o = d->status == 200 ? uplink_answer(u, n, d->body, out) : NULL;
-    struct json_object *list = NULL;
+    const struct json_view *o = d->status == 200 ? uplink_answer_view(u, n, d->body, out) : NULL;
+    const struct json_view *list = NULL;
     uint64_t epoch = 0, upto = 0;
     bool moved, released = false;
 
     if (o == NULL || JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("upto", &upto),
                               INTO_ARRAY("mirrors", &list)) < 0) {
         channel_fail(u, c, now);
-        json_object_put(o);
         return;
     }
-    if (json_get_bool(o, "released", &released, NULL) == 0 && released)
+    if (JSON_GET(o, NULL, INTO("released", &released)) == 0 && released)
         edge_duty_released(&u->duty, uplink_index(u, n), now.mono_ms);
     standby_take_key(u->standby, o, out);
     channel_ok(c, now);
@@ -134,7 +133,6 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
         n->poll_news_since = upto;
         confirm(u, n, now);
     }
-    json_object_put(o);
 }
 
 void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result, struct now now)

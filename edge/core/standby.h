@@ -11,6 +11,7 @@
 #pragma once
 
 #include "common/base/heap.h"
+#include "common/base/json_view.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/model/standby_id.h"
@@ -335,7 +336,7 @@ struct standby_incident *standby_make(struct standby *s, struct str id, struct s
 /* ---- the site's key: standby_key.c ---- */
 
 /* An answer to a poll for directives may have it, and reopen_window. */
-void standby_take_key(struct standby *s, struct json_object *answer, struct out *out);
+void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out);
 bool standby_restore_key(struct standby *s, const struct row_op *row); /* false: it is neither */
 void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEAL_N + 1]);
 bool standby_seal_holds(const struct standby *s, struct str text, struct str seal);

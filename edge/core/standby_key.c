@@ -3,6 +3,7 @@
  * alone, which sign with it what they tell each other while they stand by: else whoever reaches the
  * cluster's port could acknowledge. And their reopen_window (common/core/model/reopen.h). */
 #include "common/base/ascii.h"
+#include "common/base/json_fields.h"
 #include "edge/core/edge_rows.h"
 #include "edge/core/standby.h"
 
@@ -19,23 +20,23 @@ static bool is_key(struct str s)
     return s.n == STANDBY_SEAL_N;
 }
 
-static void take_window(struct standby *s, struct json_object *answer, struct out *out)
+static void take_window(struct standby *s, const struct json_view *answer, struct out *out)
 {
     int64_t ms = -1;
 
-    if (json_get_i64(answer, "reopen_window_ms", &ms, NULL) < 0 || ms < 0 || ms > WINDOW_MAX_MS ||
+    if (JSON_GET(answer, NULL, INTO("reopen_window_ms", &ms)) < 0 || ms < 0 || ms > WINDOW_MAX_MS ||
         ms == s->reopen_ms)
         return;
     s->reopen_ms = ms;
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
 }
 
-void standby_take_key(struct standby *s, struct json_object *answer, struct out *out)
+void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out)
 {
     struct str key = STR_EMPTY;
 
     take_window(s, answer, out);
-    if (json_get_str(answer, "site_key", &key, NULL) < 0 || !is_key(key) || str_eq_c(key, s->key))
+    if (JSON_GET(answer, NULL, INTO("site_key", &key)) < 0 || !is_key(key) || str_eq_c(key, s->key))
         return;
     memcpy(s->key, key.p, key.n);
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_KEY), arena_str(out_arena(out), key));

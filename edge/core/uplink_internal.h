@@ -172,6 +172,9 @@ void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, str
 /* Parses an answer's object; NULL (counted, logged) when it is none. json_object_put it. */
 struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
                                   struct out *out);
+/* The same of one that may be large; it lies in the output's arena. */
+const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
+                                           struct str body, struct out *out);
 size_t uplink_index(const struct uplink *u, const struct uplink_node *n);
 struct str uplink_arena_body(struct buf *b, struct out *out);
 

@@ -49,24 +49,24 @@ bool act_may_begin(struct global *g, const struct engine_request *r, struct out 
     return false;
 }
 
-static struct act *add(struct global *g, const struct incident *i, enum act_kind kind,
-                       struct out *out)
+static struct act *add(struct global *g, struct incident *i, enum act_kind kind, struct out *out)
 {
     struct act *a = VEC_PUSH(&g->acts);
 
     *a = (struct act){.kind = kind, .txn = out_txn(out)};
+    i->row_hash = 0; /* there has to be that transaction */
     copy(a->incident, sizeof(a->incident), incident_id(i));
     return a;
 }
 
-void act_note_ack(struct global *g, const struct incident *i, struct str ack, struct out *out)
+void act_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out)
 {
     struct act *a = add(g, i, ACT_ACK, out);
 
     copy(a->ack, sizeof(a->ack), ack);
 }
 
-void act_note(struct global *g, const struct incident *i, enum act_kind kind, uint64_t request_id,
+void act_note(struct global *g, struct incident *i, enum act_kind kind, uint64_t request_id,
               struct out *out)
 {
     add(g, i, kind, out)->request_id = request_id;

@@ -25,8 +25,8 @@ struct acts { /* that are on their way to the disk, oldest first; few, as commit
 bool act_may_begin(struct global *g, const struct engine_request *r, struct out *out);
 /* Done in this step. An ack has its id, as its answer waits for more than the disk; the
  * others have the request that is answered 200 once they are stored. */
-void act_note_ack(struct global *g, const struct incident *i, struct str ack, struct out *out);
-void act_note(struct global *g, const struct incident *i, enum act_kind kind, uint64_t request_id,
+void act_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out);
+void act_note(struct global *g, struct incident *i, enum act_kind kind, uint64_t request_id,
               struct out *out);
 bool act_is_unstored(const struct global *g, struct str ack);
 /* What the disk has taken or refused by now. Before incidents are written: it changes them. */

@@ -7,18 +7,18 @@
 
 #define DIGEST_BYTES_MAX KIB(64)
 
-static int read_buckets(struct json_object *o, uint64_t ret[DIGEST_BUCKETS], struct err *err)
+static int read_buckets(const struct json_view *o, uint64_t ret[DIGEST_BUCKETS], struct err *err)
 {
-    struct json_object *v = NULL;
+    const struct json_view *v = NULL;
 
-    if (json_get_array(o, "buckets", &v, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("buckets", &v)) < 0)
         return -EINVAL;
-    if (v == NULL || json_object_array_length(v) != DIGEST_BUCKETS)
+    if (v == NULL || v->n != DIGEST_BUCKETS)
         return err_set(err, -EINVAL, "buckets: not %d", DIGEST_BUCKETS);
     for (size_t i = 0; i < DIGEST_BUCKETS; i++) {
-        struct json_object *sum = json_object_array_get_idx(v, i);
+        const struct json_view *sum = &v->v[i];
 
-        if (!json_object_is_type(sum, json_type_string) || !str_to_hex_u64(json_str(sum), &ret[i]))
+        if (!json_view_is(sum, JSON_STRING) || !str_to_hex_u64(sum->text, &ret[i]))
             return err_set(err, -EINVAL, "buckets: not 16 hexadecimal digits");
     }
     return 0;
@@ -98,8 +98,8 @@ static void answer(struct global *g, const struct engine_request *r, const struc
 
 void digest_request(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_object *body = NULL;
-    struct stream *s = wire_request(g, r, DIGEST_BYTES_MAX, &body, out);
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, DIGEST_BYTES_MAX, out_arena(out), &body, out);
     uint64_t theirs[DIGEST_BUCKETS], epoch = 0, high = 0;
     struct err err;
 
@@ -114,5 +114,4 @@ void digest_request(struct global *g, const struct engine_request *r, struct out
 
         answer(g, r, s, comparable, theirs, out);
     }
-    json_object_put(body);
 }

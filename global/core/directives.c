@@ -303,20 +303,21 @@ void directives_request(struct global *g, const struct engine_request *r, struct
 
 /* ---- journal ---- */
 
-static int read_journal(struct json_object *o, struct arena *a, struct mirror_wire **ret,
-                        size_t *ret_n, struct err *err)
+static int read_journal(const struct global *g, const struct json_view *o, struct arena *a,
+                        struct mirror_wire **ret, size_t *ret_n, struct err *err)
 {
-    struct json_object *v = NULL;
+    const struct json_view *v = NULL;
     size_t n;
 
-    if (json_get_array(o, "mirrors", &v, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("mirrors", &v)) < 0)
         return -EINVAL;
-    n = v != NULL ? json_object_array_length(v) : 0;
+    n = json_view_count(v);
     if (n > JOURNAL_MIRRORS_MAX)
         return err_set(err, -EINVAL, "more than %d mirrors", JOURNAL_MIRRORS_MAX);
     *ret = ARENA_ARRAY(a, struct mirror_wire, n + 1);
     for (size_t i = 0; i < n; i++) {
-        if (mirror_read(json_object_array_get_idx(v, i), &(*ret)[i], err) < 0)
+        if (mirror_read(&v->v[i], &(*ret)[i], err) < 0 ||
+            (!mirror_is_old(g, &(*ret)[i]) && mirror_check(&(*ret)[i], err) < 0))
             return -EINVAL;
     }
     *ret_n = n;
@@ -348,20 +349,35 @@ static bool take_mirrors(struct global *g, const struct engine_request *r,
     return room;
 }
 
+/* It is rare, and some of it is kept as JSON: so it is read again, as objects. */
+static int take_standby(struct global *g, const struct stream *s, struct str text,
+                        const struct json_view *body, struct err *err)
+{
+    const struct json_view *records = NULL;
+    struct json_object *o = NULL;
+    int r = JSON_GET(body, err, INTO_ARRAY("standby", &records));
+
+    if (r < 0 || json_view_count(records) == 0)
+        return r;
+    r = json_parse_object(text, &o, err);
+    if (r == 0)
+        r = standby_take_journal(g, s, json_object_object_get(o, "standby"), err);
+    json_object_put(o);
+    return r;
+}
+
 void journal_request(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_object *body = NULL;
-    struct stream *s = wire_request(g, r, JOURNAL_BYTES_MAX, &body, out);
-    struct json_object *standby = NULL;
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, JOURNAL_BYTES_MAX, out_arena(out), &body, out);
     struct mirror_wire *v = NULL;
     size_t n = 0;
     struct err err;
 
     if (s == NULL)
         return;
-    if (read_journal(body, out_arena(out), &v, &n, &err) < 0 ||
-        json_get_array(body, "standby", &standby, &err) < 0 ||
-        standby_take_journal(g, s, standby, &err) < 0) {
+    if (read_journal(g, body, out_arena(out), &v, &n, &err) < 0 ||
+        take_standby(g, s, r->body, body, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else if (!take_mirrors(g, r, v, n, out)) {
         global_refuse(g, out, r, REFUSED_TOO_MANY_MIRRORS, 503, NULL);
@@ -374,5 +390,4 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
                                                    .content_type = "application/json",
                                                    .body = STR("{\"v\":1,\"receipt\":true}")});
     }
-    json_object_put(body);
 }

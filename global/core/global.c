@@ -175,10 +175,10 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
         ok = stream_restore(g, row);
         break;
     case GLOBAL_ROW_MEMBER:
-        ok = member_restore(g, row);
+        ok = member_restore(g, row, out_arena(out));
         break;
     case GLOBAL_ROW_MIRROR:
-        ok = mirror_restore(g, row);
+        ok = mirror_restore(g, row, out_arena(out));
         break;
     case GLOBAL_ROW_MONITOR:
         ok = global_monitors_restore(g, row);
@@ -332,6 +332,7 @@ static int64_t end_step(struct global *g, struct out *out)
     int64_t wake = global_snitch_run(g, out);
 
     wake = min_i64(wake, global_cluster_end(g, out));
+    mirrors_end_step(g, out);
     /* Last: a reply waits for the transaction of this step, and only now it is known whether there
      * is one. */
     for (size_t i = 0; i < g->replies.n; i++)

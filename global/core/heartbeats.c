@@ -29,11 +29,11 @@ struct heartbeat {
     size_t peers_n;
 };
 
-static int read_echo(struct json_object *o, struct heartbeat *h, struct err *err)
+static int read_echo(const struct json_view *o, struct heartbeat *h, struct err *err)
 {
-    struct json_object *echo = NULL;
+    const struct json_view *echo = NULL;
 
-    if (json_get_object(o, "echo", &echo, err) < 0)
+    if (JSON_GET(o, err, INTO_OBJECT("echo", &echo)) < 0)
         return -EINVAL;
     h->echo.given = echo != NULL;
     h->echo.mono_ms = -1;
@@ -47,22 +47,23 @@ static int read_echo(struct json_object *o, struct heartbeat *h, struct err *err
 }
 
 /* What is older than can be of use, or there are too many of, is left out. */
-static int read_peers(struct json_object *o, struct now now, struct heartbeat *h, struct err *err)
+static int read_peers(const struct json_view *o, struct now now, struct heartbeat *h,
+                      struct err *err)
 {
-    struct json_object *peers = NULL;
+    const struct json_view *peers = NULL;
 
-    if (json_get_array(o, "globals", &peers, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("globals", &peers)) < 0)
         return -EINVAL;
-    JSON_EACH (peers, it) {
+    JSON_VIEW_EACH (peers, it) {
         struct stream_peer *p = &h->peers[h->peers_n];
         struct str name = STR_EMPTY;
         int64_t heard = -1;
 
         if (h->peers_n == STREAM_PEERS_MAX)
             break;
-        if (!json_object_is_type(it.o, json_type_object))
+        if (!json_view_is(it, JSON_OBJECT))
             return err_set(err, -EINVAL, "globals: not an array of objects");
-        if (JSON_GET(it.o, err, INTO("name", &name), INTO("heard_ms", &heard)) < 0)
+        if (JSON_GET(it, err, INTO("name", &name), INTO("heard_ms", &heard)) < 0)
             return -EINVAL;
         if (!identity_name_valid(name) || heard < 0 || heard > HEARD_MAX_MS)
             continue;
@@ -74,28 +75,28 @@ static int read_peers(struct json_object *o, struct now now, struct heartbeat *h
     return 0;
 }
 
-static int read_sources(struct json_object *o, struct heartbeat *h, struct err *err)
+static int read_sources(const struct json_view *o, struct heartbeat *h, struct err *err)
 {
-    struct json_object *sources = NULL;
+    const struct json_view *sources = NULL;
 
-    if (json_get_array(o, "sources", &sources, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("sources", &sources)) < 0)
         return -EINVAL;
-    JSON_EACH (sources, it) {
+    JSON_VIEW_EACH (sources, it) {
         struct stream_source *s = &h->sources[h->sources_n];
         struct str name = STR_EMPTY;
 
         if (h->sources_n == STREAM_SOURCES_MAX)
             break;
-        if (!json_object_is_type(it.o, json_type_object))
+        if (!json_view_is(it, JSON_OBJECT))
             return err_set(err, -EINVAL, "sources: not an array of objects");
-        if (JSON_GET(it.o, err, INTO("name", &name), INTO("ahead_ms", &s->ahead_ms)) < 0)
+        if (JSON_GET(it, err, INTO("name", &name), INTO("ahead_ms", &s->ahead_ms)) < 0)
             return -EINVAL;
         h->sources_n += str_to_hex_u64(name, &s->name) && llabs(s->ahead_ms) < CLOCK_AHEAD_MAX_MS;
     }
     return 0;
 }
 
-static int read_heartbeat(struct json_object *o, struct now now, struct heartbeat *h,
+static int read_heartbeat(const struct json_view *o, struct now now, struct heartbeat *h,
                           struct err *err)
 {
     *h = (struct heartbeat){.boot = STR_EMPTY, .holder = STR_EMPTY, .granter = STR_EMPTY};
@@ -182,8 +183,8 @@ static void answer(struct global *g, const struct engine_request *r, const struc
 
 void heartbeat_request(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_object *body = NULL;
-    struct stream *s = wire_request(g, r, HEARTBEAT_BYTES_MAX, &body, out);
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, HEARTBEAT_BYTES_MAX, out_arena(out), &body, out);
     struct heartbeat h;
     struct err err;
 
@@ -204,5 +205,4 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         }
         answer(g, r, s, h.epoch, out);
     }
-    json_object_put(body);
 }

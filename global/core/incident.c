@@ -244,6 +244,9 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
 
 void incident_changed(struct global *g, struct incident *i)
 {
+    if (i->as_restored && !i->dirty)
+        TAILQ_REMOVE(&g->incidents->restored, i, dirty_link);
+    i->as_restored = false;
     if (i->dirty)
         return;
     i->dirty = true;

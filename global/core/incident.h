@@ -199,7 +199,9 @@ struct incident {
     struct deeds deeds;
     uint64_t reviewed; /* stamp of the last walk that saw it */
     bool dirty;        /* row and mirror are to be written at the end of the step */
-    TAILQ_ENTRY(incident) dirty_link, list_link;
+    bool as_restored;  /* nothing has changed since the start read it: writing it can wait */
+    uint64_t row_hash; /* of what the store has; 0: it is to be written, whatever it says */
+    TAILQ_ENTRY(incident) dirty_link, list_link; /* the former: in `dirty`, or else in `restored` */
     UT_hash_handle hh;
 
     /* Of thousands of members that end one after the other, none is looked at again. */
@@ -226,7 +228,7 @@ struct incidents {
     struct incident *by_id;
     struct dedup *by_key;
     TAILQ_HEAD(incident_list, incident) list; /* oldest first */
-    TAILQ_HEAD(, incident) dirty;
+    TAILQ_HEAD(, incident) dirty, restored;
     struct heap due;
     size_t n, open_n, purged_n;
     uint64_t members_order; /* of the last change when a look for members to forget was in vain */

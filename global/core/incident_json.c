@@ -233,10 +233,10 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
 
 /* ---- reading ---- */
 
-static bool read_system(struct json_object *o, struct incident *i)
+static bool read_system(const struct json_view *o, struct incident *i)
 {
     struct system_alert s = {.summary = STR_EMPTY};
-    struct json_object *labels = NULL;
+    const struct json_view *labels = NULL;
     struct arena *a;
     bool ok;
 
@@ -246,7 +246,7 @@ static bool read_system(struct json_object *o, struct incident *i)
     if (labels == NULL)
         return true;
     a = arena_new(0);
-    ok = labels_read_json(labels, a, &s.labels, NULL) == 0;
+    ok = labels_read_view(labels, a, &s.labels);
     if (ok) {
         i->system = system_alert_new(s.labels, s.summary);
         i->system->over = s.over;
@@ -256,16 +256,16 @@ static bool read_system(struct json_object *o, struct incident *i)
 }
 
 /* False: one was not understood, and is passed over. */
-static bool read_acks(struct json_object *list, struct incident *i)
+static bool read_acks(const struct json_view *list, struct incident *i)
 {
     bool all = true;
 
-    JSON_EACH (list, it) {
-        struct json_object *known = NULL;
+    JSON_VIEW_EACH (list, it) {
+        const struct json_view *known = NULL;
         struct ack a = {.known = {0}};
 
-        if (JSON_GET_FIELDS(it.o, ack_fields, &a, NULL) < 0 ||
-            JSON_GET(it.o, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known)) < 0) {
+        if (JSON_GET_FIELDS(it, ack_fields, &a, NULL) < 0 ||
+            JSON_GET(it, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known)) < 0) {
             ack_clear(&a);
             all = false;
             continue;
@@ -277,16 +277,16 @@ static bool read_acks(struct json_object *list, struct incident *i)
     return all;
 }
 
-static bool read_marks(struct json_object *list, struct incident *i)
+static bool read_marks(const struct json_view *list, struct incident *i)
 {
     bool all = true;
 
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct mark m = {.target = NULL};
 
-        if (JSON_GET_FIELDS(it.o, mark_fields, &m, NULL) == 0 &&
-            JSON_GET_FIELDS(it.o, told_mark_fields, &m, NULL) == 0 &&
-            JSON_GET(it.o, NULL, INTO("failed", &m.failed)) == 0) {
+        if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
+            JSON_GET_FIELDS(it, told_mark_fields, &m, NULL) == 0 &&
+            JSON_GET(it, NULL, INTO("failed", &m.failed)) == 0) {
             *VEC_PUSH(&i->marks) = m;
             continue;
         }
@@ -298,11 +298,11 @@ static bool read_marks(struct json_object *list, struct incident *i)
 }
 
 /* What both have; of lists each element by itself. */
-static bool read_common(struct json_object *o, const char *known_name, struct incident *i,
+static bool read_common(const struct json_view *o, const char *known_name, struct incident *i,
                         bool *ret_all)
 {
-    struct json_object *sites = NULL, *acks = NULL, *marks = NULL, *notified = NULL, *known = NULL,
-                       *were_paged = NULL;
+    const struct json_view *sites = NULL, *acks = NULL, *marks = NULL, *notified = NULL,
+                           *known = NULL, *were_paged = NULL;
 
     if (JSON_GET_FIELDS(o, whose, i, NULL) < 0 || JSON_GET_FIELDS(o, forced, i, NULL) < 0 ||
         JSON_GET_FIELDS(o, lap, i, NULL) < 0 || JSON_GET_FIELDS(o, new_alerts, i, NULL) < 0 ||
@@ -314,9 +314,9 @@ static bool read_common(struct json_object *o, const char *known_name, struct in
         i->at.phase > 1 || i->at.step < -1 || i->at.step >= POLICY_STEPS_MAX ||
         i->at.first_round > i->at.round)
         return false;
-    JSON_EACH (sites, it) {
-        if (json_object_is_type(it.o, json_type_string))
-            (void)incident_add_site(i, json_str(it.o));
+    JSON_VIEW_EACH (sites, it) {
+        if (json_view_is(it, JSON_STRING))
+            (void)incident_add_site(i, it->text);
     }
     notified_read(notified, &i->notified);
     paged_read(were_paged, &i->paged);
@@ -326,9 +326,9 @@ static bool read_common(struct json_object *o, const char *known_name, struct in
     return true;
 }
 
-bool incident_read_row(struct json_object *o, struct incident *i)
+bool incident_read_row(const struct json_view *o, struct incident *i)
 {
-    struct json_object *names = NULL;
+    const struct json_view *names = NULL;
     bool claimed_here = false, all;
 
     if (!read_common(o, "told_known", i, &all) || !all || !read_system(o, i) ||
@@ -337,17 +337,17 @@ bool incident_read_row(struct json_object *o, struct incident *i)
                  INTO("resolved_ms", &i->resolved_wall_ms), INTO("claimed_here", &claimed_here),
                  INTO_ARRAY("known_as", &names)) < 0)
         return false;
-    JSON_EACH (names, it) {
-        if (json_object_is_type(it.o, json_type_string))
-            *VEC_PUSH(&i->known_as) = xstrdup(json_object_get_string(it.o));
+    JSON_VIEW_EACH (names, it) {
+        if (json_view_is(it, JSON_STRING))
+            *VEC_PUSH(&i->known_as) = xstrdup(it->text.p);
     }
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
     return true;
 }
 
-bool incident_read_mirrored(struct json_object *o, struct incident *said)
+bool incident_read_mirrored(const struct json_view *o, struct incident *said)
 {
-    struct json_object *revoked = NULL;
+    const struct json_view *revoked = NULL;
     struct str state = STR_EMPTY;
     bool all;
 
@@ -361,9 +361,8 @@ bool incident_read_mirrored(struct json_object *o, struct incident *said)
         return false;
     timeline_read_mirrored(o, said);
     said->resolved = str_eq_c(state, "resolved");
-    JSON_EACH (revoked, it) {
-        struct ack *a =
-            json_object_is_type(it.o, json_type_string) ? ack_find(said, json_str(it.o)) : NULL;
+    JSON_VIEW_EACH (revoked, it) {
+        struct ack *a = json_view_is(it, JSON_STRING) ? ack_find(said, it->text) : NULL;
 
         if (a != NULL)
             a->revoked = true;

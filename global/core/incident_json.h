@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "global/core/incident.h"
 
 /* What a body leaves out to stay within its bound, step by step: the timeline then goes
@@ -19,5 +20,5 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
 
 /* Into an incident that has nothing yet; times by our own clock are the caller's to set. False: it
  * is not understood; what was read is the caller's to free all the same. */
-bool incident_read_row(struct json_object *o, struct incident *i);
-bool incident_read_mirrored(struct json_object *o, struct incident *said);
+bool incident_read_row(const struct json_view *o, struct incident *i);
+bool incident_read_mirrored(const struct json_view *o, struct incident *said);

@@ -316,7 +316,8 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
                         struct out *out)
 {
     struct incident *i = incident_get(g, incident), *said;
-    struct json_object *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0); /* a step may hear of thousands */
+    const struct json_view *o = NULL;
 
     if (str_eq_c(incident, GLOBAL_PEER_KEY)) {
         global_peer_take(g, origin, body);
@@ -344,7 +345,7 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
     }
     g->crashed |= g->fresh && str_eq_c(origin, g->node); /* there was a store before */
     said = xcalloc(1, sizeof(*said));
-    if (json_parse_object(body, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
+    if (json_view_parse_object(body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
         !is_of(said, incident)) {
         g->incidents->counts.refused++;
     } else if (!is_left_behind(g, i, said, origin)) {
@@ -372,7 +373,6 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
         }
     }
     incident_free(said);
-    json_object_put(o);
 }
 
 void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out)

@@ -21,14 +21,23 @@
 
 /* ---- writing ---- */
 
+static uint64_t row_hash(struct str row)
+{
+    return xxh64(row.p, row.n, 0) | 1;
+}
+
 void incident_put(struct global *g, struct incident *i, struct out *out)
 {
     struct json_writer w;
     struct buf b;
+    uint64_t hash;
 
     json_begin(&w, &b);
     incident_write_row(&w, i);
-    out_put(out, GLOBAL_ROW_INCIDENT, incident_id(i), json_end(&w));
+    hash = row_hash(json_end(&w));
+    if (hash != i->row_hash) /* an alert that joins, or is repeated, mostly changes nothing */
+        out_put(out, GLOBAL_ROW_INCIDENT, incident_id(i), buf_str(&b));
+    i->row_hash = hash;
     buf_clear(&b);
     incident_send_mirror(g, i, out);
     timeline_tell(g, i, out);
@@ -64,15 +73,15 @@ static void unlink_incident(struct global *g, struct incident *i)
     incident_free(i);
 }
 
-static bool restore_incident(struct global *g, const struct row_op *row)
+static bool restore_incident(struct global *g, const struct row_op *row, struct arena *a)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct str key = STR_EMPTY;
     uint64_t generation = 0;
     struct incident *i;
     bool ok;
 
-    if (json_parse_object(row->value, &o, NULL) < 0)
+    if (json_view_parse_object(row->value, a, &o, NULL) < 0)
         return false;
     ok = JSON_GET(o, NULL, INTO("dedup_key", &key), INTO("generation", &generation)) == 0 &&
          key.n == DEDUP_KEY_N && generation > 0 && row->key.n == INCIDENT_ID_N &&
@@ -81,6 +90,7 @@ static bool restore_incident(struct global *g, const struct row_op *row)
         i = incident_new(g, dedup_get(g, key), generation);
         ok = incident_read_row(o, i) && str_eq(incident_id(i), row->key);
         if (ok) {
+            i->row_hash = row_hash(row->value);
             read_times(g, i);
             if (i->at.step < 0)
                 marks_clear(i);
@@ -92,7 +102,6 @@ static bool restore_incident(struct global *g, const struct row_op *row)
             unlink_incident(g, i);
         }
     }
-    json_object_put(o);
     return ok;
 }
 
@@ -100,11 +109,11 @@ bool incident_restore_row(struct global *g, const struct row_op *row, struct out
 {
     struct incident *i;
 
-    (void)out;
     if (row->kind == GLOBAL_ROW_INCIDENT)
-        return restore_incident(g, row);
+        return restore_incident(g, row, out_arena(out));
     i = incident_get(g, str_sub(row->key, 0, INCIDENT_ID_N));
-    return row->kind == GLOBAL_ROW_TIMELINE && i != NULL && timeline_restore_row(g, i, row);
+    return row->kind == GLOBAL_ROW_TIMELINE && i != NULL &&
+           timeline_restore_row(g, i, row, out_arena(out));
 }
 
 /* ---- forgetting ---- */
@@ -161,6 +170,8 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
     heap_remove(&t->due, &i->due);
     if (i->dirty)
         TAILQ_REMOVE(&t->dirty, i, dirty_link);
+    else if (i->as_restored)
+        TAILQ_REMOVE(&t->restored, i, dirty_link);
     unlink_incident(g, i);
 }
 

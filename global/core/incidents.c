@@ -22,6 +22,7 @@
 #include <assert.h>
 
 #define COMPONENT "incident"
+#define RESTORED_SLICE 200
 
 /* ---- identity ---- */
 
@@ -567,6 +568,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         g->incidents = xcalloc(1, sizeof(*g->incidents));
         TAILQ_INIT(&g->incidents->list);
         TAILQ_INIT(&g->incidents->dirty);
+        TAILQ_INIT(&g->incidents->restored);
         heap_init(&g->incidents->due);
         g->incidents->paged = paged_state_new(fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node)));
         g->pages = pages_new(fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node)));
@@ -687,8 +689,12 @@ void incident_start(struct global *g, struct out *out)
         if (i->resolved) {
             paged_review(g, i, out);
         } else {
+            bool changed;
+
             incident_review(g, i, "members resolved", out);
+            changed = i->dirty;
             incident_changed(g, i);
+            i->as_restored = !changed;
         }
     }
     start_lost(g, out);
@@ -721,8 +727,26 @@ static void flush_dirty(struct global *g, struct out *out)
         pages_review(g, i, out);    /* the pages themselves */
         paged_review(g, i, out);    /* what those who had one are to hear */
         escalate_schedule(g, i);    /* when the next step is due: sooner if nobody can be reached */
-        incident_put(g, i, out);    /* one row for all of it, and the same for the other nodes */
+        if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
+            TAILQ_INSERT_TAIL(&g->incidents->restored, i, dirty_link);
+            continue;
+        }
+        i->as_restored = false;
+        incident_put(g, i, out); /* one row for all of it, and the same for the other nodes */
     }
+}
+
+/* Another version or configuration may write of them otherwise. A start does not wait for that. */
+static int64_t look_at_restored(struct global *g)
+{
+    struct incident *i;
+
+    for (size_t n = 0; (i = TAILQ_FIRST(&g->incidents->restored)) != NULL; n++) {
+        if (n == RESTORED_SLICE)
+            return g->now.mono_ms;
+        incident_changed(g, i);
+    }
+    return TIME_NEVER;
 }
 
 /* What people did, whom they silence, who owns what, and what is forgotten: before any step is
@@ -763,6 +787,7 @@ int64_t incident_step(struct global *g, struct out *out)
     flush_dirty(g, out);
     wake = min_i64(wake, pages_tick(g, out));
     paged_tick(g, out);
+    wake = min_i64(wake, look_at_restored(g));
     flush_dirty(g, out); /* what a page's end changed */
     wake = min_i64(wake, waiting_acks_step(g, out));
     wake = min_i64(wake, waiting_deeds_step(g, out));

@@ -33,7 +33,7 @@ struct batch_row {
     uint64_t was_epoch, was_seq;
 };
 
-/* A batch as it was read and checked; its texts lie in the job's arena or in the body's JSON. */
+/* A batch as it was read and checked; its texts lie in the job's arena. */
 struct batch {
     uint64_t epoch, from, to;
     bool live, start, settled;
@@ -47,7 +47,7 @@ struct batch {
 
 /* ---- reading and checking ---- */
 
-static int read_frame(struct json_object *o, struct batch *b, struct err *err)
+static int read_frame(const struct json_view *o, struct batch *b, struct err *err)
 {
     struct str lane = STR_EMPTY;
 
@@ -80,14 +80,14 @@ void ingest_put_kinds(struct json_writer *w)
     json_close_array(w);
 }
 
-static int read_row(struct json_object *o, struct str site, struct arena *a, struct batch *b,
+static int read_row(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
                     struct err *err)
 {
     struct batch_row *row = &b->rows[b->rows_n];
     struct str kind = STR_EMPTY, fp = STR_EMPTY;
     uint64_t seq = 0;
 
-    if (!json_object_is_type(o, json_type_object))
+    if (!json_view_is(o, JSON_OBJECT))
         return err_set(err, -EINVAL, "rows: not an array of objects");
     if (JSON_GET(o, err, INTO("kind", &kind), INTO("seq", &seq)) < 0)
         return -EINVAL;
@@ -108,47 +108,44 @@ static int read_row(struct json_object *o, struct str site, struct arena *a, str
     return 0;
 }
 
-static int read_rows(struct json_object *o, struct str site, struct arena *a, struct batch *b,
+static int read_rows(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
                      struct err *err)
 {
-    struct json_object *rows = NULL;
+    const struct json_view *rows = NULL;
     size_t n;
 
-    if (json_get_array(o, "rows", &rows, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("rows", &rows)) < 0)
         return -EINVAL;
-    n = rows != NULL ? json_object_array_length(rows) : 0;
+    n = json_view_count(rows);
     if (n > BATCH_ROWS_MAX)
         return err_set(err, -EINVAL, "more than %d rows", BATCH_ROWS_MAX);
     b->rows = ARENA_ARRAY(a, struct batch_row, n + 1);
     for (size_t i = 0; i < n; i++) {
-        if (read_row(json_object_array_get_idx(rows, i), site, a, b, err) < 0)
+        if (read_row(&rows->v[i], site, a, b, err) < 0)
             return -EINVAL;
     }
     return 0;
 }
 
-static int read_voids(struct json_object *o, struct arena *a, struct batch *b, struct err *err)
+static int read_voids(const struct json_view *o, struct arena *a, struct batch *b, struct err *err)
 {
-    struct json_object *voids = NULL;
+    const struct json_view *voids = NULL;
     size_t n;
 
-    if (json_get_array(o, "voids", &voids, err) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("voids", &voids)) < 0)
         return -EINVAL;
-    n = voids != NULL ? json_object_array_length(voids) : 0;
+    n = json_view_count(voids);
     if (n > BATCH_VOIDS_MAX)
         return err_set(err, -EINVAL, "more than %d voids", BATCH_VOIDS_MAX);
     b->voids = arena_alloc_array(a, n + 1, sizeof(*b->voids));
     for (size_t i = 0; i < n; i++) {
-        struct json_object *v = json_object_array_get_idx(voids, i);
+        const struct json_view *v = &voids->v[i];
 
-        if (!json_object_is_type(v, json_type_array) || json_object_array_length(v) != 2)
+        if (!json_view_is(v, JSON_ARRAY) || v->n != 2)
             return err_set(err, -EINVAL, "voids: not pairs");
         for (size_t j = 0; j < 2; j++) {
-            struct json_object *seq = json_object_array_get_idx(v, j);
-
-            if (!json_object_is_type(seq, json_type_int) || json_object_get_int64(seq) <= 0)
+            if (!json_view_u64(&v->v[j], &b->voids[i][j]) || b->voids[i][j] == 0)
                 return err_set(err, -EINVAL, "voids: not pairs of sequence numbers");
-            b->voids[i][j] = json_object_get_uint64(seq);
         }
     }
     b->voids_n = n;
@@ -175,7 +172,7 @@ static int check_cover(const struct batch *b, struct err *err)
     return next == b->to + 1 ? 0 : err_set(err, -EINVAL, "rows and voids end before `to`");
 }
 
-static int read_batch(struct json_object *o, struct str site, struct arena *a, struct batch *b,
+static int read_batch(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
                       struct err *err)
 {
     if (read_frame(o, b, err) < 0 || read_rows(o, site, a, b, err) < 0 ||
@@ -290,14 +287,12 @@ struct ingest_job {
     TAILQ_ENTRY(ingest_job) link;
     struct engine_request request; /* without its texts */
     char stream[STREAM_UUID_MAX + 1];
-    struct json_object *body;
     struct arena *arena;
     struct batch b;
 };
 
 static void job_free(struct ingest_job *j)
 {
-    json_object_put(j->body);
     arena_free(j->arena);
     free(j);
 }
@@ -457,21 +452,23 @@ void ingest_clear(struct global *g)
 
 void ingest_request(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_object *body = NULL;
-    struct stream *s = wire_request(g, r, BATCH_BYTES_MAX, &body, out);
+    const struct json_view *body = NULL;
+    struct arena *a = arena_new(KIB(60));
+    struct stream *s = wire_request(g, r, BATCH_BYTES_MAX, a, &body, out);
     struct ingest *t = &g->ingest;
     struct ingest_job *j;
     struct batch *b;
     struct err err;
 
-    if (s == NULL)
+    if (s == NULL) {
+        arena_free(a);
         return;
+    }
     j = xcalloc(1, sizeof(*j));
     j->request =
         (struct engine_request){.id = r->id, .who = r->who, .path = STR("/federation/v1/batches")};
     memcpy(j->stream, s->uuid, sizeof(j->stream));
-    j->body = body;
-    j->arena = arena_new(0);
+    j->arena = a;
     b = &j->b;
     if (read_batch(body, str_from(s->site->name), j->arena, b, &err) < 0) {
         wire_bad_request(g, r, &err, out);

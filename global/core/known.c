@@ -172,35 +172,27 @@ void known_write(struct json_writer *w, const char *key, const struct known *k)
 }
 
 /* Numbers, an even count of them. */
-static size_t read_numbers(struct json_object *o, uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX])
+static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX])
 {
-    size_t n = json_object_is_type(o, json_type_array) ? json_object_array_length(o) : 0;
+    size_t n = json_view_is(o, JSON_ARRAY) ? o->n : 0;
 
     if (n % 2 != 0 || n > 2 + 2 * KNOWN_WINDOWS_MAX)
         return 0;
     for (size_t i = 0; i < n; i++) {
-        struct json_object *number = json_object_array_get_idx(o, i);
-
-        if (!json_object_is_type(number, json_type_int))
+        if (!json_view_u64(&o->v[i], &v[i]))
             return 0;
-        v[i] = json_object_get_uint64(number);
     }
     return n;
 }
 
-void known_read(struct json_object *o, struct known *k)
+void known_read(const struct json_view *o, struct known *k)
 {
-    struct json_object_iterator it, end;
-
-    if (!json_object_is_type(o, json_type_object))
+    if (!json_view_is(o, JSON_OBJECT))
         return;
-    it = json_object_iter_begin(o);
-    end = json_object_iter_end(o);
-    for (; !json_object_iter_equal(&it, &end); json_object_iter_next(&it)) {
+    JSON_VIEW_EACH (o, it) {
         uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX];
-        size_t n = read_numbers(json_object_iter_peek_value(&it), v);
-        struct known_stream *s =
-            n > 0 ? in_epoch(k, str_from(json_object_iter_peek_name(&it)), v[0]) : NULL;
+        size_t n = read_numbers(it, v);
+        struct known_stream *s = n > 0 ? in_epoch(k, it->key, v[0]) : NULL;
 
         if (s == NULL)
             continue;

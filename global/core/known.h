@@ -4,6 +4,7 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "global/core/streams.h"
 
 #define KNOWN_STREAMS_MAX 8192
@@ -42,4 +43,4 @@ bool known_has_all(const struct known *k, const struct known *less);
 /* {"<stream>":[epoch,cursor]}, with windows [epoch,cursor,from,to,from,to …]. What is not
  * understood is left out. */
 void known_write(struct json_writer *w, const char *key, const struct known *k);
-void known_read(struct json_object *o, struct known *k);
+void known_read(const struct json_view *o, struct known *k);

@@ -65,26 +65,22 @@ static struct labels bounded(struct arena *a, struct label *v, size_t n, struct 
     return (struct labels){.v = v, .n = kept};
 }
 
-static int read_labels(struct json_object *o, const char *key, struct arena *a,
+static int read_labels(const struct json_view *o, const char *key, struct arena *a,
                        struct text_limits max, struct member_row_limits *limits, struct labels *ret,
                        struct err *err)
 {
-    struct json_object *map = NULL;
+    const struct json_view *map = NULL;
     struct label *v;
     size_t n = 0;
 
-    if (json_get_object(o, key, &map, err) < 0)
+    if (JSON_GET(o, err, INTO_OBJECT(key, &map)) < 0)
         return -EINVAL;
-    v = ARENA_ARRAY(a, struct label,
-                    (map != NULL ? (size_t)json_object_object_length(map) : 0) + 1);
-    if (map != NULL) {
-        json_object_object_foreach(map, name, value)
-        {
-            if (!json_object_is_type(value, json_type_string))
-                return err_set(err, -EINVAL, "%s: not a map of strings", key);
-            v[n++] = (struct label){.name = cut(a, str_from(name), MEMBER_NAME_MAX, limits),
-                                    .value = json_str(value)};
-        }
+    v = arena_alloc_raw(a, json_view_count(map) * sizeof(*v));
+    JSON_VIEW_EACH (map, it) {
+        if (it->kind != JSON_STRING)
+            return err_set(err, -EINVAL, "%s: not a map of strings", key);
+        v[n++] =
+            (struct label){.name = cut(a, it->key, MEMBER_NAME_MAX, limits), .value = it->text};
     }
     *ret = bounded(a, v, n, max, limits);
     return 0;
@@ -101,11 +97,11 @@ static struct labels with_site(struct arena *a, struct labels l, struct str site
     return labels_with(a, l, STR(SITE_LABEL), site);
 }
 
-static int read_state(struct json_object *o, bool *ret_firing, struct err *err)
+static int read_state(const struct json_view *o, bool *ret_firing, struct err *err)
 {
     struct str state = STR_EMPTY;
 
-    if (json_get_str(o, "state", &state, err) < 0)
+    if (JSON_GET(o, err, INTO("state", &state)) < 0)
         return -EINVAL;
     if (!str_eq_c(state, "firing") && !str_eq_c(state, "resolved"))
         return err_set(err, -EINVAL, "state: neither firing nor resolved");
@@ -113,7 +109,7 @@ static int read_state(struct json_object *o, bool *ret_firing, struct err *err)
     return 0;
 }
 
-int member_row_read(struct json_object *o, struct str site, struct arena *arena,
+int member_row_read(const struct json_view *o, struct str site, struct arena *arena,
                     struct member_state *ret, struct member_row_limits *limits, struct err *err)
 {
     static const struct text_limits label_limits = {.n_max = MEMBER_LABELS_MAX,

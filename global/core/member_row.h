@@ -4,6 +4,7 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "global/core/members.h"
 
 struct member_row_limits {
@@ -13,7 +14,7 @@ struct member_row_limits {
 
 /* Fills *ret with texts in arena. site: what the label `site` becomes. -EINVAL for a wrong type, a
  * missing state, episode or seq. */
-MUST_CHECK int member_row_read(struct json_object *o, struct str site, struct arena *arena,
+MUST_CHECK int member_row_read(const struct json_view *o, struct str site, struct arena *arena,
                                struct member_state *ret, struct member_row_limits *limits,
                                struct err *err);
 /* The fields, into an open object. */

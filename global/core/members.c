@@ -1,6 +1,6 @@
 #include "global/core/members.h"
 
-#include "common/base/json.h"
+#include "common/base/json_fields.h"
 #include "global/core/global_internal.h"
 #include "global/core/global_rows.h"
 #include "global/core/member_row.h"
@@ -547,8 +547,8 @@ int64_t members_tick(struct global *g, struct out *out)
 
 /* ---- the store ---- */
 
-static bool restore_member(struct global *g, struct stream *s, uint64_t fp, struct json_object *o,
-                           struct arena *a)
+static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
+                           const struct json_view *o, struct arena *a)
 {
     struct member_state state;
     struct member_row_limits limits = {0};
@@ -559,16 +559,15 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp, stru
     struct member *m;
 
     if (member_row_read(o, site, a, &state, &limits, NULL) < 0 ||
-        json_get_u64(o, "epoch", &epoch, NULL) < 0 || json_get_u64(o, "order", &order, NULL) < 0 ||
-        json_get_i64(o, "changed_ms", &changed, NULL) < 0 ||
-        json_get_bool(o, "doubted", &doubted, NULL) < 0 ||
-        json_get_bool(o, "released", &released, NULL) < 0 ||
-        json_get_str(o, "incident", &incident, NULL) < 0 || member_find(g, s, fp) != NULL)
+        JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("order", &order),
+                 INTO("changed_ms", &changed), INTO("doubted", &doubted),
+                 INTO("released", &released), INTO("incident", &incident)) < 0 ||
+        member_find(g, s, fp) != NULL)
         return false;
     state.epoch = joined_epoch = epoch;
     joined_episode = state.episode;
-    if (json_get_u64(o, "joined_epoch", &joined_epoch, NULL) < 0 ||
-        json_get_u64(o, "joined_episode", &joined_episode, NULL) < 0)
+    if (JSON_GET(o, NULL, INTO("joined_epoch", &joined_epoch),
+                 INTO("joined_episode", &joined_episode)) < 0)
         return false;
     m = member_make(g, s, fp);
     set_state(m, &state);
@@ -585,23 +584,15 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp, stru
     return true;
 }
 
-bool member_restore(struct global *g, const struct row_op *row)
+bool member_restore(struct global *g, const struct row_op *row, struct arena *a)
 {
     size_t space = str_find_char(row->key, ' ');
     struct stream *s = stream_find(g, str_sub(row->key, 0, space));
-    struct json_object *o = NULL;
-    struct arena *a;
+    const struct json_view *o = NULL;
     uint64_t fp;
-    bool ok;
 
-    if (s == NULL || !str_to_hex_u64(str_sub(row->key, space + 1, row->key.n), &fp) ||
-        json_parse(row->value, (struct json_opt){0}, &o, NULL) < 0)
-        return false;
-    a = arena_new(0);
-    ok = json_object_is_type(o, json_type_object) && restore_member(g, s, fp, o, a);
-    arena_free(a);
-    json_object_put(o);
-    return ok;
+    return s != NULL && str_to_hex_u64(str_sub(row->key, space + 1, row->key.n), &fp) &&
+           json_view_parse_object(row->value, a, &o, NULL) == 0 && restore_member(g, s, fp, o, a);
 }
 
 /* Doubts about a stream that was not silent were not stored. What another stream resolved after

@@ -141,7 +141,7 @@ void member_forget(struct global *g, struct member *m, struct out *out);
  * row of that one is newer. */
 void member_move(struct global *g, struct member *m, struct stream *to, struct out *out);
 
-bool member_restore(struct global *g, const struct row_op *row);
+bool member_restore(struct global *g, const struct row_op *row, struct arena *a);
 void members_start(struct global *g);
 /* holds_open anew, for the silent streams of the site: something about its live ones has changed.
  */

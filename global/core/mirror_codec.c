@@ -33,26 +33,31 @@ static int check_body(struct str body, struct err *err)
     return is_object ? 0 : err_set(err, -EINVAL, "mirrors: body is not an object");
 }
 
-int mirror_check(const struct mirror_wire *w, struct err *err)
+static int check_head(const struct mirror_wire *w, struct err *err)
 {
     if (!incident_name_valid(w->incident) || !identity_name_valid(w->origin) || w->epoch == 0 ||
         w->ver == 0 || w->mac.n != MIRROR_MAC_HEX)
         return err_set(err, -EINVAL, "mirrors: a field is out of bounds");
-    return check_body(w->body, err);
+    return 0;
 }
 
-int mirror_read(struct json_object *o, struct mirror_wire *ret, struct err *err)
+int mirror_check(const struct mirror_wire *w, struct err *err)
+{
+    return check_head(w, err) < 0 ? -EINVAL : check_body(w->body, err);
+}
+
+int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *err)
 {
     struct mirror_wire w = {
         .incident = STR_EMPTY, .origin = STR_EMPTY, .body = STR_EMPTY, .mac = STR_EMPTY};
 
-    if (!json_object_is_type(o, json_type_object))
+    if (!json_view_is(o, JSON_OBJECT))
         return err_set(err, -EINVAL, "mirrors: not an array of objects");
     if (JSON_GET(o, err, INTO("incident", &w.incident), INTO("origin", &w.origin),
                  INTO("epoch", &w.epoch), INTO("ver", &w.ver), INTO("body", &w.body),
                  INTO("mac", &w.mac)) < 0)
         return -EINVAL;
-    if (mirror_check(&w, err) < 0)
+    if (check_head(&w, err) < 0)
         return -EINVAL;
     *ret = w;
     return 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "global/core/mirrors.h"
 
 struct mirror_wire { /* lent by the JSON */
@@ -9,12 +10,12 @@ struct mirror_wire { /* lent by the JSON */
     uint64_t epoch, ver;
 };
 
-/* -EINVAL for a field that is missing, of a wrong type or out of bounds, and for a body that is not
- * a JSON object. Does not check the MAC. */
-MUST_CHECK int mirror_read(struct json_object *o, struct mirror_wire *ret, struct err *err);
-MUST_CHECK int mirror_check(const struct mirror_wire *w, struct err *err); /* the same bounds */
-void mirror_write(struct json_writer *w, const struct mirror *m);          /* into an open object */
-void mirror_sign(const struct global *g, struct mirror *m);                /* sets m->mac */
+/* -EINVAL for a field that is missing, of a wrong type or out of bounds. */
+MUST_CHECK int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *err);
+/* The same bounds, and that the body is a JSON object. Does not check the MAC. */
+MUST_CHECK int mirror_check(const struct mirror_wire *w, struct err *err);
+void mirror_write(struct json_writer *w, const struct mirror *m); /* into an open object */
+void mirror_sign(const struct global *g, struct mirror *m);       /* sets m->mac */
 /* False too when this node has no key: without one, nothing from elsewhere can be believed. */
 bool mirror_authentic(const struct global *g, const struct mirror_wire *w);
 

@@ -1,6 +1,7 @@
 #include "global/core/mirrors.h"
 
-#include "common/base/json.h"
+#include "common/base/bytes.h"
+#include "common/base/json_fields.h"
 #include "common/core/epoch_step.h"
 #include "global/core/duty.h"
 #include "global/core/global_internal.h"
@@ -44,10 +45,10 @@ void mirrors_clear(struct global *g)
 
 static struct str make_key(char *b, size_t size, struct str origin, struct str incident)
 {
-    int n = snprintf(b, size, STR_FMT "\n" STR_FMT, STR_ARG(origin), STR_ARG(incident));
-
-    assert(n > 0 && (size_t)n < size);
-    return (struct str){.p = b, .n = (size_t)n};
+    assert(origin.n + 1 + incident.n < size);
+    *bytes_put(b, origin) = '\n';
+    (void)bytes_put(b + origin.n + 1, incident);
+    return (struct str){.p = b, .n = origin.n + 1 + incident.n};
 }
 
 #define MIRROR_KEY_SIZE (IDENTITY_NAME_MAX + 1 + MIRROR_INCIDENT_MAX + 1)
@@ -213,11 +214,15 @@ static bool same_sites(const struct mirror *m, struct site *const *sites, size_t
 
 /* ---- rows ---- */
 
-static void put_counters(const struct mirrors *t, struct out *out)
+void mirrors_end_step(struct global *g, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
+    struct mirrors *t = &g->mirrors;
 
+    if (!t->counted_on)
+        return;
+    t->counted_on = false;
     JSON_OBJECT(&w, KV("epoch", t->epoch), KV("ver", t->ver), KV("told", t->sent_ver));
     out_put(out, GLOBAL_ROW_META, STR("directives"), buf_str(&b));
 }
@@ -241,20 +246,19 @@ static void mirror_put(const struct mirror *m, struct out *out)
     out_put(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n}, buf_str(&b));
 }
 
-static bool restore_sites(struct global *g, struct mirror *m, struct json_object *o)
+static bool restore_sites(struct global *g, struct mirror *m, const struct json_view *o)
 {
-    struct json_object *v = NULL;
+    const struct json_view *v = NULL;
     size_t n, known = 0;
     struct site **sites;
 
-    if (json_get_array(o, "sites", &v, NULL) < 0 || v == NULL)
+    if (JSON_GET(o, NULL, INTO_ARRAY("sites", &v)) < 0 || v == NULL)
         return false;
-    n = json_object_array_length(v);
+    n = v->n;
     sites = xcalloc(n + 1, sizeof(struct site *));
     for (size_t i = 0; i < n; i++) {
-        struct json_object *name = json_object_array_get_idx(v, i);
-        struct site *site =
-            json_object_is_type(name, json_type_string) ? site_find(g, json_str(name)) : NULL;
+        const struct json_view *name = &v->v[i];
+        struct site *site = json_view_is(name, JSON_STRING) ? site_find(g, name->text) : NULL;
 
         if (site != NULL)
             sites[known++] = site;
@@ -265,7 +269,7 @@ static bool restore_sites(struct global *g, struct mirror *m, struct json_object
     return true;
 }
 
-static bool restore(struct global *g, struct json_object *o)
+static bool restore(struct global *g, const struct json_view *o)
 {
     struct mirror_wire w;
     struct mirror *m;
@@ -280,16 +284,11 @@ static bool restore(struct global *g, struct json_object *o)
     return !m->own || restore_sites(g, m, o);
 }
 
-bool mirror_restore(struct global *g, const struct row_op *row)
+bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
 {
-    struct json_object *o = NULL;
-    bool ok;
+    const struct json_view *o = NULL;
 
-    if (json_parse(row->value, (struct json_opt){0}, &o, NULL) < 0)
-        return false;
-    ok = json_object_is_type(o, json_type_object) && restore(g, o);
-    json_object_put(o);
-    return ok;
+    return json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, o);
 }
 
 /* ---- our own registers ---- */
@@ -324,7 +323,7 @@ void mirror_touch(struct global *g, struct str incident, struct site *const *sit
     set_body(m, body);
     set_sites(&g->mirrors, m, sites, sites_n);
     issue(g, m, out);
-    put_counters(&g->mirrors, out);
+    g->mirrors.counted_on = true;
     g->counts.mirrors_set++;
 }
 
@@ -413,7 +412,8 @@ static void issue_after(struct global *g, uint64_t ver, struct out *out)
         if (m == last) /* issue moves to the end */
             break;
     }
-    put_counters(t, out);
+    t->counted_on = true;
+    mirrors_end_step(g, out); /* a new epoch may have no row besides */
 }
 
 /* The numbers can't go on: the store has lost some, or the key is another one. Under a higher epoch
@@ -546,17 +546,27 @@ static bool has_room(struct global *g, struct out *out)
     return false;
 }
 
+/* Of our own an earlier epoch may have what a lost store forgot: another register that came back,
+ * or an alert, may have made us begin this one anew before. */
+static bool is_old(const struct mirror *m, const struct mirror_wire *w)
+{
+    return m != NULL && (w->epoch != m->epoch ? w->epoch < m->epoch && !m->own : w->ver <= m->ver);
+}
+
+bool mirror_is_old(const struct global *g, const struct mirror_wire *w)
+{
+    return is_old(mirror_find(g, w->origin, w->incident), w);
+}
+
 enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out)
 {
     struct mirror *m = mirror_find(g, w->origin, w->incident);
     bool own = str_eq_c(w->origin, g->node);
 
+    if (is_old(m, w)) /* most are: each comes over the cluster, and by every edge of its sites */
+        return MIRROR_OLD;
     if (!mirror_authentic(g, w))
         return MIRROR_FORGED;
-    /* Of our own an earlier epoch may have what a lost store forgot: another register that came
-     * back, or an alert, may have made us begin this one anew before. */
-    if (m != NULL && (w->epoch != m->epoch ? w->epoch < m->epoch && !own : w->ver <= m->ver))
-        return MIRROR_OLD;
     if (own) {
         /* What we have said before our store lost it. We are its one writer: take the position in,
          * and say it again under a version of our own. */

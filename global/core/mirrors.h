@@ -62,6 +62,7 @@ struct mirrors {
     uint64_t epoch;       /* directive epoch of this node, from 1 */
     uint64_t ver;         /* the last one given */
     uint64_t sent_ver;    /* durable, polls were woken for it */
+    bool counted_on;      /* in this step */
 };
 
 void mirrors_init(struct mirrors *t);
@@ -98,7 +99,11 @@ struct mirror *mirror_other_next(const struct mirror *m);
 struct mirror *mirror_other_of(const struct global *g, struct str incident);
 struct mirror *mirror_other_of_next(const struct mirror *m);
 
-bool mirror_restore(struct global *g, const struct row_op *row);
+bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a);
+struct mirror_wire;
+bool mirror_is_old(const struct global *g, const struct mirror_wire *w); /* it would not be taken */
+
+void mirrors_end_step(struct global *g, struct out *out); /* the row of its counters */
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out);
 /* The configuration may have another key. */
 void mirrors_follow_key(struct global *g, struct out *out);

@@ -191,38 +191,37 @@ void paged_write(struct json_writer *w, const struct paged_list *l)
     json_close_array(w);
 }
 
-static struct str text_at(struct json_object *list, size_t i, size_t max)
+static struct str text_at(const struct json_view *list, size_t i, size_t max)
 {
-    struct json_object *o = json_object_array_get_idx(list, i);
-
-    return json_object_is_type(o, json_type_string) ? str_sub(json_str(o), 0, max) : STR_EMPTY;
+    return i < list->n && list->v[i].kind == JSON_STRING ? str_sub(list->v[i].text, 0, max)
+                                                         : STR_EMPTY;
 }
 
-static uint64_t number_at(struct json_object *list, size_t i)
+static uint64_t number_at(const struct json_view *list, size_t i)
 {
-    struct json_object *o = json_object_array_get_idx(list, i);
+    uint64_t v;
 
-    return json_object_is_type(o, json_type_int) ? json_object_get_uint64(o) : 0;
+    return i < list->n && json_view_u64(&list->v[i], &v) ? v : 0;
 }
 
-void paged_read(struct json_object *list, struct paged_list *ret)
+void paged_read(const struct json_view *list, struct paged_list *ret)
 {
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct str target, entry, by;
         struct paged *p;
 
-        if (ret->n >= PAGED_MAX || !json_object_is_type(it.o, json_type_array))
+        if (ret->n >= PAGED_MAX || !json_view_is(it, JSON_ARRAY))
             continue;
-        target = text_at(it.o, 0, SIZE_MAX);
-        entry = text_at(it.o, 1, SIZE_MAX);
-        by = text_at(it.o, 2, IDENTITY_NAME_MAX);
-        if (target.n == 0 || entry.n == 0 || number_at(it.o, 4) > NOTICE_RESOLVED)
+        target = text_at(it, 0, SIZE_MAX);
+        entry = text_at(it, 1, SIZE_MAX);
+        by = text_at(it, 2, IDENTITY_NAME_MAX);
+        if (target.n == 0 || entry.n == 0 || number_at(it, 4) > NOTICE_RESOLVED)
             continue;
-        p = new_paged(target, entry, text_at(it.o, 6, DEDUP_KEY_N));
-        (void)snprintf(p->by, sizeof(p->by), STR_FMT, STR_ARG(by));
-        p->n = number_at(it.o, 3);
-        p->heard = (unsigned)number_at(it.o, 4);
-        p->owner = number_at(it.o, 5);
+        p = new_paged(target, entry, text_at(it, 6, DEDUP_KEY_N));
+        memcpy(p->by, by.p, by.n);
+        p->n = number_at(it, 3);
+        p->heard = (unsigned)number_at(it, 4);
+        p->owner = number_at(it, 5);
         *VEC_PUSH(ret) = p;
     }
 }

@@ -12,6 +12,7 @@
  * travels with the incident's row and mirror. */
 #pragma once
 
+#include "common/base/json_view.h"
 #include "common/core/notify/attempt.h"
 #include "global/core/incident.h"
 
@@ -54,6 +55,6 @@ void paged_clear(struct paged_list *l);                                 /* after
 
 /* "paged":[…]; nothing when there are none. */
 void paged_write(struct json_writer *w, const struct paged_list *l);
-void paged_read(struct json_object *list, struct paged_list *ret);
+void paged_read(const struct json_view *list, struct paged_list *ret);
 
 void paged_metrics(const struct global *g, struct metrics *m);

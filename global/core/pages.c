@@ -9,6 +9,10 @@
 #include "global/core/undelivered.h"
 
 #define COMPONENT "pages"
+/* With so many pages owed, answers are stored together: a commit for every few would take a sixth
+ * of the time, and hold up the rest. A crash then repeats those of so long, too. */
+#define STORM_PAGES 200
+#define STORM_WAIT_MS 4
 
 struct pages *pages_new(uint64_t seed)
 {
@@ -615,6 +619,8 @@ void pages_on_delivered(struct global *g, const struct engine_delivery *d, struc
     struct attempt *a;
     enum attempt_state state = attempts_delivered(&g->pages->attempts, d, &a, g->now, out);
 
+    if (g->pages->n > STORM_PAGES)
+        out_let_rows_wait(out, STORM_WAIT_MS);
     if (state != ATTEMPT_UNKNOWN)
         go_on(g, CONTAINER_OF(a, struct page, attempt), state, out);
     else if (!pagerduty_delivered(g, d, out))

@@ -67,14 +67,15 @@ void recover_later(struct global *g, const struct incident *said)
 int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
 {
     struct incident *said, *i;
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct dedup *d;
 
     if (wait_ms(g, m->over_wall_ms) > 0)
         return wait_ms(g, m->over_wall_ms);
     m->past = true;
     said = xcalloc(1, sizeof(*said));
-    if (json_parse_object(m->body, &o, NULL) == 0 && incident_read_mirrored(o, said)) {
+    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
+        incident_read_mirrored(o, said)) {
         d = dedup_get(g, str_from(said->dedup_key));
         if (d->generation < said->generation) {
             i = recover(g, d, said, said->resolved_wall_ms, out);
@@ -83,7 +84,6 @@ int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
         }
     }
     incident_free(said);
-    json_object_put(o);
     return 0;
 }
 
@@ -121,9 +121,10 @@ static bool are_heard(const struct global *g, const struct incident *said)
 static bool look(struct global *g, const struct lost_incident *l, struct out *out)
 {
     struct incident *said = xcalloc(1, sizeof(*said));
-    struct json_object *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     bool done = incident_get(g, str_from(l->id)) != NULL ||
-                json_parse_object(str_from(l->body), &o, NULL) < 0 ||
+                json_view_parse_object(str_from(l->body), a, &o, NULL) < 0 ||
                 !incident_read_mirrored(o, said);
 
     if (!done && are_heard(g, said)) {
@@ -136,7 +137,6 @@ static bool look(struct global *g, const struct lost_incident *l, struct out *ou
     if (incident_get(g, str_from(l->id)) != NULL) /* who was paged */
         incident_on_mirror(g, str_from(g->node), str_from(l->id), str_from(l->body), out);
     incident_free(said);
-    json_object_put(o);
     return done;
 }
 

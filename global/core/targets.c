@@ -77,20 +77,11 @@ void notified_write(struct json_writer *w, const char *key, const struct notifie
     json_close_object(w);
 }
 
-void notified_read(struct json_object *o, struct notified *t)
+void notified_read(const struct json_view *o, struct notified *t)
 {
-    struct json_object_iterator it, end;
-
-    if (!json_object_is_type(o, json_type_object))
-        return;
-    it = json_object_iter_begin(o);
-    end = json_object_iter_end(o);
-    for (; !json_object_iter_equal(&it, &end); json_object_iter_next(&it)) {
-        struct json_object *accepted = json_object_iter_peek_value(&it);
-
-        if (json_object_is_type(accepted, json_type_boolean))
-            notified_add(t, str_from(json_object_iter_peek_name(&it)),
-                         json_object_get_boolean(accepted));
+    JSON_VIEW_EACH (o, it) {
+        if (o->kind == JSON_OBJECT && it->kind == JSON_BOOL)
+            notified_add(t, it->key, it->truth);
     }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "global/core/incident.h"
 
 /* Behind a reason, with a number: by their own rules the person hears of it there once more. */
@@ -29,7 +30,7 @@ void notified_clear(struct notified *t);
 void notified_add(struct notified *t, struct str receiver, bool accepted);
 /* {"<receiver>":accepted}; reading adds to what is there. */
 void notified_write(struct json_writer *w, const char *key, const struct notified *t);
-void notified_read(struct json_object *o, struct notified *t);
+void notified_read(const struct json_view *o, struct notified *t);
 
 /* Would the steps taken so far have sent somebody else under the present owner, or leave nothing of
  * its policy? Else that one goes on where the last one was. */

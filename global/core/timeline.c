@@ -118,7 +118,8 @@ static struct timeline_entry *insert(struct timeline *t, const struct timeline_e
     return &t->v[at];
 }
 
-static bool restore(const struct global *g, struct incident *i, struct json_object *o, uint64_t n)
+static bool restore(const struct global *g, struct incident *i, const struct json_view *o,
+                    uint64_t n)
 {
     struct timeline_entry e = {.n = n};
     struct new_entry said = {.at_wall_ms = 0};
@@ -141,18 +142,14 @@ static bool restore(const struct global *g, struct incident *i, struct json_obje
     return true;
 }
 
-bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row)
+bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row,
+                          struct arena *a)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     uint64_t n;
-    bool ok;
 
-    if (!str_to_u64(str_sub(row->key, INCIDENT_ID_N + 1, row->key.n), &n) ||
-        json_parse_object(row->value, &o, NULL) < 0)
-        return false;
-    ok = restore(g, i, o, n);
-    json_object_put(o);
-    return ok;
+    return str_to_u64(str_sub(row->key, INCIDENT_ID_N + 1, row->key.n), &n) &&
+           json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, i, o, n);
 }
 
 static void drop(struct incident *i, size_t at, struct out *out)
@@ -209,6 +206,7 @@ void timeline_add(struct global *g, struct incident *i, const struct new_entry *
     if (t->n >= TIMELINE_MAX)
         timeline_make_room(i, out);
     put_row(g, i, insert(t, &e), out);
+    i->row_hash = 0; /* the history takes the incident's name from the row beside the entry's */
     incident_changed(g, i);
 }
 

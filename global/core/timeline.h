@@ -5,6 +5,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 
 #define TIMELINE_MAX 400 /* entries kept of each node, and shown; old ones make room */
 #define TIMELINE_TEXT_MAX 1024
@@ -62,7 +63,8 @@ void timeline_make_room(struct incident *i, struct out *out);
 /* At its place among the others. */
 void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,
                   int64_t order_ms, struct out *out);
-bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row);
+bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row,
+                          struct arena *a);
 void timeline_forget(struct global *g, struct incident *i, struct out *out); /* rows and mirrors */
 void timeline_clear(struct timeline *t);
 
@@ -85,11 +87,11 @@ struct told_entries {
 /* Fields of the incident's mirror: the newest ones, and how many there were. */
 void timeline_write_mirrored(struct json_writer *w, const struct incident *i);
 /* Into an incident as another node tells it: only how far it goes. */
-void timeline_read_mirrored(struct json_object *o, struct incident *said);
+void timeline_read_mirrored(const struct json_view *o, struct incident *said);
 /* Brings the mirror of a long one up to date, now and then. */
 void timeline_tell(struct global *g, struct incident *i, struct out *out);
 /* What this node said before it lost its store. */
-void timeline_take_back(struct global *g, struct incident *i, struct json_object *mirror,
+void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
                         struct out *out);
 /* Another node has begun anew, with `now` in place of `before`: what is missing there stays here.
  */

@@ -47,25 +47,26 @@ static void write_log(struct json_writer *w, const struct timeline *t, size_t fi
 }
 
 /* order_ms: of the one before. */
-static bool read_entry(struct json_object *o, int64_t *order_ms, struct told_entry *ret)
+static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told_entry *ret)
 {
     struct new_entry *e = &ret->said;
     struct str *const texts[] = {&e->what, &e->who, &e->text, &e->id, &e->as, &e->key, &e->node};
     size_t numbers = 0, n = 0;
 
     *ret = (struct told_entry){.order_ms = 0};
-    if (!json_object_is_type(o, json_type_array))
+    if (!json_view_is(o, JSON_ARRAY))
         return false;
-    JSON_EACH (o, it) {
-        if (json_object_is_type(it.o, json_type_int) && n == 0 && numbers < 2) {
-            int64_t v = clamp_i64(json_object_get_int64(it.o), -FAR_MS, FAR_MS);
+    JSON_VIEW_EACH (o, it) {
+        int64_t v;
 
+        if (n == 0 && numbers < 2 && json_view_i64(it, &v)) {
+            v = clamp_i64(v, -FAR_MS, FAR_MS);
             if (numbers++ == 0)
                 *order_ms = clamp_i64(*order_ms + v, -FAR_MS, FAR_MS);
             else
                 e->at_wall_ms = -v;
-        } else if (json_object_is_type(it.o, json_type_string) && n < ARRAY_SIZE(texts)) {
-            *texts[n++] = json_str(it.o);
+        } else if (json_view_is(it, JSON_STRING) && n < ARRAY_SIZE(texts)) {
+            *texts[n++] = it->text;
         } else {
             break; /* of a later version */
         }
@@ -128,16 +129,16 @@ void timeline_tell(struct global *g, struct incident *i, struct out *out)
 
 /* ---- hearing ---- */
 
-void timeline_read_mirrored(struct json_object *o, struct incident *said)
+void timeline_read_mirrored(const struct json_view *o, struct incident *said)
 {
-    struct json_object *log = NULL;
+    const struct json_view *log = NULL;
     int64_t order_ms = 0;
     struct told_entry e;
 
-    if (json_get_array(o, "log", &log, NULL) < 0)
+    if (JSON_GET(o, NULL, INTO_ARRAY("log", &log)) < 0)
         return;
-    JSON_EACH (log, it) {
-        if (read_entry(it.o, &order_ms, &e))
+    JSON_VIEW_EACH (log, it) {
+        if (read_entry(it, &order_ms, &e))
             said->timeline.order_ms = max_i64(said->timeline.order_ms, e.order_ms);
     }
 }
@@ -156,14 +157,14 @@ static bool is_known(const struct timeline *t, const struct told_entry *e)
 }
 
 /* What is in the log and not in the timeline; node: whose it is, "": this one's. */
-static void take_missing(struct global *g, struct incident *i, struct json_object *log,
+static void take_missing(struct global *g, struct incident *i, const struct json_view *log,
                          struct str node, struct out *out)
 {
     int64_t order_ms = 0;
     struct told_entry e;
 
-    JSON_EACH (log, it) {
-        if (!read_entry(it.o, &order_ms, &e))
+    JSON_VIEW_EACH (log, it) {
+        if (!read_entry(it, &order_ms, &e))
             continue;
         if (e.said.node.n == 0)
             e.said.node = node;
@@ -172,28 +173,27 @@ static void take_missing(struct global *g, struct incident *i, struct json_objec
     }
 }
 
-void timeline_take_back(struct global *g, struct incident *i, struct json_object *mirror,
+void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
                         struct out *out)
 {
-    struct json_object *log = NULL;
+    const struct json_view *log = NULL;
 
-    if (json_get_array(mirror, "log", &log, NULL) == 0)
+    if (JSON_GET(mirror, NULL, INTO_ARRAY("log", &log)) == 0)
         take_missing(g, i, log, STR_EMPTY, out);
 }
 
 void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out)
 {
     struct incident *i = incident_get(g, before->incident);
-    struct json_object *was = NULL, *is = NULL, *log = NULL;
+    const struct json_view *was = NULL, *is = NULL, *log = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     uint64_t had = 0, has = 0;
 
-    if (i != NULL && json_parse_object(before->body, &was, NULL) == 0 &&
-        json_parse_object(now, &is, NULL) == 0 &&
+    if (i != NULL && json_view_parse_object(before->body, a, &was, NULL) == 0 &&
+        json_view_parse_object(now, a, &is, NULL) == 0 &&
         JSON_GET(was, NULL, INTO("entries", &had), INTO_ARRAY("log", &log)) == 0 &&
         JSON_GET(is, NULL, INTO("entries", &has)) == 0 && has < had)
         take_missing(g, i, log, before->origin, out);
-    json_object_put(was);
-    json_object_put(is);
 }
 
 void timeline_take(struct global *g, struct str origin, struct str name, struct str body,
@@ -202,11 +202,12 @@ void timeline_take(struct global *g, struct str origin, struct str name, struct 
     struct incident *i = incident_get(g, str_sub(name, strlen(TIMELINE_KEY), name.n));
     struct mirror *m = mirror_find(g, origin, name);
     bool ours = str_eq_c(origin, g->node);
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct str state = STR_EMPTY;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     int64_t over = 0;
 
-    if (json_parse_object(body, &o, NULL) < 0)
+    if (json_view_parse_object(body, a, &o, NULL) < 0)
         return;
     if (JSON_GET(o, NULL, INTO("state", &state), INTO("resolved_at_ms", &over)) < 0 ||
         !str_eq_c(state, "resolved"))
@@ -217,15 +218,9 @@ void timeline_take(struct global *g, struct str origin, struct str name, struct 
         timeline_take_back(g, i, o, out);
     else if (ours)
         former_keep(g, name, body, (int64_t)body.n); /* it only grows */
-    json_object_put(o);
 }
 
 /* ---- all together ---- */
-
-static struct str copy(struct arena *a, struct str s)
-{
-    return s.n > 0 ? arena_str(a, s) : STR_EMPTY;
-}
 
 static bool is_told(const struct told_entries *all, size_t from, const struct told_entry *e)
 {
@@ -240,31 +235,22 @@ static bool is_told(const struct told_entries *all, size_t from, const struct to
 static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
                            struct told_entries *all)
 {
-    struct json_object *o = NULL, *log = NULL;
+    const struct json_view *o = NULL, *log = NULL;
     uint64_t entries = 0;
     int64_t order_ms = 0;
     struct told_entry e;
-    struct str node;
 
-    if (m == NULL || json_parse_object(m->body, &o, NULL) < 0)
+    if (m == NULL || json_view_parse_object(m->body, a, &o, NULL) < 0)
         return 0;
     if (JSON_GET(o, NULL, INTO("entries", &entries), INTO_ARRAY("log", &log)) < 0)
         entries = 0;
-    JSON_EACH (log, it) {
-        if (!read_entry(it.o, &order_ms, &e) || is_told(all, from, &e))
+    JSON_VIEW_EACH (log, it) {
+        if (!read_entry(it, &order_ms, &e) || is_told(all, from, &e))
             continue;
-        node = copy(a, e.said.node);
-        e.said = (struct new_entry){.at_wall_ms = e.said.at_wall_ms,
-                                    .what = copy(a, e.said.what),
-                                    .who = copy(a, e.said.who),
-                                    .text = copy(a, e.said.text),
-                                    .id = copy(a, e.said.id),
-                                    .as = copy(a, e.said.as),
-                                    .key = copy(a, e.said.key)};
-        e.node = node.n > 0 ? node : m->origin;
+        e.node = e.said.node.n > 0 ? e.said.node : m->origin;
+        e.said.node = STR_EMPTY;
         *VEC_PUSH(all) = e;
     }
-    json_object_put(o);
     return entries;
 }
 

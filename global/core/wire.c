@@ -3,18 +3,17 @@
 #include "global/core/global_internal.h"
 
 static struct stream *open_named(struct global *g, const struct engine_request *r,
-                                 struct json_object *body, struct out *out)
+                                 const struct json_view *body, struct out *out)
 {
     struct str uuid = STR_EMPTY;
     struct err err;
     int64_t v = 0;
 
-    if (!json_object_is_type(body, json_type_object) || json_get_i64(body, "v", &v, NULL) < 0 ||
-        v != 1) {
+    if (!json_view_is(body, JSON_OBJECT) || JSON_GET(body, NULL, INTO("v", &v)) < 0 || v != 1) {
         global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "not an object with \"v\": 1");
         return NULL;
     }
-    if (json_get_str(body, "stream", &uuid, &err) < 0) {
+    if (JSON_GET(body, &err, INTO("stream", &uuid)) < 0) {
         wire_bad_request(g, r, &err, out);
         return NULL;
     }
@@ -22,9 +21,9 @@ static struct stream *open_named(struct global *g, const struct engine_request *
 }
 
 struct stream *wire_request(struct global *g, const struct engine_request *r, size_t bytes_max,
-                            struct json_object **ret_body, struct out *out)
+                            struct arena *a, const struct json_view **ret_body, struct out *out)
 {
-    struct json_object *body = NULL;
+    const struct json_view *body = NULL;
     struct stream *s;
     struct err err;
 
@@ -32,15 +31,13 @@ struct stream *wire_request(struct global *g, const struct engine_request *r, si
         global_refuse(g, out, r, REFUSED_TOO_LARGE, 413, NULL);
         return NULL;
     }
-    if (json_parse(r->body, (struct json_opt){0}, &body, &err) < 0) {
+    if (json_view_parse(r->body, a, &body, &err) < 0) {
         wire_bad_request(g, r, &err, out);
         return NULL;
     }
     s = open_named(g, r, body, out);
     if (s != NULL)
         *ret_body = body;
-    else
-        json_object_put(body);
     return s;
 }
 

@@ -9,9 +9,9 @@ struct stream;
 struct stream_position;
 
 /* Reads the body, an object that begins a v1 conversation, and returns the stream that it names.
- * The caller releases *ret_body by json_object_put. NULL: it was refused and answered. */
+ * *ret_body lies in the arena. NULL: it was refused and answered. */
 struct stream *wire_request(struct global *g, const struct engine_request *r, size_t bytes_max,
-                            struct json_object **ret_body, struct out *out);
+                            struct arena *a, const struct json_view **ret_body, struct out *out);
 /* 400 with the error's text. */
 void wire_bad_request(struct global *g, const struct engine_request *r, const struct err *err,
                       struct out *out);

@@ -9,6 +9,7 @@
 #include "common/io/history_tail.h"
 #include "common/io/load_state.h"
 #include "common/io/log_out.h"
+#include "common/io/thread.h"
 #include "global/io/postgres_dsn.h"
 #include "global/io/postgres_schema.h"
 
@@ -544,12 +545,7 @@ static void wake(struct history_copy *c)
 
 static void start(struct history_copy *c)
 {
-    sigset_t all, old;
-
-    sigfillset(&all); /* signals are the loop's */
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    c->started = pthread_create(&c->thread, NULL, run, c) == 0;
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    c->started = thread_start(&c->thread, run, c) == 0;
     if (!c->started)
         log_error("the history does not go to PostgreSQL: a thread cannot be started");
 }

@@ -78,7 +78,7 @@ static void step(struct node *n, struct engine_input *in)
     n->wake_mono_ms = out.wake_mono_ms;
     if (out.rows_n > 0 && store_put(n->store, out.txn, out.rows, out.rows_n) < 0)
         abort();
-    written = out.rows_n > 0 && (!out.rows_soon || ++n->soon == SOON_MAX);
+    written = out.rows_n > 0 && (out.rows_wait_ms == 0 || ++n->soon == SOON_MAX);
     for (size_t i = 0; i < out.replies_n; i++)
         assert(out.replies[i].status == 200);
     if (out.sends_n > 0)

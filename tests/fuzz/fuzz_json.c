@@ -1,6 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/json.h"
+#include "common/base/json_view.h"
 #include "common/base/utf8.h"
 
 static void check_value(struct json_object *o, unsigned depth)
@@ -84,6 +85,50 @@ static void check_against_json_c(struct str text)
     json_tokener_free(tok);
 }
 
+static void check_same(const struct json_view *v, struct json_object *o)
+{
+    static const enum json_kind kinds[] = {
+        [json_type_null] = JSON_NULL,     [json_type_boolean] = JSON_BOOL,
+        [json_type_double] = JSON_NUMBER, [json_type_int] = JSON_NUMBER,
+        [json_type_object] = JSON_OBJECT, [json_type_array] = JSON_ARRAY,
+        [json_type_string] = JSON_STRING};
+    int64_t number;
+
+    assert((v != NULL ? v->kind : JSON_NULL) == kinds[json_object_get_type(o)]);
+    if (json_view_is(v, JSON_STRING))
+        assert(str_eq(v->text, json_str(o)) && v->text.p[v->text.n] == '\0');
+    if (json_view_is(v, JSON_BOOL))
+        assert(v->truth == json_object_get_boolean(o));
+    if (json_view_i64(v, &number))
+        assert(number == json_object_get_int64(o));
+    if (json_view_is(v, JSON_ARRAY))
+        assert(v->n == json_object_array_length(o));
+    if (json_view_is(v, JSON_OBJECT))
+        assert(v->n >= (size_t)json_object_object_length(o));
+    JSON_VIEW_EACH (v, it) {
+        if (v->kind == JSON_ARRAY)
+            check_same(it, json_object_array_get_idx(o, (size_t)(it - v->v)));
+        else if (it == json_view_find(v, it->key) || json_view_find(v, it->key) == NULL)
+            check_same(json_view_find(v, it->key), json_object_object_get(o, it->key.p));
+    }
+}
+
+/* A view has what the objects have, and the same errors. */
+static void check_view(struct str text)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct err ours = {0}, theirs = {0};
+    const struct json_view *v = NULL;
+    struct json_object *o = NULL;
+    int r = json_view_parse(text, a, &v, &ours);
+
+    assert(r == json_parse(text, (struct json_opt){0}, &o, &theirs));
+    assert(strcmp(ours.text, theirs.text) == 0);
+    if (r == 0)
+        check_same(v, o);
+    json_object_put(o);
+}
+
 static void check_writer(struct str text)
 {
     struct json_object *o = NULL;
@@ -97,6 +142,7 @@ static void check_writer(struct str text)
     utf8_add_repaired(&repaired, text);
     assert(json_parse(buf_str(&out), (struct json_opt){0}, &o, NULL) == 0);
     assert(str_eq(json_str(o), buf_str(&repaired)));
+    check_view(buf_str(&out));
     json_object_put(o);
     buf_clear(&out);
     buf_clear(&repaired);
@@ -109,6 +155,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (unsigned bits = 0; bits < 4; bits++)
         check_parse(text, (struct json_opt){.repair_utf8 = bits & 1, .ignore_trailing = bits & 2});
     check_against_json_c(text);
+    check_view(text);
     check_writer(text);
     return 0;
 }

@@ -269,7 +269,7 @@ void driver_step(struct driver *d, struct engine_input *in)
     o = engine_step(d->engine, in, d->arena);
     keep(d, &o);
     txn = o.rows_n > 0 ? o.txn : 0;
-    d->txns_soon += o.rows_soon;
+    d->txns_soon += o.rows_wait_ms > 0;
     arena_reset(d->arena);
     if (txn == 0)
         return;

@@ -19,6 +19,20 @@ int labels_read_json(struct json_object *o, struct arena *a, struct labels *ret,
     return 0;
 }
 
+bool labels_read_view(const struct json_view *o, struct arena *a, struct labels *ret)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, json_view_count(o));
+    size_t n = 0;
+
+    JSON_VIEW_EACH (o, it) {
+        if (it->kind != JSON_STRING)
+            return false;
+        v[n++] = (struct label){.name = it->key, .value = it->text};
+    }
+    *ret = (struct labels){.v = v, .n = labels_sort_all(v, n)};
+    return true;
+}
+
 bool labels_read_text(struct json_reader *r, struct arena *a, struct labels *ret)
 {
     struct {

@@ -38,6 +38,37 @@ static struct json_object *parsed(const char *text)
     return o;
 }
 
+/* Both ways, and they must agree. *ret is of the view, and lent by the arena. */
+static int read_thing(const char *text, struct arena *a, struct thing *ret, struct err *err)
+{
+    struct json_object *o = parsed(text);
+    struct thing other = {.lent = STR_EMPTY};
+    struct buf written[2] = {BUF_EMPTY, BUF_EMPTY};
+    const struct json_view *v = NULL;
+    struct err other_err = {0};
+    int r;
+
+    *ret = other;
+    *err = other_err;
+    assert_int_equal(json_view_parse(str_from(text), a, &v, NULL), 0);
+    r = JSON_GET_FIELDS(v, fields, ret, err);
+    assert_int_equal(JSON_GET_FIELDS(o, fields, &other, &other_err), r);
+    assert_string_equal(err->text, other_err.text);
+    for (size_t i = 0; i < 2; i++) {
+        struct json_writer w = {.out = &written[i]};
+
+        json_open_object(&w);
+        JSON_PUT_FIELDS(&w, fields, i == 0 ? ret : &other);
+    }
+    assert_string_equal(written[0].p, written[1].p);
+    buf_clear(&written[0]);
+    buf_clear(&written[1]);
+    free(other.text);
+    free(other.said);
+    json_object_put(o);
+    return r;
+}
+
 static void what_is_read_is_written(void **state)
 {
     static const struct {
@@ -55,14 +86,15 @@ static void what_is_read_is_written(void **state)
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
-        struct json_object *o = parsed(cases[n].text);
-        struct thing t = {.lent = STR_EMPTY};
+        struct arena *a CLEARED_ARENA = arena_new(0);
+        struct thing t;
         struct json_writer w;
+        struct err err;
         struct buf b;
 
         buf_init(&b, 0);
         json_writer_init(&w, &b);
-        assert_int_equal(JSON_GET_FIELDS(o, fields, &t, NULL), 0);
+        assert_int_equal(read_thing(cases[n].text, a, &t, &err), 0);
         json_open_object(&w);
         JSON_PUT_FIELDS(&w, fields, &t);
         json_close_object(&w);
@@ -70,7 +102,6 @@ static void what_is_read_is_written(void **state)
         buf_clear(&b);
         free(t.text);
         free(t.said);
-        json_object_put(o);
     }
 }
 
@@ -81,6 +112,10 @@ static void what_does_not_fit_is_named(void **state)
         int r;
     } cases[] = {
         {"{\"u\":-1}", "\"u\" is out of range", -ERANGE},
+        {"{\"u\":18446744073709551615}", "\"u\" is out of range", -ERANGE},
+        {"{\"u\":1,\"u\":1.0}", "\"u\" must be an integer", -EINVAL},
+        {"{\"i\":-9223372036854775808}", "\"i\" is out of range", -ERANGE},
+        {"{\"i\":99999999999999999999}", "\"i\" is out of range", -ERANGE},
         {"{\"hash\":\"xyz\"}", "\"hash\" is no hexadecimal number", -EINVAL},
         {"{\"small\":4294967295}", "\"small\" is out of range", -ERANGE},
         {"{\"small\":-1}", "\"small\" is out of range", -ERANGE},
@@ -92,14 +127,13 @@ static void what_does_not_fit_is_named(void **state)
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
-        struct json_object *o = parsed(cases[n].text);
-        struct thing t = {.lent = STR_EMPTY};
+        struct arena *a CLEARED_ARENA = arena_new(0);
+        struct thing t;
         struct err err;
 
-        assert_int_equal(JSON_GET_FIELDS(o, fields, &t, &err), cases[n].r);
+        assert_int_equal(read_thing(cases[n].text, a, &t, &err), cases[n].r);
         assert_string_equal(err.text, cases[n].want);
         free(t.text);
-        json_object_put(o);
     }
 }
 

@@ -3,12 +3,12 @@
 
 static struct known known_of(const char *json)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct known k = {0};
 
-    assert_int_equal(json_parse(str_from(json), (struct json_opt){0}, &o, NULL), 0);
+    assert_int_equal(json_view_parse(str_from(json), a, &o, NULL), 0);
     known_read(o, &k);
-    json_object_put(o);
     return k;
 }
 

@@ -580,6 +580,35 @@ static void nobody_is_paged_late_for_what_is_over(void **state)
     world_clear(&w);
 }
 
+/* More than are looked at again in one step. */
+static void a_start_writes_no_incident_anew_and_all_go_on(void **state)
+{
+    const size_t n = 450;
+    struct world w;
+
+    (void)state;
+    begin(&w);
+    for (size_t i = 1; i <= n; i++) {
+        char name[16];
+
+        (void)snprintf(name, sizeof(name), "A%zu", i);
+        SAY(&w, fra_e1, UUID_A, .seq = i, .fp = i, .episode = i, .name = name);
+        deliver(&w, i - 1, SEND_ANSWERED, 200);
+    }
+    w.manual = true;
+    world_restart(&w);
+    assert_false(TAILQ_EMPTY(&real(&w)->incidents->restored));
+    advance(&w, 1);
+    assert_true(TAILQ_EMPTY(&real(&w)->incidents->restored));
+    for (size_t i = 0; i < w.queued.n; i++)
+        assert_int_not_equal(w.queued.v[i].kind, GLOBAL_ROW_INCIDENT);
+    w.manual = false;
+    world_commit(&w);
+    stay(&w, fra_e1, UUID_A, 130000);
+    assert_int_equal(real(&w)->incidents->counts.claims, n);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -606,6 +635,7 @@ int main(void)
         cmocka_unit_test(an_incident_that_no_disk_knows_of_says_restart),
         cmocka_unit_test(reload_mends_or_removes_a_receiver),
         cmocka_unit_test(a_reload_mistakes_no_integration_for_another),
+        cmocka_unit_test(a_start_writes_no_incident_anew_and_all_go_on),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -95,8 +95,10 @@ static int64_t write_all(struct engine *e, const struct engine_input *in, struct
         stream_put(s, out);
     for (struct member *m = member_first(g); m != NULL; m = member_next(m))
         member_put(m, out);
-    TAILQ_FOREACH (i, &g->incidents->list, list_link)
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        i->row_hash = 0;
         incident_put(g, i, out);
+    }
     TAILQ_FOREACH (i, &g->incidents->list, list_link)
         incident_send_mirror(g, i, out);
     return TIME_NEVER;

@@ -693,16 +693,22 @@ static void what_nobody_waits_for_is_written_all_the_same(void **state)
     store_bench_open(b);
     b->lost = (uint64_t)fd;                /* where wake finds it */
     for (uint64_t id = 1; id <= 3; id++) { /* each by itself: nothing else wakes the writer */
-        assert_int_equal(store_put_soon(b->store, id, &op, 1), 0);
+        assert_int_equal(store_put_within(b->store, id, &op, 1, STORE_SOON_MS), 0);
         while (b->reported < id) {
             assert_int_equal(eventfd_read(fd, &count), 0);
             store_dispatch(b->store);
         }
         assert_int_equal(b->result[id], 0);
     }
-    assert_int_equal(store_put_soon(b->store, 4, &op, 1), 0);
+    assert_int_equal(store_put_within(b->store, 4, &op, 1, MS_PER_H), 0);
+    assert_int_equal(store_put_within(b->store, 5, &op, 1, 1), 0); /* the shortest wait holds */
+    while (b->reported < 5) {
+        assert_int_equal(eventfd_read(fd, &count), 0);
+        store_dispatch(b->store);
+    }
+    assert_int_equal(store_put_within(b->store, 6, &op, 1, STORE_SOON_MS), 0);
     assert_int_equal(store_bench_close(b), 0); /* with what waits */
-    assert_int_equal(b->result[4], 0);
+    assert_int_equal(b->result[6], 0);
     close(fd);
 }
 
