@@ -29,6 +29,15 @@ void *xcalloc(size_t count, size_t size)
     return check(calloc(1, product(count, size)));
 }
 
+void *xcalloc_table(size_t count, size_t size)
+{
+    void *p = xcalloc(count, size);
+
+    for (size_t at = 0; at < count * size; at += 4096)
+        ((volatile char *)p)[at] = 0;
+    return p;
+}
+
 void *xrealloc(void *p, size_t count, size_t size)
 {
     return check(realloc(p, product(count, size)));

@@ -39,6 +39,8 @@ static inline int64_t clamp_i64(int64_t v, int64_t low, int64_t high)
 /* malloc and friends that abort instead of returning NULL. The result is freed by free(). */
 void *xmalloc(size_t n);
 void *xcalloc(size_t count, size_t size); /* zeroed; aborts when count * size overflows */
+/* The same of a hash table: a new page that is read before it is written costs two faults. */
+void *xcalloc_table(size_t count, size_t size);
 void *xrealloc(void *p, size_t count, size_t size);
 char *xstrdup(const char *s);
 char *xstrndup(const char *s, size_t n);

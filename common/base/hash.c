@@ -7,6 +7,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <stdatomic.h>
 
 static inline uint64_t fnv_step(uint64_t state, char byte)
 {
@@ -194,15 +195,24 @@ uint64_t hash_mix(uint64_t a, uint64_t b)
 
 /* What OpenSSL is asked for by name is kept: the look-up takes longer than a short text's hash. It
  * fails only without memory or provider. */
+static const EVP_MD *sha256_method(void)
+{
+    static EVP_MD *_Atomic kept;
+    EVP_MD *method = kept, *none = NULL;
+
+    if (method != NULL)
+        return method;
+    method = EVP_MD_fetch(NULL, "SHA256", NULL);
+    if (!atomic_compare_exchange_strong(&kept, &none, method))
+        EVP_MD_free(method); /* another thread was first */
+    return kept;
+}
+
 void sha256(const void *p, size_t n, uint8_t ret[SHA256_BYTES])
 {
-    static _Thread_local EVP_MD *method;
     unsigned length = 0;
-    int ok;
+    int ok = EVP_Digest(n != 0 ? p : "", n, ret, &length, sha256_method(), NULL);
 
-    if (method == NULL)
-        method = EVP_MD_fetch(NULL, "SHA256", NULL);
-    ok = EVP_Digest(n != 0 ? p : "", n, ret, &length, method, NULL);
     assert(ok == 1 && length == SHA256_BYTES);
 }
 

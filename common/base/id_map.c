@@ -29,7 +29,7 @@ static void resize(struct id_map *t, size_t cap)
 {
     struct id_map old = *t;
 
-    t->v = xcalloc(cap, sizeof(*t->v));
+    t->v = xcalloc_table(cap, sizeof(*t->v));
     t->cap = cap;
     for (size_t i = 0; i < old.cap; i++) {
         if (old.v[i].value != 0)

@@ -82,8 +82,10 @@ bool str_to_u64(struct str s, uint64_t *ret)
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] < '0' || s.p[i] > '9')
             return false;
-        if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
-            __builtin_add_overflow(v, (uint64_t)(s.p[i] - '0'), &v))
+        if (i < 19) /* so many digits always fit */
+            v = v * 10 + (uint64_t)(s.p[i] - '0');
+        else if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
+                 __builtin_add_overflow(v, (uint64_t)(s.p[i] - '0'), &v))
             return false;
     }
     *ret = v;

@@ -19,9 +19,9 @@ enum matcher_note {
 
 struct matcher {
     enum matcher_op op;
+    enum matcher_note note;
     struct str name, value;
     struct regex *regex; /* MATCH_RE, MATCH_NRE: compiled, owned */
-    enum matcher_note note;
 };
 
 struct matchers { /* all must hold; owns its regexes, texts lie in the arena they were parsed into

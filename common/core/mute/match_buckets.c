@@ -7,9 +7,9 @@
 #define CAP_MIN 16
 
 /* Where the hash is, or where it would go. */
-static size_t place(const struct match_buckets *t, uint64_t hash)
+static size_t place(const struct match_buckets *t, uint32_t hash)
 {
-    size_t i = (hash ^ (hash >> 32)) & (t->cap - 1);
+    size_t i = hash & (t->cap - 1);
 
     while (t->v[i].n > 0 && t->v[i].hash != hash)
         i = (i + 1) & (t->cap - 1);
@@ -20,7 +20,7 @@ static void resize(struct match_buckets *t, size_t cap)
 {
     struct match_buckets old = *t;
 
-    t->v = xcalloc(cap, sizeof(*t->v));
+    t->v = xcalloc_table(cap, sizeof(*t->v));
     t->cap = cap;
     for (size_t i = 0; i < old.cap; i++) {
         if (old.v[i].n > 0)
@@ -31,14 +31,13 @@ static void resize(struct match_buckets *t, size_t cap)
 
 static void list_grow(struct match_bucket *b)
 {
-    uint32_t cap = b->cap == 0 ? 4 : 2 * b->cap;
-    struct match_entry **v = xcalloc(cap, sizeof(struct match_entry *));
+    struct match_entry **v = xcalloc((size_t)2 << b->order, sizeof(struct match_entry *));
 
-    memcpy(v, b->cap == 0 ? &b->of.one : b->of.many, b->n * sizeof(struct match_entry *));
-    if (b->cap != 0)
+    memcpy(v, b->order == 0 ? &b->of.one : b->of.many, b->n * sizeof(struct match_entry *));
+    if (b->order != 0)
         free(b->of.many);
     b->of.many = v;
-    b->cap = cap;
+    b->order++;
 }
 
 static void list_add(struct match_bucket *b, struct match_entry *e)
@@ -48,12 +47,12 @@ static void list_add(struct match_bucket *b, struct match_entry *e)
         b->n = 1;
         return;
     }
-    if (b->n == b->cap || b->cap == 0)
+    if (b->n == BIT(b->order))
         list_grow(b);
     b->of.many[b->n++] = e;
 }
 
-void match_buckets_add(struct match_buckets *t, uint64_t hash, struct match_entry *e)
+void match_buckets_add(struct match_buckets *t, uint32_t hash, struct match_entry *e)
 {
     struct match_bucket *b;
 
@@ -72,7 +71,7 @@ static void release(struct match_buckets *t, size_t i)
 {
     size_t mask = t->cap - 1;
 
-    if (t->v[i].cap != 0)
+    if (t->v[i].order != 0)
         free(t->v[i].of.many);
     t->v[i] = (struct match_bucket){0};
     for (size_t k = (i + 1) & mask; t->v[k].n > 0; k = (k + 1) & mask) {
@@ -90,14 +89,14 @@ static void release(struct match_buckets *t, size_t i)
     }
 }
 
-void match_buckets_remove(struct match_buckets *t, uint64_t hash, const struct match_entry *e)
+void match_buckets_remove(struct match_buckets *t, uint32_t hash, const struct match_entry *e)
 {
     size_t at = place(t, hash);
     struct match_bucket *b = &t->v[at];
     uint32_t i = 0;
 
     assert(b->n > 0);
-    while (b->cap != 0 && b->of.many[i] != e) {
+    while (b->order != 0 && b->of.many[i] != e) {
         i++;
         assert(i < b->n);
     }
@@ -109,7 +108,7 @@ void match_buckets_remove(struct match_buckets *t, uint64_t hash, const struct m
     b->of.many[i] = b->of.many[b->n];
 }
 
-size_t match_buckets_find(const struct match_buckets *t, uint64_t hash,
+size_t match_buckets_find(const struct match_buckets *t, uint32_t hash,
                           struct match_entry *const **ret)
 {
     const struct match_bucket *b;
@@ -117,6 +116,6 @@ size_t match_buckets_find(const struct match_buckets *t, uint64_t hash,
     if (t->cap == 0)
         return 0;
     b = &t->v[place(t, hash)];
-    *ret = b->cap == 0 ? &b->of.one : b->of.many;
+    *ret = b->order == 0 ? &b->of.one : b->of.many;
     return b->n;
 }

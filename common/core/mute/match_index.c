@@ -50,9 +50,9 @@ void match_index_free(struct match_index *ix)
     free(ix);
 }
 
-static uint64_t finish(uint64_t h, bool exact)
+static uint32_t finish(uint64_t h, bool exact)
 {
-    return hash_mix(h, exact ? 1 : 2);
+    return (uint32_t)hash_mix(h, exact ? 1 : 2);
 }
 
 /* ---- choosing the matcher to file an entry under ---- */
@@ -69,7 +69,7 @@ static uint64_t name_seed(struct str name)
     return fnv1a_64(FNV1A_64_BASIS, name.p, name.n);
 }
 
-static uint64_t literal_hash(uint64_t seed, const struct literal *l)
+static uint32_t literal_hash(uint64_t seed, const struct literal *l)
 {
     return finish(fnv1a_64(seed, l->text.p, l->text.n), l->exact);
 }
@@ -196,7 +196,7 @@ void match_index_add(struct match_index *ix, struct match_entry *e)
         struct match_key *key = &keys_of(e)[i];
 
         key->hash = literal_hash(e->name->seed, l);
-        key->prefix_bytes = l->exact ? 0 : l->text.n;
+        key->prefix_bytes = l->exact ? 0 : (uint32_t)l->text.n;
         key_add(ix, e, key);
     }
     arena_reset(ix->scratch);
@@ -221,7 +221,8 @@ void match_index_remove(struct match_index *ix, struct match_entry *e)
     for (size_t i = 0; i < e->keys_n; i++)
         key_remove(ix, e, &keys_of(e)[i]);
     name_release(ix, e->name);
-    free(e->keys);
+    if (e->keys_n > 1)
+        free(e->keys);
     e->keys = NULL;
     e->keys_n = 0;
     e->name = NULL;
@@ -245,7 +246,7 @@ static void try_all(const struct search *s, struct match_entry *const *v, size_t
     }
 }
 
-static void try_bucket(const struct match_index *ix, const struct search *s, uint64_t hash)
+static void try_bucket(const struct match_index *ix, const struct search *s, uint32_t hash)
 {
     struct match_entry *const *v;
     size_t n = match_buckets_find(&ix->buckets, hash, &v);

@@ -11,6 +11,11 @@
 
 #include "common/core/model/matcher.h"
 
+struct match_key {
+    uint32_t hash;         /* of name, text and kind; equal hashes of different ones do no harm */
+    uint32_t prefix_bytes; /* 0: exact */
+};
+
 /* A list, embedded in what it belongs to. Zeroed before it is added. */
 struct match_entry {
     const struct matchers *matchers; /* lent until the entry is removed; empty matches everything */
@@ -18,11 +23,10 @@ struct match_entry {
     uint64_t order; /* what is found comes in this order */
     /* the index's */
     struct match_name *name; /* under which it is filed; NULL: looked at every time */
-    struct match_key {
-        uint64_t hash;       /* of name, text and kind; equal hashes of different ones do no harm */
-        size_t prefix_bytes; /* 0: exact */
-    } key;                   /* when it is the only one */
-    struct match_key *keys;  /* else all of them, owned */
+    union {
+        struct match_key key;   /* when it is the only one */
+        struct match_key *keys; /* else all of them, owned */
+    };
     size_t keys_n;
 };
 

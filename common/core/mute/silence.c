@@ -1,28 +1,29 @@
 #include "common/core/mute/silence.h"
 
+#include "common/base/hash.h"
 #include "common/base/heap.h"
-#include "common/base/map.h"
+#include "common/base/id_map.h"
 #include "common/base/vec.h"
 #include "common/core/mute/match_index.h"
 #include "common/core/mute/silence_check.h"
 #include "common/core/mute/silence_pack.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 struct kept {
     struct silence s;      /* what it points to lies behind the entries */
-    uint64_t order;        /* of creation here; an update keeps it */
     struct heap_node wake; /* wall: starts, ends, leaves the index or is forgotten */
     bool indexed;
     enum silence_state seen; /* by the last tick, or when it was changed */
-    UT_hash_handle hh;
-    struct match_entry entries[]; /* one for each matcher set */
+    struct match_entry
+        entries[]; /* one for each matcher set; `order` is that of its creation here */
 };
 
 struct silence_set {
     struct silence_options options;
-    struct kept *by_id;
-    struct heap wakes;
+    struct id_map by_id;
+    struct heap wakes; /* has all of them */
     struct match_index *index;
     struct match_hits hits; /* scratch */
     struct arena *scratch;
@@ -78,6 +79,21 @@ void silence_set_watch(struct silence_set *set,
     set->on_change_arg = arg;
 }
 
+static struct kept *kept_at(const struct silence_set *set, size_t i) /* below wakes.n */
+{
+    return CONTAINER_OF(set->wakes.v[i], struct kept, wake);
+}
+
+static uint64_t order_of(const struct kept *k)
+{
+    return k->entries[0].order;
+}
+
+static uint64_t id_hash(struct str id)
+{
+    return xxh64(id.p, id.n, 0);
+}
+
 static void tell_change(struct silence_set *set, const struct kept *k)
 {
     if (set->on_change != NULL)
@@ -95,11 +111,8 @@ static void index_it(struct silence_set *set, struct kept *k)
 {
     if (k->indexed)
         return;
-    for (size_t i = 0; i < k->s.sets_n; i++) {
-        k->entries[i] =
-            (struct match_entry){.matchers = &k->s.sets[i], .owner = k, .order = k->order};
+    for (size_t i = 0; i < k->s.sets_n; i++)
         match_index_add(set->index, &k->entries[i]);
-    }
     k->indexed = true;
 }
 
@@ -114,18 +127,17 @@ static void drop(struct silence_set *set, struct kept *k)
     set->changes++;
     unindex(set, k);
     heap_remove(&set->wakes, &k->wake);
-    HASH_DELETE(hh, set->by_id, k);
+    id_map_drop(&set->by_id, id_hash(k->s.id), (uintptr_t)k);
     kept_free(k);
 }
 
 void silence_set_free(struct silence_set *set)
 {
-    struct kept *k, *next;
-
     if (set == NULL)
         return;
-    HASH_ITER (hh, set->by_id, k, next)
-        drop(set, k);
+    while (set->wakes.n > 0)
+        drop(set, kept_at(set, set->wakes.n - 1));
+    id_map_clear(&set->by_id);
     match_index_free(set->index);
     heap_clear(&set->wakes);
     VEC_CLEAR(&set->hits);
@@ -135,10 +147,15 @@ void silence_set_free(struct silence_set *set)
 
 static struct kept *find(const struct silence_set *set, struct str id)
 {
-    struct kept *k;
+    uint64_t hash = id_hash(id);
 
-    HASH_FIND(hh, set->by_id, id.p, id.n, k);
-    return k;
+    for (struct id_slot *s = NULL; (s = id_map_next(&set->by_id, hash, s)) != NULL;) {
+        struct kept *k = (struct kept *)(uintptr_t)s->value;
+
+        if (str_eq(k->s.id, id))
+            return k;
+    }
+    return NULL;
 }
 
 static int64_t later(int64_t wall_ms, int64_t by_ms)
@@ -174,16 +191,18 @@ static struct kept *keep(struct silence_set *set, struct silence *checked, struc
 {
     size_t entries = checked->sets_n * sizeof(struct match_entry);
     struct kept *k = xmalloc(sizeof(*k) + entries + silence_pack_bytes(checked));
+    uint64_t order = old != NULL ? order_of(old) : set->next_order++;
 
-    memset(k, 0, sizeof(*k) + entries);
+    memset(k, 0, sizeof(*k));
     k->s = silence_pack(checked, (char *)k->entries + entries);
-    k->order = old != NULL ? old->order : set->next_order++;
+    for (size_t i = 0; i < k->s.sets_n; i++)
+        k->entries[i] = (struct match_entry){.matchers = &k->s.sets[i], .owner = k, .order = order};
     if (old != NULL) {
         if (old->seen == SILENCE_ACTIVE)
             tell_change(set, old);
         drop(set, old);
     }
-    HASH_ADD_KEYPTR(hh, set->by_id, k->s.id.p, k->s.id.n, k);
+    id_map_add(&set->by_id, id_hash(k->s.id), (uintptr_t)k);
     settle(set, k, now);
     return k;
 }
@@ -240,7 +259,7 @@ static void end_now(struct silence_set *set, struct kept *k, struct now now)
 static int check_limits(const struct silence_set *set, const struct silence *s, bool creates,
                         struct err *err)
 {
-    size_t count = HASH_CNT(hh, set->by_id), bytes = silence_wire_bytes(s);
+    size_t count = set->by_id.n, bytes = silence_wire_bytes(s);
 
     if (creates && count + 1 > set->options.silences_max)
         return err_set(err, -ENOSPC, "exceeded maximum number of silences: %zu (limit: %zu)", count,
@@ -341,7 +360,7 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
         return SILENCE_GONE;
     if (old != NULL && stays(&old->s, &s))
         return SILENCE_OLD;
-    if (old == NULL && HASH_CNT(hh, set->by_id) >= SILENCES_MAX)
+    if (old == NULL && set->by_id.n >= SILENCES_MAX)
         return SILENCE_FULL;
     if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX ||
         s.updated_wall_us == INT64_MAX || check(set, &s, false, &checked, err) < 0) {
@@ -360,15 +379,25 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
 
 /* ---- time ---- */
 
+static void settle_all(struct silence_set *set, struct now now)
+{
+    size_t n = set->wakes.n;
+    struct kept **v = xcalloc(n, sizeof(struct kept *));
+
+    for (size_t i = 0; i < n; i++) /* settling moves them */
+        v[i] = kept_at(set, i);
+    for (size_t i = 0; i < n; i++)
+        settle(set, v[i], now);
+    free((void *)v);
+}
+
 void silence_set_tick(struct silence_set *set, struct now now,
                       void (*on_gone)(const struct silence *s, void *arg), void *arg)
 {
     struct heap_node *first;
 
-    if (now.wall_ms < set->tick_wall_ms) { /* the clock was set back: what had ended may go on */
-        for (struct kept *k = set->by_id; k != NULL; k = k->hh.next)
-            settle(set, k, now);
-    }
+    if (now.wall_ms < set->tick_wall_ms) /* the clock was set back: what had ended may go on */
+        settle_all(set, now);
     set->tick_wall_ms = now.wall_ms;
     while ((first = heap_first(&set->wakes)) != NULL && first->at_ms <= now.wall_ms) {
         struct kept *k = CONTAINER_OF(first, struct kept, wake);
@@ -466,7 +495,7 @@ static int cmp_listed(const void *pa, const void *pb)
         return a->rank - b->rank;
     if (a->by != b->by)
         return a->by < b->by ? -1 : 1;
-    return a->k->order < b->k->order ? -1 : a->k->order > b->k->order;
+    return order_of(a->k) < order_of(b->k) ? -1 : order_of(a->k) > order_of(b->k);
 }
 
 static struct listed to_listed(const struct kept *k, enum silence_state state)
@@ -485,11 +514,12 @@ static struct listed to_listed(const struct kept *k, enum silence_state state)
 size_t silence_set_query(const struct silence_set *set, const struct silence_query *q,
                          struct now now, struct arena *a, const struct silence *const **ret)
 {
-    struct listed *v = ARENA_ARRAY(a, struct listed, HASH_CNT(hh, set->by_id));
+    struct listed *v = ARENA_ARRAY(a, struct listed, set->by_id.n);
     const struct silence **out;
     size_t n = 0;
 
-    for (const struct kept *k = set->by_id; k != NULL; k = k->hh.next) {
+    for (size_t i = 0; i < set->wakes.n; i++) {
+        const struct kept *k = kept_at(set, i);
         enum silence_state state = silence_state(&k->s, now);
 
         if (passes(&k->s, q, state))
@@ -508,8 +538,8 @@ struct silence_stats silence_set_stats(const struct silence_set *set, struct now
 {
     struct silence_stats stats = set->stats;
 
-    for (const struct kept *k = set->by_id; k != NULL; k = k->hh.next)
-        stats.by_state[silence_state(&k->s, now)]++;
+    for (size_t i = 0; i < set->wakes.n; i++)
+        stats.by_state[silence_state(&kept_at(set, i)->s, now)]++;
     stats.unkeyed = match_index_stats(set->index).unkeyed;
     return stats;
 }
@@ -523,7 +553,7 @@ uint64_t silence_set_digest(const struct silence_set *set)
 {
     uint64_t sum = 0;
 
-    for (const struct kept *k = set->by_id; k != NULL; k = k->hh.next)
-        sum += silence_hash(&k->s);
+    for (size_t i = 0; i < set->wakes.n; i++)
+        sum += silence_hash(&kept_at(set, i)->s);
     return sum;
 }

@@ -168,7 +168,7 @@ static bool read_field(struct json_reader *r, struct str key, struct arena *a, s
         const struct json_field *f = &fields[i];
         void *into = (char *)s + f->offset;
 
-        if (str_eq_c(key, f->name))
+        if (str_eq(key, (struct str){f->name, f->name_n}))
             return f->type == FIELD_STR ? json_reader_get_str(r, a, into)
                                         : json_reader_get_i64(r, into);
     }
