@@ -1,5 +1,5 @@
 /* An engine's output into deeds, in the order that engine.h promises: rows, sends, replies, then
- * the wake-up. */
+ * the wake-up. Rows that may wait in the store's queue go there after the sends. */
 #include "common/daemon/daemon_internal.h"
 #include "common/io/client_engine.h"
 #include "common/io/log_out.h"
@@ -83,18 +83,31 @@ static void send_one(struct daemon *d, const struct engine_send *s)
                                                  .error = str_from(p->error)};
 }
 
+static void put_rows(struct daemon *d, const struct engine_output *o)
+{
+    struct pending_input *p;
+
+    if (o->rows_n == 0 ||
+        store_put_within(d->store, o->txn, o->rows, o->rows_n, o->rows_wait_ms) == 0)
+        return;
+    p = later(d, ENGINE_STORED);
+    p->input.stored.txn = o->txn;
+    p->input.stored.result = STORE_FULL;
+}
+
+/* Waking the store's thread, and the answer to an alert's POST, would each hold up its notification
+ * for as long as that takes itself. */
 void carry_out(struct daemon *d, const struct engine_output *o)
 {
     d->stays = o->stays;
-    if (o->rows_n > 0 &&
-        store_put_within(d->store, o->txn, o->rows, o->rows_n, o->rows_wait_ms) < 0) {
-        struct pending_input *p = later(d, ENGINE_STORED);
-
-        p->input.stored.txn = o->txn;
-        p->input.stored.result = STORE_FULL;
-    }
+    if (o->rows_wait_ms == 0)
+        put_rows(d, o);
     for (size_t i = 0; i < o->sends_n; i++)
         send_one(d, &o->sends[i]);
+    if (o->sends_n > 0 && o->replies_n > 0)
+        client_hurry(d->client);
+    if (o->rows_wait_ms > 0)
+        put_rows(d, o);
     if (d->transport != NULL)
         cluster_carry_out(d, &o->cluster);
     for (size_t i = 0; i < o->replies_n; i++)

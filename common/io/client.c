@@ -325,6 +325,14 @@ static void on_timer(void *arg)
 
 /* --- Sending --- */
 
+void client_hurry(struct client *c)
+{
+    struct pool_entry *e = c->delivering == 0 ? TAILQ_FIRST(&c->pools) : NULL;
+
+    while (e != NULL && !client_pool_hurry(e->pool))
+        e = TAILQ_NEXT(e, link);
+}
+
 /* Half of the queue is the most that one queue gets: a hung receiver must leave room for others. */
 static bool is_full(const struct client *c, const struct request_queue *l, size_t bytes)
 {

@@ -141,4 +141,8 @@ MUST_CHECK int client_send(struct client *c, const struct client_request *r, str
  * flight may have been delivered. */
 bool client_cancel(struct client *c, uint64_t id);
 
+/* A request that was just started leaves now, where a connection stands, and not when the caller is
+ * back in the loop. on_done may be called. */
+void client_hurry(struct client *c);
+
 void client_stats_get(const struct client *c, struct client_stats *ret);

@@ -753,6 +753,15 @@ static void dispatch(struct client_pool *p, curl_socket_t fd, int what)
     p->on_idle(p->arg); /* may free p */
 }
 
+bool client_pool_hurry(struct client_pool *p)
+{
+    if (!event_pending(&p->kick, EV_TIMEOUT, NULL))
+        return false;
+    event_del(&p->kick);
+    dispatch(p, CURL_SOCKET_TIMEOUT, 0);
+    return true;
+}
+
 int client_pool_new(const struct client_pool_options *opt, struct client_pool **ret,
                     struct err *err)
 {

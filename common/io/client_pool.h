@@ -84,3 +84,5 @@ uint64_t client_pool_connections(const struct client_pool *p);       /* opened s
 MUST_CHECK int client_pool_start(struct client_pool *p, const struct client_call_spec *spec,
                                  struct client_transfer **ret, struct err *err);
 void client_pool_abort(struct client_pool *p, struct client_transfer *t); /* no on_end */
+/* Does now what the loop would have it do next, if anything; then any pool may be gone. */
+bool client_pool_hurry(struct client_pool *p);

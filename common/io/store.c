@@ -81,7 +81,7 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
 {
     size_t bytes = sizeof(struct txn) + n * sizeof(struct row_op);
     struct txn *t = NULL;
-    bool failing, sooner;
+    bool failing, sooner, due;
 
     for (size_t i = 0; i < n; i++) {
         if (ops[i].key.n > ROW_KEY_MAX || (!ops[i].remove && ops[i].value.n > ROW_VALUE_MAX))
@@ -125,11 +125,12 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
     failing = s->failing;
     if (failing)
         store_report_failed_locked(s);
-    else if (sooner || store_is_due_locked(s)) /* sooner: its time is to be waited for */
-        pthread_cond_signal(&s->work_cond);
+    due = sooner || store_is_due_locked(s); /* sooner: its time is to be waited for */
     store_unlock(s);
     if (failing)
         store_wake(s);
+    else if (due) /* not under the lock, for which the writer would sleep again */
+        pthread_cond_signal(&s->work_cond);
     return 0;
 }
 

@@ -38,6 +38,8 @@ ROWS = [
     ("ingest", "ended", "ingest CPU, ended", "us/alert"),
     ("notify", "p50", "POST to webhook, p50", "ms"),
     ("notify", "p99", "POST to webhook, p99", "ms"),
+    ("notify", "least_p50", "… through a program that only passes it on, p50", "ms"),
+    ("notify", "least_p99", "… through a program that only passes it on, p99", "ms"),
     ("notify", "cpu", "POST to webhook, CPU", "us"),
     ("notify", "busy_p50", f"… while {RESENT_PER_S} alerts a second are re-sent, p50", "ms"),
     ("notify", "busy_p99", f"… while {RESENT_PER_S} alerts a second are re-sent, p99", "ms"),
@@ -46,7 +48,7 @@ ROWS = [
     ("lists", "groups", "a tenth of the alerts: GET all groups, CPU", "ms"),
     ("silence", "p50", "POST a silence, a tenth as many there: p50", "ms"),
     ("silence", "cpu", "POST a silence, CPU", "us"),
-    ("silence", "fsync", "append 4 KiB and fsync, p50", "ms"),
+    ("silence", "least", "… to a program that only syncs 4 KiB and answers, p50", "ms"),
     ("start", "ready_s", "start with as many silences: until ready", "s"),
     ("start", "cpu_s", "start with as many silences: CPU", "s"),
     ("start", "rss", "RSS after that start", "MiB"),
@@ -93,6 +95,17 @@ def received(s):
     return sum(float(line.split()[-1]) for line in text.splitlines() if line.startswith("alertmanager_alerts_received_total"))
 
 
+def at_least(does, mode, **load):
+    """What the machine takes for a load, with no server to speak of."""
+    port = free_port(1)
+    with subprocess.Popen(loadgen_argv("least", {"port": port, **does}), stdout=subprocess.PIPE) as least:
+        try:
+            assert least.stdout is not None and least.stdout.readline()
+            return loadgen(mode, port=port, **load)
+        finally:
+            least.terminate()
+
+
 def notify(name, program, alerts):
     """An alert of its own group now and then, as they come: alone, and beside all others being re-sent."""
     sink = free_port(2) + 1  # the first one is the server's
@@ -107,6 +120,10 @@ def notify(name, program, alerts):
         note("notify", "p50", name, r["p50_us"] / 1000)
         note("notify", "p99", name, r["p99_us"] / 1000)
         note("notify", "cpu", name, r["cpu_s"] / NOTIFICATIONS * 1e6)
+        if name == OURS:
+            r = at_least({"sink_port": sink}, "notify", **paced)
+            note("notify", "least_p50", name, r["p50_us"] / 1000)
+            note("notify", "least_p99", name, r["p99_us"] / 1000)
         others = max(alerts, RESENT_PER_S * 10)
         for _ in range(2):
             s.load("ingest", alerts=others)
@@ -145,12 +162,13 @@ def silence(name, program, alerts):
     s = Server(name, program, "10m")
     try:
         s.load("silences", alerts=alerts // 10, connections=16)
-        r = s.load("silences", alerts=500, first=alerts, connections=1, batch=1, per_s=NOTIFICATIONS_PER_S)
+        paced = {"alerts": 500, "first": alerts, "connections": 1, "batch": 1, "per_s": NOTIFICATIONS_PER_S}
+        r = s.load("silences", **paced)
         note("silence", "p50", name, r["p50_us"] / 1000)
         note("silence", "cpu", name, r["cpu_s"] / 500 * 1e6)
         if name == OURS:  # which answers when it is on disk
-            r = loadgen("fsync", alerts=300, file=os.path.join(s.folder, "fsync.bench"))
-            note("silence", "fsync", name, r["p50_us"] / 1000)
+            r = at_least({"file": os.path.join(s.folder, "least")}, "silences", **paced)
+            note("silence", "least", name, r["p50_us"] / 1000)
     finally:
         s.stop()
 

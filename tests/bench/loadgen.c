@@ -500,26 +500,72 @@ static void run_messages(const struct settings *s)
 
 /* ---- fsync: what the disk below the store takes ---- */
 
+#define PAGE_BYTES 4096
+
+static int open_file(const struct settings *s)
+{
+    int fd = open(s->file, O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        die("%s: %s", s->file, strerror(errno));
+    (void)unlink(s->file);
+    return fd;
+}
+
+static void store_page(int fd, off_t at)
+{
+    static const char page[PAGE_BYTES];
+
+    if (pwrite(fd, page, sizeof(page), at) != (ssize_t)sizeof(page) || fdatasync(fd) < 0)
+        die("writing: %s", strerror(errno));
+}
+
 static void run_fsync(const struct settings *s)
 {
     int64_t *ns = xcalloc((size_t)s->alerts, sizeof(*ns)), from = clock_ns();
-    int fd = open(s->file, O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC, 0600);
-    char page[4096];
+    int fd = open_file(s);
 
-    memset(page, 'x', sizeof(page));
-    if (fd < 0)
-        die("%s: %s", s->file, strerror(errno));
     for (int i = 0; i < s->alerts; i++) {
         int64_t begin = clock_ns();
 
-        if (write(fd, page, sizeof(page)) != (ssize_t)sizeof(page) || fsync(fd) < 0)
-            die("%s: %s", s->file, strerror(errno));
+        store_page(fd, (off_t)i * PAGE_BYTES);
         ns[i] = clock_ns() - begin;
     }
     report(ns, (size_t)s->alerts, clock_ns() - from, 0, 0);
     (void)close(fd);
-    (void)unlink(s->file);
     free(ns);
+}
+
+/* ---- least: a server that does nothing but what no server can leave out ---- */
+
+static void run_least(const struct settings *s)
+{
+    int listener = listen_on(s->port), file = s->sink_port == 0 ? open_file(s) : -1;
+    struct conn sink = {.fd = -1}, client = {.in = BUF_EMPTY};
+    size_t length;
+    ssize_t n;
+
+    printf("listening\n");
+    (void)fflush(stdout);
+    client.fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    while ((n = recv(client.fd, buf_room(&client.in, KIB(64)), KIB(64), 0)) > 0) {
+        buf_filled(&client.in, client.in.p + client.in.n + n);
+        if (!request_whole(&client.in, &length))
+            continue;
+        if (file >= 0)
+            store_page(file, 0);
+        if (s->sink_port != 0 && sink.fd < 0)
+            conn_open(&sink, s->host, s->sink_port);
+        if (sink.fd >= 0)
+            conn_send(&sink, buf_str(&client.in));
+        conn_send(&client, STR("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"));
+        if (sink.fd >= 0)
+            conn_answer(&sink);
+        buf_reset(&client.in);
+    }
+    if (sink.fd >= 0)
+        conn_close(&sink);
+    conn_close(&client);
 }
 
 /* ---- */
@@ -537,7 +583,9 @@ static const struct mode {
      "POST --alerts alerts, one after the other, each until its webhook has "
      "come to --sink-port"},
     {"messages", run_messages, "POST --alerts alerts and take as many messages at --sink-port"},
-    {"fsync", run_fsync, "append 4 KiB to --file and fsync, --alerts times"},
+    {"fsync", run_fsync, "append 4 KiB to --file and sync it, --alerts times"},
+    {"least", run_least,
+     "serve one connection on --port: pass each POST on to --sink-port, or sync a page of --file"},
 };
 
 static void usage(FILE *to)
