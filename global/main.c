@@ -24,6 +24,7 @@ struct settings {
     const char *config_file;
     const char *federation_address, *trust_domain;
     const char *cert_file, *key_file, *ca_file, *crl_file;
+    int64_t alerts_max;
     char node[IDENTITY_NAME_MAX + 1];
     char host[256];
     struct zoneinfo *zones;
@@ -166,6 +167,7 @@ static struct engine *make_engine(struct daemon *d, void *arg)
                                .version = TOCSIN_VERSION,
                                .host = s->host,
                                .zones = {.at = zoneinfo_at, .arg = s->zones},
+                               .limits = global_limits_for((size_t)s->alerts_max),
                                .cluster = cluster_settings_options(&s->cluster, &s->self),
                                .aws = aws_env_get(s->aws)};
 
@@ -217,6 +219,8 @@ int main(int argc, char **argv)
         {"federation.ca-file", OPTION_TEXT, &s.ca_file, "", "The private CA of all nodes (PEM)."},
         {"federation.crl-file", OPTION_TEXT, &s.crl_file, "",
          "Its CRL (PEM); empty: revocation is not checked."},
+        {"alerts.max", OPTION_NUMBER, &s.alerts_max, "200000",
+         "Alerts kept at most, one for each edge that reports it; more wait at the edges."},
         {"history.retention", OPTION_DURATION, &s.daemon.history_retention_ms, "720h",
          "How long to keep what has happened to alerts and incidents; 0 keeps none."},
         {"history.max-bytes", OPTION_SIZE, &s.daemon.history_bytes_max, "1GiB",
@@ -247,6 +251,10 @@ int main(int argc, char **argv)
 
     if (parsed != OPTIONS_RUN)
         return parsed == OPTIONS_DONE ? 0 : 1;
+    if (s.alerts_max <= 0) {
+        fprintf(stderr, "tocsin-global: error: --alerts.max must be positive, try --help\n");
+        return 1;
+    }
     if (settle_node(&s) < 0)
         return 1;
     if (cluster_settings_check(&s.cluster, &err) < 0 ||

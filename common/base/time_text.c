@@ -170,30 +170,36 @@ int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
 
 /* --- writing times --- */
 
-static void add_padded(char *at, int64_t v, size_t digits)
+static inline void put_two(char *at, unsigned v)
 {
-    for (; digits-- > 0; v /= 10)
-        at[digits] = (char)('0' + v % 10);
+    at[0] = (char)('0' + v / 10);
+    at[1] = (char)('0' + v % 10);
 }
 
 void time_add_rfc3339_ms(struct buf *b, int64_t wall_ms)
 {
-    char text[] = "0000-00-00T00:00:00.000Z";
-    unsigned month, day;
-    int64_t days, ms, year;
+    char spare[sizeof("0000-00-00T00:00:00.000Z")];
+    bool fits = sizeof(spare) <= b->cap - b->n && !b->overflow;
+    char *text = fits ? b->p + b->n : spare;
+    uint64_t since = (uint64_t)(clamp_i64(wall_ms, WALL_YEAR_1, WALL_YEAR_9999_END) - WALL_YEAR_1);
+    unsigned ms = (unsigned)(since % MS_PER_DAY), s = ms / 1000, month, day;
+    int64_t year;
 
-    wall_ms = clamp_i64(wall_ms, WALL_YEAR_1, WALL_YEAR_9999_END);
-    days = wall_ms / MS_PER_DAY - (wall_ms % MS_PER_DAY < 0);
-    ms = wall_ms - days * MS_PER_DAY;
-    civil_from_days(days, &year, &month, &day);
-    add_padded(text, year, 4);
-    add_padded(text + 5, month, 2);
-    add_padded(text + 8, day, 2);
-    add_padded(text + 11, ms / MS_PER_H, 2);
-    add_padded(text + 14, ms / MS_PER_MIN % 60, 2);
-    add_padded(text + 17, ms / MS_PER_S % 60, 2);
-    add_padded(text + 20, ms % MS_PER_S, 3);
-    buf_add(b, text, sizeof(text) - 1);
+    civil_from_days((int64_t)(since / MS_PER_DAY) + WALL_YEAR_1 / MS_PER_DAY, &year, &month, &day);
+    memcpy(text, "0000-00-00T00:00:00.000Z", sizeof(spare));
+    put_two(text, (unsigned)year / 100);
+    put_two(text + 2, (unsigned)year % 100);
+    put_two(text + 5, month);
+    put_two(text + 8, day);
+    put_two(text + 11, s / 3600);
+    put_two(text + 14, s / 60 % 60);
+    put_two(text + 17, s % 60);
+    text[20] = (char)('0' + ms % 1000 / 100);
+    put_two(text + 21, ms % 100);
+    if (fits)
+        b->n += sizeof(spare) - 1;
+    else
+        buf_add(b, spare, sizeof(spare) - 1);
 }
 
 struct str time_rfc3339_ms(struct arena *a, int64_t wall_ms)

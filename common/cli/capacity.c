@@ -8,10 +8,10 @@
 #include <errno.h>
 #include <math.h>
 
-#define ALERTS_MAX 2e6 /* --alerts.max */
-#define EDGES_MAX 4096 /* of all sites */
-#define CPU_BUSY 0.5   /* of the core that a daemon decides on: beyond it answers late */
-#define MEMBERS_MANY (CAPACITY_MEMBERS_MAX * 3 / 4) /* from here on ended ones go early */
+#define ALERTS_MAX 2e6    /* --alerts.max */
+#define EDGES_MAX 4096    /* of all sites */
+#define CPU_BUSY 0.5      /* of the core that a daemon decides on: beyond it answers late */
+#define MEMBERS_MANY 0.75 /* of a global node's table: from here on ended ones go early */
 
 /* ---- what is asked ---- */
 
@@ -184,9 +184,10 @@ static void warn_of_limits(const struct capacity_load *l, const struct capacity_
     if (n->global.cpu > CPU_BUSY)
         cli_warn("a global node works in one thread and would page late: let fewer alerts be "
                  "critical");
-    if (n->members > MEMBERS_MANY)
-        cli_warn("global nodes forget early what is over: they keep %.0f alerts",
-                 CAPACITY_MEMBERS_MAX);
+    if (n->members_max > CAPACITY_MEMBERS_MAX)
+        cli_warn("so many alerts fire that global nodes need --alerts.max=%.0f", n->members_max);
+    else if (n->members > MEMBERS_MANY * n->members_max)
+        cli_warn("global nodes forget early what is over: they keep %.0f alerts", n->members_max);
     warn_of_history(&n->edge, "an edge", l->retention_h);
     warn_of_history(&n->global, "a global node", l->retention_h);
 }
@@ -230,6 +231,7 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
     put_bytes(&w, "bytes_after_cut", n->way_after);
     json_close_object(&w);
     put_bytes(&w, "spool_bytes", n->spool);
+    json_put_u64(&w, "global_alerts_max", (uint64_t)n->members_max);
     json_put_u64(&w, "messages_hour", (uint64_t)n->messages_hour);
     text = json_end(&w);
     printf(STR_FMT "\n", STR_ARG(text));

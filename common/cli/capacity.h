@@ -9,7 +9,7 @@
 
 #define CAPACITY_SPOOL_MAX (1024.0 * 1024 * 1024)   /* spool.max_bytes, unless it is set */
 #define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* --history.max-bytes, the same */
-#define CAPACITY_MEMBERS_MAX 200000.0               /* alerts that a global node keeps */
+#define CAPACITY_MEMBERS_MAX 200000.0               /* --alerts.max of a global node */
 #define CAPACITY_INCIDENTS_MAX 100000.0
 
 struct capacity_load {
@@ -67,6 +67,7 @@ struct capacity_needs {
     double spool_rows;       /* of an edge, at the end of the cut */
     double spool, way_after; /* bytes: what these take, and what then goes to each node */
     double members;          /* alerts that a global node would keep for the whole retention */
+    double members_max;      /* the --alerts.max that it needs; the default at least */
 };
 
 /* Refuses what is beyond the programs' own limits. */

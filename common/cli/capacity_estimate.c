@@ -4,6 +4,7 @@
 
 #define HOUR_S 3600.0
 #define US 1e6
+#define FIRING_SHARE 0.8 /* of a global node's table: beyond, TocsinAlertTableFills fires */
 /* Prometheus repeats for 15 minutes that an alert has ended, and an edge keeps it for 5 more. */
 #define ENDED_H (20.0 / 60)
 
@@ -115,7 +116,9 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
 
     /* Each edge reports all alerts of its site. Those that have ended stay with their incident. */
     n.members = (l->critical + begun * l->retention_h) * l->sites * l->edges;
-    kept = fmin(n.members, CAPACITY_MEMBERS_MAX);
+    n.members_max =
+        fmax(ceil(l->critical * l->sites * l->edges / FIRING_SHARE), CAPACITY_MEMBERS_MAX);
+    kept = fmin(n.members, n.members_max);
     incidents = fmin(l->incidents + begun * l->retention_h * each, CAPACITY_INCIDENTS_MAX);
     n.global.memory = global_kept(l, &c->global_memory, kept, incidents);
     n.global.store = global_kept(l, &c->global_store, kept, incidents);

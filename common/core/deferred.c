@@ -14,7 +14,7 @@ struct waiting {
 };
 
 struct deferred {
-    TAILQ_HEAD(, waiting) queue; /* in the order of txn */
+    TAILQ_HEAD(waiting_queue, waiting) queue; /* in the order of txn */
     size_t n;
     uint64_t stored_txn;
 };
@@ -58,11 +58,16 @@ uint64_t deferred_stored_txn(const struct deferred *d)
 
 static struct waiting *enqueue(struct deferred *d, uint64_t txn)
 {
-    struct waiting *w = xcalloc(1, sizeof(*w));
+    struct waiting *w = xcalloc(1, sizeof(*w)), *before = TAILQ_LAST(&d->queue, waiting_queue);
 
     w->txn = txn;
     w->arena = arena_new(1024);
-    TAILQ_INSERT_TAIL(&d->queue, w, link);
+    while (before != NULL && before->txn > txn)
+        before = TAILQ_PREV(before, waiting_queue, link);
+    if (before != NULL)
+        TAILQ_INSERT_AFTER(&d->queue, before, w, link);
+    else
+        TAILQ_INSERT_HEAD(&d->queue, w, link);
     d->n++;
     return w;
 }
@@ -131,7 +136,7 @@ void deferred_stored(struct deferred *d, struct out *out, uint64_t txn, enum sto
         d->stored_txn = txn;
     TAILQ_FOREACH_SAFE (w, &d->queue, link, next) {
         if (w->txn > txn)
-            continue;
+            break;
         if (result == STORE_OK) {
             struct engine_reply r = copy_reply(a, &w->reply);
 

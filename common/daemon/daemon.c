@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define LOG_COMPONENT "daemon"
@@ -603,6 +604,17 @@ int daemon_settings_check(struct daemon_settings *s, struct err *err)
     return 0;
 }
 
+/* As Go's programs do: the usual 1024 are the connections of 250 edges. */
+static void allow_all_descriptors(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
+        return;
+    limit.rlim_cur = limit.rlim_max;
+    (void)setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 int daemon_run(const struct daemon_settings *settings, const struct daemon_program *program)
 {
     struct daemon d = {.settings = settings, .program = program};
@@ -610,6 +622,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
 
     if (set_up_log(settings, program->name) < 0)
         return 1;
+    allow_all_descriptors();
     if (loop_new(&d.loop) < 0) {
         log_error("no event loop");
         return 1;

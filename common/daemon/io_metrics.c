@@ -114,7 +114,7 @@ static void add_http(struct daemon *d, struct buf *b)
     } refused[] = {{"total_cap", s->refused_total_cap},     {"ip_cap", s->refused_ip_cap},
                    {"body_memory", s->refused_body_memory}, {"revoked", s->refused_revoked},
                    {"handshake", s->handshake_failures},    {"bad_request", s->bad_requests},
-                   {"unauthorized", s->unauthorized}},
+                   {"unauthorized", s->unauthorized},       {"crowded", s->refused_crowded}},
       timeouts[] = {{"handshake", s->timeouts_handshake},
                     {"head", s->timeouts_head},
                     {"body", s->timeouts_body},

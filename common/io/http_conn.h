@@ -112,6 +112,9 @@ int listening_take(int fd, struct err *err);
 /* Writes "ip:port" (or "unix:path", "vsock://cid:port"); the port, 0 when there is no such thing.
  */
 uint16_t listening_name(int fd, char *ret, size_t n);
+size_t listening_waiting(int fd); /* for being accepted; 0 when that is not known */
+/* Of one just accepted: its client has left, or has waited for so long. */
+bool listening_is_stale(int fd, int64_t waited_ms);
 
 /* http_conn.c */
 void conn_new(struct listener *l, int fd, const struct sockaddr_storage *from,

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <linux/vm_sockets.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -157,4 +158,25 @@ uint16_t listening_name(int fd, char *ret, size_t n)
         (void)snprintf(ret, n, at.any.ss_family == AF_INET6 ? "[%s]:%s" : "%s:%s", host, port);
         return str_to_u64(str_from(port), &number) ? (uint16_t)number : 0;
     }
+}
+
+static struct tcp_info tcp_info_of(int fd) /* zeroed of other sockets */
+{
+    struct tcp_info info = {0};
+    socklen_t n = sizeof(info);
+
+    (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &n);
+    return info;
+}
+
+size_t listening_waiting(int fd)
+{
+    return tcp_info_of(fd).tcpi_unacked; /* which a listener has no other use for */
+}
+
+bool listening_is_stale(int fd, int64_t waited_ms)
+{
+    struct tcp_info info = tcp_info_of(fd);
+
+    return info.tcpi_state != TCP_ESTABLISHED || info.tcpi_last_data_recv > waited_ms;
 }

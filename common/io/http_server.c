@@ -13,6 +13,7 @@
 #define LOG_COMPONENT "http"
 
 #define ACCEPTS_PER_EVENT 64
+#define CROWD 32 /* connections that wait for being accepted */
 #define RECHECK_MS (15 * MS_PER_S)
 /* Left to everything that is not a client: store, log, outgoing connections, reloads. */
 #define DESCRIPTORS_RESERVED 128
@@ -253,19 +254,37 @@ static void on_accept_again(void *arg)
         event_add((*it)->event, NULL);
 }
 
+static void turn_away(struct http_server *s, int fd)
+{
+    close(fd);
+    s->stats.refused_crowded++;
+    log_refusal(s, "more handshakes wait than can be made in time");
+}
+
+/* A handshake takes milliseconds. So one is begun in a turn of the loop, and who is connected is
+ * served between them. Of a crowd, those are turned away who would give up before it is over: else
+ * all the time goes into them, and they come again, and nobody ever gets in. */
 static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
 {
     struct listener *l = arg;
+    bool crowded;
 
     loop_enter(l->server->loop);
+    crowded = l->o.tls != NULL && listening_waiting(l->fd) > CROWD;
     for (int i = 0; i < ACCEPTS_PER_EVENT; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);
         int fd =
             accept4((int)listener_fd, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
+        if (fd >= 0 && crowded && listening_is_stale(fd, l->server->o.handshake_ms * 3 / 5)) {
+            turn_away(l->server, fd);
+            continue;
+        }
         if (fd >= 0) {
             accepted(l, fd, &from);
+            if (l->o.tls != NULL)
+                break;
             continue;
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)

@@ -88,6 +88,7 @@ struct http_server_stats {
     uint64_t refused_total_cap, refused_ip_cap, refused_body_memory, refused_revoked;
     uint64_t accept_pauses;
     uint64_t handshake_failures;
+    uint64_t refused_crowded; /* TLS: it had waited too long, among many */
     uint64_t requests;
     uint64_t bad_requests; /* framing anomalies and exceeded sizes */
     uint64_t unauthorized; /* 401 and 429 of a guard */

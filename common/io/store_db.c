@@ -388,10 +388,10 @@ int store_db_open(struct store_db *d, struct err *err)
     d->made = false;
     d->hash_seed = entropy_seed();
     make_file(d);
-    rc = sqlite3_open_v2(d->file, &d->handle,
-                         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX |
-                             SQLITE_OPEN_PRIVATECACHE,
-                         d->vfs);
+    rc = sqlite3_open_v2(
+        d->file, &d->handle,
+        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
+        !d->synchronous_off && store_gather_begin(&d->gather, d->vfs) ? d->gather.name : d->vfs);
     rc = rc == SQLITE_OK ? open_and_look(d, err) : store_db_fail(d, rc, "open", err);
     if (rc < 0)
         store_db_close(d);
@@ -409,6 +409,7 @@ void store_db_close(struct store_db *d)
     }
     sqlite3_close(d->handle);
     d->handle = NULL;
+    store_gather_end(&d->gather);
     store_db_forget_places(d);
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/err.h"
 #include "common/base/id_map.h"
 #include "common/base/row.h"
+#include "common/io/store_gather.h"
 #include "common/io/store_hwm.h"
 
 #include <sqlite3.h>
@@ -22,6 +23,7 @@ struct store_db {
     bool stays_keyed; /* see `keyed`: an opening before this one could not change that */
 
     sqlite3 *handle; /* NULL when closed; all below is valid while it is open */
+    struct store_gather gather;
     sqlite3_stmt *insert, *update, *remove, *set_meta, *begin, *commit;
     uint8_t id[STORE_ID_BYTES]; /* drawn when the database was made */
     uint64_t seq;               /* of the last committed operation */

@@ -157,7 +157,9 @@ int tls_peer_new(struct tls_server *t, SSL *ssl, int64_t wall_ms, struct tls_pee
     peer->state = xcalloc(1, sizeof(*peer->state));
     peer->state->cert = cert;
     r = peer_fill(t, ssl, peer, cert, err);
-    /* Verified again, since the set may have been swapped since the handshake began. */
+    /* Else it is verified again: the set has been swapped since the handshake began. */
+    if (SSL_get_SSL_CTX(ssl) == t->set.ctx)
+        peer->state->generation = t->info.generation;
     if (r == 0)
         r = tls_peer_check(t, peer, wall_ms, err);
     if (r < 0) {

@@ -105,12 +105,14 @@ groups:
     rules:
       - alert: TocsinAlertTableFills
         # Once it is full, new alerts are refused, this one too.
-        expr: tocsin_alerts_stored / tocsin_alerts_max > 0.8
+        expr: |
+          tocsin_alerts_stored / tocsin_alerts_max > 0.8
+          or tocsin_global_members{state="firing"} / ignoring (state) tocsin_global_members_max > 0.8
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has room for few more alerts'
-          description: 'Its table of alerts is full to {{ $value | humanizePercentage }}. When it is full, alerts that begin are answered 503 and reach nobody.'
+          description: 'Its table of alerts is full to {{ $value | humanizePercentage }}. When it is full, alerts that begin are answered 503.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinalerttablefills
 
       - alert: TocsinSpoolGrows

@@ -41,7 +41,7 @@ int64_t digest_run(struct uplink *u, struct uplink_node *n, struct now now, stru
 {
     struct channel *c = &n->channels[CHANNEL_DIGEST];
 
-    if (c->send_id != 0 || !is_comparable(u, n))
+    if (c->send_id != 0 || !is_comparable(u, n) || !channel_has_turn(n, now))
         return TIME_NEVER;
     if (now.mono_ms < c->next_ms)
         return c->next_ms;

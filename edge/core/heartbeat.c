@@ -222,6 +222,8 @@ static bool answered(struct uplink *u, struct uplink_node *n, const struct chann
         edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
     edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
     take_streams(u, n, o, now);
+    if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
+        n->edges = 0;
     take_clock(u, n, sent, o, now);
     agree_on_others(u, n);
     if (connected)

@@ -275,7 +275,8 @@ static void send_batch(struct uplink *u, struct uplink_node *n, enum channel_kin
 
 static void run_backlog(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
-    if (n->boundary > n->cursor && channel_idle(&n->channels[CHANNEL_BACKLOG], now))
+    if (n->boundary > n->cursor && channel_idle(&n->channels[CHANNEL_BACKLOG], now) &&
+        channel_has_turn(n, now))
         send_batch(u, n, CHANNEL_BACKLOG, n->cursor + 1, n->boundary, false, now, out);
 }
 
@@ -298,7 +299,7 @@ static void run_live(struct uplink *u, struct uplink_node *n, struct now now, st
     uint64_t from = n->cursor + 1, top = spool_sendable(u->spool), end;
     bool start = false;
 
-    if (!channel_idle(&n->channels[CHANNEL_LIVE], now))
+    if (!channel_idle(&n->channels[CHANNEL_LIVE], now) || !channel_has_turn(n, now))
         return;
     if (n->boundary != 0) {
         /* a window that the global kept from before may begin further back */

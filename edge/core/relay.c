@@ -39,6 +39,8 @@ static int64_t run_channel(struct uplink *u, struct uplink_node *n, enum channel
 {
     struct channel *c = &n->channels[kind];
 
+    if (kind != CHANNEL_POLL && !channel_has_turn(n, now))
+        return TIME_NEVER;
     if (channel_idle(c, now))
         send(u, n, now, out);
     return c->send_id != 0 ? TIME_NEVER : c->next_ms;

@@ -209,6 +209,15 @@ bool channel_idle(const struct channel *c, struct now now)
     return c->send_id == 0 && now.mono_ms >= c->next_ms;
 }
 
+bool channel_has_turn(const struct uplink_node *n, struct now now)
+{
+    for (size_t k = 0; k < CHANNELS && now.mono_ms < n->crowded_until_ms; k++) {
+        if (k != CHANNEL_POLL && n->channels[k].send_id != 0)
+            return false;
+    }
+    return true;
+}
+
 void channel_ok(struct channel *c, struct now now)
 {
     c->fails = 0;
@@ -418,11 +427,22 @@ static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery
                     now, out);
 }
 
+/* A poll takes a connection of its own, and no page waits for it: other edges get their first one
+ * before. */
+static void make_way(struct uplink *u, struct uplink_node *n, struct now now)
+{
+    n->crowded_until_ms = now.mono_ms + UPLINK_CROWDED_MS;
+    n->channels[CHANNEL_POLL].next_ms =
+        now.mono_ms + rand_between(&u->rand, UPLINK_CROWDED_MS / 6, UPLINK_CROWDED_MS / 2);
+}
+
 static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
                        const struct engine_delivery *d, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[kind];
     struct channel sent = *c;
+    bool back_slowly = d->outcome == SEND_ANSWERED && !n->reachable && kind != CHANNEL_POLL &&
+                       now.mono_ms - sent.sent_ms > UPLINK_CROWDED_ANSWER_MS;
 
     c->send_id = 0;
     if (d->outcome == SEND_ANSWERED)
@@ -444,6 +464,8 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
         heartbeat_delivered(u, n, &sent, d, now, out);
         relay_note_boot(u, n);
     }
+    if (back_slowly && n->edges > UPLINK_CROWD_EDGES)
+        make_way(u, n, now);
     if (kind == CHANNEL_JOURNAL)
         relay_journal_delivered(u, n, d, now, out);
     if (d->outcome != SEND_ANSWERED)

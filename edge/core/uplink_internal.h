@@ -23,6 +23,9 @@
 #define UPLINK_POLL_TIMEOUT_MS (30 * MS_PER_S)
 #define UPLINK_BACKOFF_MIN_MS 500
 #define UPLINK_BACKOFF_MAX_MS (30 * MS_PER_S)
+#define UPLINK_CROWDED_ANSWER_MS 500 /* of a node that is back: many others are connecting, too */
+#define UPLINK_CROWD_EDGES 100       /* a node with no more has shaken their hands in that time */
+#define UPLINK_CROWDED_MS (30 * MS_PER_S)
 #define UPLINK_HOLD_MS (60 * MS_PER_S)     /* after an answer that trying again will not change */
 #define UPLINK_BACKLOG_MS (30 * MS_PER_S)  /* unreachable for so long: what waits is backlog */
 #define UPLINK_REFUSED_MS (3 * MS_PER_MIN) /* digests offer what was refused again each minute */
@@ -67,8 +70,10 @@ struct uplink_node {
     char name[IDENTITY_NAME_MAX + 1];
     struct str url; /* lent by the configuration */
     struct channel channels[CHANNELS];
-    int64_t last_answer_ms; /* of any request; the start when there was none */
-    bool reachable;         /* the newest outcome was an answer */
+    int64_t last_answer_ms;   /* of any request; the start when there was none */
+    uint64_t edges;           /* that it has, by its last heartbeat; 0: it does not say */
+    int64_t crowded_until_ms; /* see channel_has_turn */
+    bool reachable;           /* the newest outcome was an answer */
     char
         why[UPLINK_WHY_MAX]; /* what is wrong with its heartbeats; "" when nothing is known to be */
     int64_t why_logged_ms;   /* when the log had it last */
@@ -162,6 +167,9 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
                  const char *method, struct str path, struct buf *body, struct now now,
                  struct out *out);
 bool channel_idle(const struct channel *c, struct now now); /* nothing under way, and due */
+/* For all but heartbeats and polls. At a crowded node one goes after the other, on the connection
+ * that stands: another one would wait behind all other edges' handshakes, and add to them. */
+bool channel_has_turn(const struct uplink_node *n, struct now now);
 void channel_ok(struct channel *c, struct now now);
 void channel_fail(struct uplink *u, struct channel *c, struct now now); /* backs off */
 void channel_hold(struct channel *c, int64_t ms, struct now now);

@@ -74,11 +74,13 @@ struct str duty_granter(const struct site *site)
     return reported;
 }
 
-int64_t peer_heard_mono(const struct global *g, struct str name)
+/* The last time, or any from `enough` on. */
+static int64_t heard_until(const struct global *g, struct str name, int64_t enough_mono_ms)
 {
     int64_t heard = -1;
 
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (const struct stream *s = g->streams.by_uuid; s != NULL && heard < enough_mono_ms;
+         s = s->hh.next) {
         for (size_t i = 0; i < s->peers_n && s->last_heard_mono_ms >= 0; i++) {
             if (str_eq_c(name, s->peers[i].name))
                 heard = max_i64(heard, s->peers[i].heard_mono_ms);
@@ -87,12 +89,17 @@ int64_t peer_heard_mono(const struct global *g, struct str name)
     return heard;
 }
 
+int64_t peer_heard_mono(const struct global *g, struct str name)
+{
+    return heard_until(g, name, TIME_NEVER);
+}
+
 bool global_peer_alive(const struct global *g, struct str name)
 {
-    int64_t heard = peer_heard_mono(g, name);
+    int64_t since_mono_ms = max_i64(g->now.mono_ms - PEER_ALIVE_MS, 0);
 
     return global_cluster_life(g, name) == CLUSTER_LIFE_ALIVE ||
-           (heard >= 0 && g->now.mono_ms - heard <= PEER_ALIVE_MS);
+           heard_until(g, name, since_mono_ms) >= since_mono_ms;
 }
 
 bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
 #include "global/core/duty.h"
+#include "global/core/holding.h"
 #include "global/core/new_alerts.h"
 #include "global/core/owner.h"
 #include "global/core/pages.h"
@@ -201,6 +202,15 @@ static bool counts(const struct global *g, const struct member *m)
     return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
 }
 
+static bool site_counts(const struct global *g, const struct first_holding *first)
+{
+    for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+        if (counts(g, m))
+            return true;
+    }
+    return false;
+}
+
 /* Its own word: it has duty there, so it hears the site. */
 static bool hears_site(const struct global *g, struct str node, struct str site)
 {
@@ -253,9 +263,7 @@ static void consider_unheard(const struct global *g, const struct incident *i, s
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner)
 {
     struct choice c = {.incident = incident_id(i)};
-    const struct site *considered = NULL; /* thousands of members come from few sites */
     bool self = false;
-    struct member *m;
 
     if (i->system != NULL) {
         self = !g->stopping;
@@ -264,24 +272,21 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
         else
             consider_alive(g, i, &c);
     }
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        struct stream *s;
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        const struct stream *s;
 
-        if (m->stream->site == considered || !counts(g, m))
+        if (!site_counts(g, first))
             continue;
-        considered = m->stream->site;
-        if (duty_until(g, m->stream->site) > g->now.mono_ms) {
+        if (!self && duty_until(g, first->site) > g->now.mono_ms) {
             self = true;
             consider(&c, str_from(g->node));
         }
-        TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        TAILQ_FOREACH (s, &first->site->streams, site_link) {
             struct str holder = duty_granted_by(g, s);
 
-            if (holder.n > 0 && !str_eq_c(holder, g->node))
+            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, g->node))
                 consider(&c, holder);
         }
-        if (i->sites.n == 1)
-            break; /* every member is of this one */
     }
     if (self && i->system == NULL)
         consider_unheard(g, i, &c);
@@ -302,12 +307,10 @@ static bool may_have_heard(const struct global *g, const struct incident *i)
 
 bool escalate_may_send(const struct global *g, const struct incident *i)
 {
-    struct member *m;
-
     if (i->system != NULL)
         return !g->stopping && may_have_heard(g, i);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (counts(g, m) && duty_until(g, m->stream->site) > g->now.mono_ms + PAGE_TERM_MS)
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (duty_until(g, first->site) > g->now.mono_ms + PAGE_TERM_MS && site_counts(g, first))
             return true;
     }
     return false;
@@ -317,16 +320,10 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
  * members of several sites each site may have granted another node. */
 static bool is_paged_by_others(const struct global *g, const struct incident *i)
 {
-    const struct site *seen = NULL; /* thousands of members come from few sites */
-    const struct member *m;
-
     if (i->system != NULL)
         return !system_alert_local(i->system);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->stream->site == seen)
-            continue;
-        seen = m->stream->site;
-        if (duty_until(g, seen) <= g->now.mono_ms)
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (duty_until(g, first->site) <= g->now.mono_ms)
             return true;
     }
     return false;
@@ -372,7 +369,6 @@ static bool site_is_split(const struct global *g, const struct stream *of)
 
 static bool is_split(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
     bool alone = true;
 
     for (size_t n = 0; n < g->config->nodes_n && alone; n++) {
@@ -382,9 +378,16 @@ static bool is_split(const struct global *g, const struct incident *i)
     }
     if (alone)
         return false;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (counts(g, m) && site_is_split(g, m->stream))
-            return true;
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        const struct stream *asked = NULL;
+
+        for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+            if (m->stream == asked || !counts(g, m))
+                continue;
+            asked = m->stream;
+            if (site_is_split(g, asked))
+                return true;
+        }
     }
     return false;
 }

@@ -19,6 +19,15 @@ struct global_limits {  /* 0: the default above */
     size_t mirrors_max;
 };
 
+/* For --alerts.max. */
+static inline struct global_limits global_limits_for(size_t members_max)
+{
+    size_t more = members_max > GLOBAL_MEMBERS_MAX ? members_max - GLOBAL_MEMBERS_MAX : 0;
+
+    return (struct global_limits){.members_max = members_max,
+                                  .mirrors_max = GLOBAL_MIRRORS_MAX + more};
+}
+
 struct global_options {       /* copied */
     const char *node;         /* as in this node's certificate */
     const char *external_url; /* of the web listener, for links and 421 answers */

@@ -175,7 +175,7 @@ static void answer(struct global *g, const struct engine_request *r, const struc
     json_put_i64(&w, "corrected_ms", g->clocks.corrected_ms);
     wire_put_position(&w, &s->stored);
     JSON_PUT(&w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
-             KV("released", g->handed_over));
+             KV("released", g->handed_over), KV("edges", (uint64_t)HASH_COUNT(g->streams.by_uuid)));
     ingest_put_kinds(&w);
     put_streams(&w, g, s);
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));

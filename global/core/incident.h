@@ -205,8 +205,15 @@ struct incident {
     UT_hash_handle hh;
 
     /* Of thousands of members that end one after the other, none is looked at again. */
-    TAILQ_HEAD(, member) holding; /* those that hold it open; in no order that means anything */
-    int64_t started_wall_ms;      /* none has begun later, by its source's clock */
+    TAILQ_HEAD(, member) holding; /* those that hold it open, by site: holding.h */
+    struct {
+        struct first_holding {
+            const struct site *site;
+            struct member *member;
+        } * v;
+        size_t n, cap;
+    } firsts;                /* of each site there, by its name */
+    int64_t started_wall_ms; /* none has begun later, by its source's clock */
 };
 
 /* What is known of a dedup key beyond its present incident. */

@@ -136,6 +136,7 @@ void incident_free(struct incident *i)
     VEC_CLEAR(&i->known_as);
     timeline_clear(&i->timeline);
     VEC_CLEAR(&i->deeds);
+    VEC_CLEAR(&i->firsts);
     free(i->team_name);
     free(i->rule_name);
     free(i->title);

@@ -4,6 +4,7 @@
 #include "global/core/escalate.h"
 #include "global/core/former.h"
 #include "global/core/generations.h"
+#include "global/core/holding.h"
 #include "global/core/new_alerts.h"
 #include "global/core/owner.h"
 #include "global/core/paged.h"
@@ -181,19 +182,10 @@ static void resolve(struct global *g, struct incident *i, const char *word, cons
 
 /* ---- members ---- */
 
-static void set_held(struct incident *i, struct member *m, bool held)
-{
-    if (held && !m->held)
-        TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
-    else if (!held && m->held)
-        TAILQ_REMOVE(&i->holding, m, holding_link);
-    m->held = held;
-}
-
 /* What m says has changed. */
 static void note_member(struct incident *i, struct member *m)
 {
-    set_held(i, m, m->holds_open);
+    holding_set(i, m, m->holds_open);
     i->started_wall_ms = max_i64(i->started_wall_ms, m->s.starts_wall_ms);
 }
 
@@ -211,7 +203,7 @@ void incident_unfile(struct member *m)
     struct incident *i = m->incident;
 
     new_alerts_leave(m);
-    set_held(i, m, false);
+    holding_set(i, m, false);
     TAILQ_REMOVE(&i->members, m, incident_link);
     i->members_n--;
     m->incident = NULL;

@@ -88,6 +88,8 @@ void global_metrics(const struct global *g, struct buf *b)
     metrics_family(&m, NAME("members"), "gauge", "Member registers, by state.");
     labelled(&m, NAME("members"), "state", "firing", firing);
     labelled(&m, NAME("members"), "state", "resolved", g->members.n - firing);
+    metrics_gauge(&m, NAME("members_max"), "Bound of the member registers.",
+                  (int64_t)g->limits.members_max);
     ingest_metrics(g, &m);
     metrics_counter(&m, NAME("heartbeats_total"), "Heartbeats answered.", g->counts.heartbeats);
     metrics_counter(&m, NAME("grants_total"), "Echoes that granted paging duty.", g->counts.grants);

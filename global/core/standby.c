@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/escalate.h"
+#include "global/core/holding.h"
 #include "global/core/incident.h"
 #include "global/core/new_alerts.h"
 #include "global/core/pages.h"
@@ -47,11 +48,10 @@ static bool is_new(const struct names *v, size_t n, const struct names *x)
 static void write_alerts(const struct global *g, const struct incident *i, const struct stream *s,
                          struct json_writer *w)
 {
-    const struct member *m;
     size_t n = 0;
 
     json_key_array(w, "alerts");
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    for (const struct member *m = holding_at(i, s->site); m != NULL; m = holding_next(m)) {
         if (m->stream != s || !member_holds_open(g, m))
             continue;
         if (n++ == IDS_MAX)
@@ -62,18 +62,18 @@ static void write_alerts(const struct global *g, const struct incident *i, const
 }
 
 /* What its alerts are called there, and how long after the present step the next one is due. */
-static void write_fields(const struct global *g, const struct incident *i, struct json_writer *w)
+static void write_fields(const struct global *g, const struct incident *i, const struct site *site,
+                         struct json_writer *w)
 {
     struct next_step next = escalate_after(g, i);
     struct names seen[IDS_MAX];
-    const struct member *m;
     size_t n = 0;
 
     json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
     if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER) /* we took it, and need no wall clock */
         json_put_i64(w, "step_ago_ms", g->now.mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
         struct names x = names_of(m);
         char id[STANDBY_ID_N + 1];
 
@@ -98,7 +98,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
     if (i == NULL)
         return;
     json_begin(&fields, &b);
-    write_fields(g, i, &fields);
+    write_fields(g, i, s->site, &fields);
     write_alerts(g, i, s, &fields);
     json_put_str(w, "hint", json_end(&fields));
     buf_clear(&b);

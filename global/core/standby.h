@@ -65,7 +65,7 @@ struct standby_done *standby_done_find(const struct site *site, const char *id);
 struct standby_done *standby_done_of(const struct member *m);                    /* the same */
 
 /* The pages of a record that this edge has brought: standby_paged.c */
-void standby_keep_pages(const struct global *g, const struct stream *s, struct json_object *record);
+void standby_keep_pages(struct global *g, const struct stream *s, struct json_object *record);
 /* Those that are due go into the timelines. Returns the next wake-up (mono). */
 int64_t standby_tell(struct global *g, struct out *out);
 

@@ -28,7 +28,7 @@ static bool has(const struct standby_done *d, const char *id)
     return false;
 }
 
-void standby_keep_pages(const struct global *g, const struct stream *s, struct json_object *record)
+void standby_keep_pages(struct global *g, const struct stream *s, struct json_object *record)
 {
     struct json_object *list = NULL;
     struct str id = STR_EMPTY;
@@ -48,5 +48,6 @@ void standby_keep_pages(const struct global *g, const struct stream *s, struct j
         (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
         *VEC_PUSH(&d->pages) = p;
         s->site->tell_mono_ms = g->now.mono_ms + SETTLE_MS;
+        g->streams.tell_mono_ms = 0;
     }
 }

@@ -128,6 +128,8 @@ int64_t standby_tell(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
+    if (g->now.mono_ms < g->streams.tell_mono_ms)
+        return g->streams.tell_mono_ms;
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         if (site->tell_mono_ms == 0)
             continue;
@@ -138,5 +140,5 @@ int64_t standby_tell(struct global *g, struct out *out)
         site->tell_mono_ms = 0;
         tell_site(g, site, out);
     }
-    return wake;
+    return g->streams.tell_mono_ms = wake;
 }

@@ -134,7 +134,8 @@ struct streams {
     struct heap silence, duty, poll;
     TAILQ_HEAD(, stream) dirty;
     size_t silent_sites;
-    uint64_t silences; /* of streams, so far: an order without a clock */
+    int64_t tell_mono_ms; /* no site's is earlier */
+    uint64_t silences;    /* of streams, so far: an order without a clock */
 };
 
 void streams_init(struct streams *t);

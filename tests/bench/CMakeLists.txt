@@ -19,6 +19,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     set_tests_properties(bench_counts PROPERTIES LABELS bench TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2)
 endif()
 
+add_executable(bench_scale scale.c scale_net.c)
+target_link_libraries(bench_scale PRIVATE edge_core global_core)
+
 add_executable(bench_global global.c hierarchy.c)
 target_link_libraries(bench_global PRIVATE global_core)
 

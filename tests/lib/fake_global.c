@@ -249,6 +249,7 @@ static int on_heartbeat(struct fake_global *g, struct json_object *o, int64_t no
     buf_add_fmt(b, "{\"v\":1,\"token\":{\"node\":\"%s\",\"boot\":\"%s\",\"mono_ms\":%lld},",
                 g->name, g->boot, (long long)now_ms);
     add_position(g, b);
+    buf_add_fmt(b, ",\"edges\":%u", g->edges);
     if (g->taken > g->cursor)
         buf_add_fmt(b, ",\"taken\":%llu", (unsigned long long)g->taken);
     buf_add_fmt(b, ",\"released\":%s,\"streams\":%s}", g->released ? "true" : "false",

@@ -44,6 +44,7 @@ struct fake_global {
     bool hold_digests;       /* so are digests */
     size_t link_bytes_max;   /* not 0: so are longer bodies */
     const char *streams;     /* JSON of the heartbeat's `streams`; NULL: [] */
+    unsigned edges;          /* the heartbeat's `edges` */
     /* what it saw */
     size_t batches, live_batches, backlog_batches, need_bases, rows, heartbeats, echoes, digests,
         mismatches;

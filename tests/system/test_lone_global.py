@@ -78,3 +78,34 @@ def test_it_says_when_nobody_could_acknowledge(tmp_path, users):
             assert ("nobody can acknowledge" in log.read()) != users
     finally:
         cluster.stop()
+
+
+def test_what_a_full_node_refuses_pages_when_it_has_more_room(tmp_path):
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {SITE: ["e1"]}, ["g1"])
+    cluster.federation_extra = "duty: {lease: 30s, heartbeat: 1s}\n"
+    receiver = Receiver(cluster.port("receiver"), cluster.path("pages.jsonl"))
+
+    def restart(flag):
+        cluster.kill("g1")
+        cluster.start_global("g1", flag)
+        cluster.wait_ready("g1")
+
+    def refused():
+        with open(cluster.path("g1.log"), encoding="utf-8") as log:
+            return "too_many_members" in log.read()
+
+    try:
+        cluster.make_pki()
+        cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        cluster.start_all()
+        restart("--alerts.max=1")
+        assert cluster.post_alerts(SITE, "e1", [alert("First")]) == 200
+        wait_for("the incident", 90, lambda: open_incident(cluster, "First"))
+        assert cluster.post_alerts(SITE, "e1", [alert("Second")]) == 200
+        wait_for("the refusal", 60, refused)
+        assert open_incident(cluster, "Second") is None
+        restart("--alerts.max=10")
+        wait_for("its page", 120, lambda: any(a["labels"]["alertname"] == "Second" for p in receiver.pages() for a in p["body"]["alerts"]))
+    finally:
+        cluster.stop()
+        receiver.close()

@@ -29,6 +29,8 @@ FAULTS: list[tuple[str, dict[str, str], int, int]] = [
     ("TocsinClockOff", {f"tocsin_clock_corrected_seconds{{{G1}}}": "0x4 -90x30"}, 19, 20),
     ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "0x4 61x30"}, 19, 20),
     ("TocsinAlertTableFills", {f"tocsin_alerts_stored{{{EDGE}}}": "10x4 81x20", f"tocsin_alerts_max{{{EDGE}}}": "100x30"}, 9, 10),
+    ("TocsinAlertTableFills", {f'tocsin_global_members{{{G1},state="firing"}}': "10x4 81x20",
+                               f"tocsin_global_members_max{{{G1}}}": "100x30"}, 9, 10),
     ("TocsinSpoolGrows", {f"tocsin_spool_bytes{{{EDGE}}}": "10x4 51x20", f"tocsin_spool_max_bytes{{{EDGE}}}": "100x30"}, 9, 10),
     (
         "TocsinGlobalNodeUnreachable",

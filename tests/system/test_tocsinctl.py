@@ -373,6 +373,8 @@ def test_capacity(run):
     r = run("capacity", "--alerts", "50000", "--new", "9000000", "--critical", "50000", "--cut", "30d", url=None)
     assert r.returncode == 0 and re.search(r"^memory +[\d.]+ [MGT]iB +[\d.]+ [MGT]iB", r.stdout, re.M)
     assert "spool.max_bytes" in r.stderr and "one thread" in r.stderr and "--history.max-bytes" in r.stderr
+    r = run("capacity", "--critical", "400", "--sites", "500", "--globals", "5", url=None)
+    assert "--alerts.max=500000" in r.stderr and few["global_alerts_max"] == 200000
     r = run("capacity", "--alerts", "3000000", url=None)
     assert (r.returncode, r.stdout) == (1, "") and "--alerts 3000000: is no number from 1 to 2000000" in r.stderr
 

@@ -76,11 +76,20 @@ static struct alert_form *form_new(const struct alert_words *words)
     return f;
 }
 
+/* As many at once as there is room for: a hash's beginning and end cost more than a name. */
 static uint64_t names_hash(struct labels l, uint64_t h)
 {
-    LABELS_EACH (&l, it)
-        h = xxh64(it->name.p, it->name.n, h);
-    return h + l.n;
+    char names[256] = "", *to = names;
+
+    LABELS_EACH (&l, it) {
+        if (it->name.n < (size_t)(names + sizeof(names) - to)) {
+            to = bytes_put(to, it->name);
+            *to++ = '\0';
+        } else {
+            h = xxh64(it->name.p, it->name.n, h);
+        }
+    }
+    return l.n > 0 ? xxh64(names, (size_t)(to - names), h) : h + 1;
 }
 
 static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,

@@ -26,7 +26,7 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
 
 /* ---- slices ---- */
 
-#define AT_ONCE 16 /* alerts are fetched from memory */
+#define AT_ONCE 32 /* alerts are fetched from memory */
 
 static size_t next_listed(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
 {
@@ -85,6 +85,8 @@ static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, stru
     while ((n = l->fps != NULL ? next_listed(api, l, v) : next_of_table(api, l, v)) > 0) {
         for (size_t i = 0; i < n; i++)
             alert_prefetch(v[i]);
+        for (size_t i = 0; i < n; i++)
+            groups_prefetch_of(v[i]);
         for (size_t i = 0; i < n; i++) {
             if (b->n >= API_SLICE_BYTES || cost >= API_SLICE_COST_MAX) {
                 put_back(l, v[i]);

@@ -96,6 +96,14 @@ static struct group_alert *member_find(const struct alert *a, const struct group
     return m;
 }
 
+void groups_prefetch_of(const struct alert *a)
+{
+    if (a->groups != NULL)
+        __builtin_prefetch(&a->groups->group->route);
+    __builtin_prefetch(a->text->form);
+    __builtin_prefetch((const char *)a->text->form + 64);
+}
+
 static void member_add(const struct groups *g, struct group *group, struct alert *a)
 {
     struct group_alert *m, **tail = &a->groups;

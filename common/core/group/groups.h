@@ -135,6 +135,7 @@ void groups_touch_all(struct groups *g); /* the store has lost rows: write every
 /* ---- questions ---- */
 
 const struct route *group_route(const struct group *g);
+void groups_prefetch_of(const struct alert *a); /* some time after alert_prefetch: the rest of it */
 struct labels group_labels(const struct group *g);
 struct str group_key(const struct group *g);
 struct flush *group_flush(struct group *g); /* the one under way; NULL for none */

@@ -728,6 +728,43 @@ static void somebody_is_notified_that_the_holder_lacks_rows(void **state)
     teardown(&w);
 }
 
+static size_t under_way(const struct world *w, const char *path)
+{
+    size_t n = 0;
+
+    VEC_EACH (&w->d.sends, const struct driver_send, s)
+        n += !s->done && !s->cancelled && strstr(s->url.p, path) != NULL;
+    return n;
+}
+
+/* A node that is back and slow to answer has all edges at its door. */
+static void a_crowded_node_gets_no_second_connection(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    run(&w, 100);
+    w.g[0].mood = FAKE_UNREACHABLE;
+    assert_int_equal(post(&w, 0, 10, true), 200);
+    run(&w, MS_PER_MIN);
+    w.g[0].mood = FAKE_WELL;
+    w.g[0].edges = 1000;
+    for (int i = 0; i < 600 && under_way(&w, "heartbeats") == 0; i++)
+        driver_advance(&w.d, 100);
+    driver_advance(&w.d, MS_PER_S);
+    run(&w, MS_PER_S);
+    assert_int_equal(fake_global_firing(&w.g[0]), 10);
+    assert_int_equal(under_way(&w, "directives"), 0);
+
+    assert_int_equal(post(&w, 10, 1, true), 200); /* what begins does not wait */
+    run(&w, 100);
+    assert_int_equal(fake_global_firing(&w.g[0]), 11);
+    run(&w, 15 * MS_PER_S);
+    assert_int_equal(under_way(&w, "directives"), 1);
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -759,6 +796,7 @@ int main(void)
         cmocka_unit_test(duty_leaves_a_node_that_takes_no_rows),
         cmocka_unit_test(duty_stays_with_a_node_that_stores_no_rows),
         cmocka_unit_test(somebody_is_notified_that_the_holder_lacks_rows),
+        cmocka_unit_test(a_crowded_node_gets_no_second_connection),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -193,10 +193,13 @@ static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
 static void a_crash_in_the_upgrade_loses_nothing(void **state)
 {
     struct store_bench *b = *state;
+    static char large[MIB(1)]; /* writes are gathered: this takes several */
     bool crashed = true;
 
+    memset(large, 'x', sizeof(large) - 1);
     store_bench_open(b);
-    for (uint64_t txn = 1; txn <= 300; txn++)
+    assert_int_equal(store_bench_put(b, 1, 1, "large", large), 0);
+    for (uint64_t txn = 2; txn <= 300; txn++)
         put(b, txn);
     store_bench_work(b);
     for (uint64_t calls = 1; crashed; calls++) {
@@ -213,7 +216,8 @@ static void a_crash_in_the_upgrade_loses_nothing(void **state)
         crash_and_reopen(b);
         assert_false(b->opening.damaged);
         assert_in_range(b->n, 301, 302);
-        check_rows(b, 1, crashed ? 301 : 302);
+        assert_string_equal(store_bench_value(b, 1, "large"), large);
+        check_rows(b, 2, crashed ? 301 : 302);
         assert_true(crashed || calls > 10);
     }
 }

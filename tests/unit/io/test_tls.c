@@ -586,6 +586,7 @@ struct web {
     struct http_server *server;
     int fd;
     SSL *ssl;
+    unsigned gone_before; /* clients that connect and leave before this one */
     unsigned requests, closes;
     uint64_t held;
     char site[64];
@@ -639,6 +640,12 @@ static void web_start(struct web *w, struct fixture *f, SSL_CTX *ctx)
     w->server = http_server_new(w->loop, NULL);
     assert_int_equal(http_server_listen(w->server, &o, &port, &f->err), 0);
     to.sin_port = htons(port);
+    for (unsigned i = 0; i < w->gone_before; i++) {
+        int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+        assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
+        close(fd);
+    }
     w->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(connect(w->fd, (struct sockaddr *)&to, sizeof(to)), 0);
     assert_true(fcntl(w->fd, F_SETFL, O_NONBLOCK) >= 0);
@@ -769,6 +776,23 @@ static void who_fails_the_handshake_never_asks(void **state)
     test_cert_clear(&c);
 }
 
+/* Who has left while waiting in a crowd costs no handshake; who is still there is let in. */
+static void those_who_left_a_crowd_are_passed_over(void **state)
+{
+    struct fixture *f = *state;
+    struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
+    SSL_CTX *ctx = client_ctx(&c);
+    struct web w = {.gone_before = 50};
+
+    start(f);
+    web_start(&w, f, ctx);
+    assert_int_equal(http_server_stats(w.server)->refused_crowded, 50);
+    assert_int_equal(http_server_stats(w.server)->handshake_failures, 0);
+    web_stop(&w);
+    SSL_CTX_free(ctx);
+    test_cert_clear(&c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -791,6 +815,7 @@ int main(void)
         TEST(large_bodies_travel_both_ways),
         TEST(a_connection_ends_at_the_request_after_revocation),
         TEST(who_fails_the_handshake_never_asks),
+        TEST(those_who_left_a_crowd_are_passed_over),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

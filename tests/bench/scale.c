@@ -1,0 +1,256 @@
+/* A storm in a large hierarchy, simulated (scale_net.h): at one moment all sites have critical
+ * alerts, at both of their edges.
+ *
+ *     bench_scale [sites [nodes [alerts [incidents [alerts.max]]]]]      500 5 200000 2000 and as
+ * many as the alerts need
+ *
+ * An incident's alerts are of one site; with a negative number of incidents, of all sites. Fails
+ * unless each incident is paged, and once. */
+#include "tests/bench/scale_net.h"
+
+#include "common/base/buf.h"
+#include "edge/core/edge.h"
+#include "global/core/global_internal.h"
+
+#include <malloc.h>
+#include <stdio.h>
+
+#define EDGES 2 /* of a site */
+#define POST_ALERTS 64
+#define US_PER_S INT64_C(1000000)
+#define SETTLE_S 60 /* until duty is granted */
+#define PATIENCE_S 900
+#define CALM 0.05 /* of a processor */
+
+struct load {
+    int64_t sites, nodes, alerts, incidents, alerts_max;
+    bool wide;
+    uint8_t *paged; /* how often, by incident */
+    size_t paged_n, again_n, others_n;
+    int64_t begin_us, first_us, last_us;
+};
+
+static void on_page(struct net *net, struct str body, void *arg)
+{
+    static const char mark[] = "\"alertname\":\"Storm";
+    const char *at = memmem(body.p, body.n, mark, sizeof(mark) - 1);
+    struct load *l = arg;
+
+    if (at == NULL) {
+        l->others_n++;
+    } else if (l->paged[strtoul(at + sizeof(mark) - 1, NULL, 10)]++ > 0) {
+        l->again_n++;
+    } else {
+        l->last_us = net->now_us - l->begin_us;
+        if (l->paged_n++ == 0)
+            l->first_us = l->last_us;
+    }
+}
+
+/* ---- the nodes ---- */
+
+static void add_globals(struct buf *b, const struct load *l)
+{
+    for (int64_t i = 1; i <= l->nodes; i++)
+        buf_add_fmt(b, "%s{name: g%ld, url: 'https://g%ld:9195'}", i == 1 ? "[" : ", ", i, i);
+    buf_add_str(b, STR("]\n"));
+}
+
+static void start(struct net *net, size_t node, struct engine_input *config)
+{
+    struct engine_input in = {.kind = ENGINE_START, .start = {.fresh = true}};
+
+    (void)snprintf(in.start.uuid, sizeof(in.start.uuid), "%08zx-1111-4111-8111-111111111111", node);
+    (void)snprintf(in.start.boot, sizeof(in.start.boot), "%016zx", node + 1);
+    net_step(net, node, config);
+    net_step(net, node, &in);
+}
+
+static void start_global(struct net *net, size_t node, const struct load *l)
+{
+    char name[] = {'g', (char)('1' + node), '\0'};
+    struct engine_input in = {.kind = ENGINE_CONFIG};
+    struct buf text CLEARED = BUF_EMPTY;
+    struct config_report report;
+
+    buf_add_str(
+        &text,
+        STR("receivers: [{name: sre, webhook_configs: [{url: 'http://sre/'}]}]\n"
+            "teams: [{name: root, escalation_policy: sre, roles: {primary: sre}}]\n"
+            "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 2h}]}]\n"
+            "cluster: {secret_file: key}\nglobals: "));
+    add_globals(&text, l);
+    config_report_init(&report, STR("global.yml"));
+    if (global_config_parse(buf_str(&text), MATCHER_FALLBACK, &in.global_config, &report) < 0 ||
+        global_config_set_secret(in.global_config, STR("0123456789abcdef0123456789abcdef"), NULL) <
+            0)
+        abort();
+    config_report_clear(&report);
+    net->nodes[node].engine =
+        global_new(&(struct global_options){.node = name,
+                                            .limits = global_limits_for((size_t)l->alerts_max),
+                                            .cluster = {.name = str_from(name),
+                                                        .at = net_address(node),
+                                                        .peers_n = (size_t)l->nodes,
+                                                        .settle_timeout_ms = MS_PER_MIN}});
+    start(net, node, &in);
+}
+
+static void start_edge(struct net *net, size_t node, const struct load *l)
+{
+    struct identity *id = &net->nodes[node].identity;
+    struct engine_input in = {.kind = ENGINE_CONFIG};
+    struct buf text CLEARED = BUF_EMPTY;
+    struct config_report report, other;
+    size_t edge = node - net->globals_n;
+    struct str federation;
+
+    *id = (struct identity){.kind = IDENTITY_EDGE, .group = "main"};
+    (void)snprintf(id->site, sizeof(id->site), "site%zu", edge / EDGES);
+    (void)snprintf(id->node, sizeof(id->node), "e%zu", edge % EDGES);
+    buf_add_fmt(&text,
+                "version: 1\nsite: %s\nuplink:\n  trust_domain: example.org\n"
+                "  tls: {cert_file: e.pem, key_file: e.key, ca_file: ca.pem}\n  globals: ",
+                id->site);
+    add_globals(&text, l);
+    federation = buf_str(&text);
+    config_report_init(&report, STR("alertmanager.yml"));
+    config_report_init(&other, STR("federation.yml"));
+    if (edge_config_parse(STR("route: {receiver: chat}\nreceivers: [{name: chat}]\n"), &federation,
+                          MATCHER_FALLBACK, &in.edge_config, &report, &other) < 0)
+        abort();
+    config_report_clear(&report);
+    config_report_clear(&other);
+    net->nodes[node].engine =
+        edge_new(&(struct edge_options){.external_url = STR("http://edge:9093"), .seed = node});
+    start(net, node, &in);
+}
+
+/* ---- the storm ---- */
+
+static void post_site(struct net *net, int64_t site, const struct load *l)
+{
+    int64_t from = l->alerts * site / l->sites, to = l->alerts * (site + 1) / l->sites;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (int64_t i = from; i < to; i++) {
+        buf_add_fmt(
+            &b,
+            "%c{\"labels\":{\"alertname\":\"Storm%ld\",\"severity\":\"critical\",\"job\":"
+            "\"node-exporter\",\"instance\":\"host-%ld.example.org:9100\"},\"annotations\":{"
+            "\"summary\":\"host-%ld has been down for more than five minutes\"},"
+            "\"endsAt\":\"2100-01-01T00:00:00Z\"}",
+            b.n == 0 ? '[' : ',', l->wide ? i % l->incidents : i * l->incidents / l->alerts, i, i);
+        if ((i - from + 1) % POST_ALERTS != 0 && i + 1 < to)
+            continue;
+        buf_add_char(&b, ']');
+        for (size_t e = 0; e < EDGES; e++)
+            net_post_alerts(net, net->globals_n + (size_t)site * EDGES + e, buf_str(&b));
+        buf_reset(&b);
+    }
+}
+
+/* A second; the share of it for which the busiest global node has worked. */
+static double run_second(struct net *net)
+{
+    double before[9], most = 0;
+
+    for (size_t i = 0; i < net->globals_n; i++)
+        before[i] = net->nodes[i].cpu_s;
+    net_run(net, US_PER_S);
+    for (size_t i = 0; i < net->globals_n; i++) {
+        double busy = net->nodes[i].cpu_s - before[i] + (net->nodes[i].busy_us > net->now_us);
+
+        most = busy > most ? busy : most;
+    }
+    return most;
+}
+
+static void tell_node(const char *name, struct net_node *n, double seconds)
+{
+    size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
+
+    engine_free(n->engine);
+    n->engine = NULL;
+    printf("%-8s %6.2f s CPU (%3.0f %%), longest step %4.0f ms, %5.0f MiB, rows %5.0f MiB, sent "
+           "%5.0f MiB, %lu requests to it timed out\n",
+           name, n->cpu_s, 100 * n->cpu_s / seconds, n->step_s * 1e3,
+           (double)(before - mallinfo2().uordblks - mallinfo2().hblkhd) / MIB(1),
+           (double)n->row_bytes / MIB(1), (double)n->sent_bytes / MIB(1), n->timeouts);
+}
+
+static void storm(struct net *net, struct load *l)
+{
+    int64_t s = 0;
+
+    for (size_t i = 0; i < net->n; i++) {
+        net->nodes[i].cpu_s = net->nodes[i].step_s = 0;
+        net->nodes[i].row_bytes = net->nodes[i].sent_bytes = 0;
+    }
+    l->begin_us = net->now_us;
+    for (int64_t site = 0; site < l->sites; site++)
+        post_site(net, site, l);
+    for (int calm = 0; s < PATIENCE_S && (calm < 5 || l->paged_n < (size_t)l->incidents); s++)
+        calm = run_second(net) < CALM + 2e-4 * (double)l->sites ? calm + 1 : 0;
+    printf("%zu of %ld incidents paged, the first after %.2f s, the last after %.1f s; %zu pages "
+           "again, %zu of other things; calm after %ld s\n",
+           l->paged_n, l->incidents, (double)l->first_us / 1e6, (double)l->last_us / 1e6,
+           l->again_n, l->others_n, s - 5);
+    for (size_t i = 0; i < net->globals_n; i++) {
+        const struct global *g = (const struct global *)net->nodes[i].engine;
+        char name[] = {'g', (char)('1' + i), '\0'};
+
+        printf(
+            "%-8s %zu alerts, %zu mirrors; refused for want of room: %lu batches, %lu journals\n",
+            name, g->members.n, g->mirrors.n, g->counts.refused[REFUSED_TOO_MANY_MEMBERS],
+            g->counts.refused[REFUSED_TOO_MANY_MIRRORS]);
+        tell_node(name, &net->nodes[i], (double)s);
+    }
+    tell_node("an edge", &net->nodes[net->globals_n], (double)s);
+}
+
+static bool read_load(int argc, char **argv, struct load *l)
+{
+    int64_t *const numbers[] = {&l->sites, &l->nodes, &l->alerts, &l->incidents, &l->alerts_max};
+
+    *l = (struct load){.sites = 500, .nodes = 5, .alerts = 200000, .incidents = 2000};
+    for (int i = 1; i < argc; i++) {
+        if ((size_t)i > ARRAY_SIZE(numbers) || !str_to_i64(str_from(argv[i]), numbers[i - 1]))
+            return false;
+    }
+    l->wide = l->incidents < 0;
+    l->incidents = llabs(l->incidents);
+    if (l->alerts_max <= 0)
+        l->alerts_max = max_i64(l->alerts * EDGES, GLOBAL_MEMBERS_MAX);
+    return l->sites > 0 && l->sites * EDGES <= GLOBAL_STREAMS_MAX && l->nodes > 0 && l->nodes < 9 &&
+           l->incidents > 0 && l->incidents <= l->alerts && l->alerts <= 2000000;
+}
+
+int main(int argc, char **argv)
+{
+    struct load l;
+    struct net net;
+
+    if (!read_load(argc, argv, &l)) {
+        fprintf(stderr, "usage: bench_scale [sites [nodes [alerts [incidents [alerts.max]]]]]\n");
+        return 2;
+    }
+    l.paged = xcalloc((size_t)l.incidents, 1);
+    net_init(&net, (size_t)l.nodes, (size_t)(l.nodes + l.sites * EDGES));
+    net.on_page = on_page;
+    net.arg = &l;
+    for (size_t i = 0; i < net.globals_n; i++)
+        start_global(&net, i, &l);
+    for (size_t i = net.globals_n; i < net.n; i++) {
+        start_edge(&net, i, &l);
+        net_run(&net, 5 * US_PER_S / (int64_t)net.n);
+    }
+    net_run(&net, SETTLE_S * US_PER_S);
+    printf("%ld sites of %d edges, %ld global nodes, %ld critical alerts; at rest g1 takes %.1f %% "
+           "of a processor\n",
+           l.sites, EDGES, l.nodes, l.alerts, 100 * net.nodes[0].cpu_s / (SETTLE_S + 5));
+    storm(&net, &l);
+    net_clear(&net);
+    free(l.paged);
+    return l.paged_n != (size_t)l.incidents || l.again_n + l.others_n > 0;
+}

@@ -1,0 +1,59 @@
+/* The alerts that hold an incident open, against a walk over all of them. */
+#include "tests/lib/test.h"
+
+#include "common/base/rand.h"
+#include "global/core/holding.h"
+
+#define SITES 5
+#define MEMBERS 40
+
+static void check_site(const struct incident *i, const struct site *site,
+                       const struct member *members)
+{
+    size_t expected = 0, found = 0;
+
+    for (size_t k = 0; k < MEMBERS; k++)
+        expected += members[k].held && members[k].stream->site == site;
+    for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m), found++)
+        assert_true(m->held && m->stream->site == site);
+    assert_int_equal(found, expected);
+}
+
+static void each_site_has_its_own(void **state)
+{
+    static struct site sites[SITES];
+    static struct stream streams[2 * SITES];
+    static struct member members[MEMBERS];
+    static struct incident incident;
+    struct rand r;
+
+    (void)state;
+    rand_seed(&r, 1);
+    TAILQ_INIT(&incident.holding);
+    for (size_t k = 0; k < SITES; k++)
+        (void)snprintf(sites[k].name, sizeof(sites[k].name), "site%zu", k * 3 % SITES);
+    for (size_t k = 0; k < ARRAY_SIZE(streams); k++)
+        streams[k].site = &sites[k % SITES];
+    for (size_t k = 0; k < MEMBERS; k++)
+        members[k].stream = &streams[k % ARRAY_SIZE(streams)];
+    for (int step = 0; step < 20000; step++) {
+        bool held = rand_between(&r, 0, 9) < (step / 500 % 2 == 0 ? 7 : 1); /* sites run empty */
+
+        holding_set(&incident, &members[rand_between(&r, 0, MEMBERS - 1)], held);
+        for (size_t k = 0; k < SITES; k++)
+            check_site(&incident, &sites[k], members);
+        for (size_t k = 1; k < incident.firsts.n; k++)
+            assert_true(
+                strcmp(incident.firsts.v[k - 1].site->name, incident.firsts.v[k].site->name) < 0);
+    }
+    free(incident.firsts.v);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_site_has_its_own),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
