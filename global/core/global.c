@@ -504,6 +504,8 @@ struct engine *global_new(const struct global_options *options)
     g->cluster_options.label = str_from(g->cluster_label = copy(options->cluster.label));
     if (g->limits.members_max == 0)
         g->limits.members_max = GLOBAL_MEMBERS_MAX;
+    if (g->limits.incidents_max == 0)
+        g->limits.incidents_max = GLOBAL_INCIDENTS_MAX;
     if (g->limits.streams_max == 0)
         g->limits.streams_max = GLOBAL_STREAMS_MAX;
     if (g->limits.mirrors_max == 0)

@@ -10,11 +10,13 @@
 #include "common/core/template/template.h"
 
 #define GLOBAL_MEMBERS_MAX 200000
+#define GLOBAL_INCIDENTS_MAX 100000
 #define GLOBAL_STREAMS_MAX 4096
 #define GLOBAL_MIRRORS_MAX 100000
 
-struct global_limits {  /* 0: the default above */
-    size_t members_max; /* registers of all sites together */
+struct global_limits {    /* 0: the default above */
+    size_t members_max;   /* registers of all sites together */
+    size_t incidents_max; /* beyond, those that are over go early */
     size_t streams_max;
     size_t mirrors_max;
 };

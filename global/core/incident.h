@@ -32,7 +32,6 @@
 
 #define INCIDENT_ID_N 24
 #define DEDUP_KEY_N 32
-#define INCIDENTS_MAX 100000
 #define INCIDENT_ACKS_MAX 64 /* beyond, a revoked one is forgotten, else the oldest */
 #define ACK_USER_MAX 128
 #define MIRROR_COMMENT_MAX 200 /* of a comment that the other nodes are sent */
@@ -237,7 +236,8 @@ struct incidents {
     TAILQ_HEAD(incident_list, incident) list; /* oldest first */
     TAILQ_HEAD(, incident) dirty, restored;
     struct heap due;
-    size_t n, open_n, purged_n;
+    size_t n, open_n;
+    size_t full_n;          /* up to so many there is no use in looking for room; 0: there is */
     uint64_t members_order; /* of the last change when a look for members to forget was in vain */
     uint64_t ack_count, walk;
     uint64_t owners_agreed; /* global_config.owners that all live nodes had */

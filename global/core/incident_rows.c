@@ -238,32 +238,53 @@ static void purge_members(struct global *g, struct out *out)
     g->incidents->members_order = t->n == was ? t->next_order : 0;
 }
 
-int64_t incidents_purge(struct global *g, struct out *out)
+/* Those that are over and old; and, the oldest first, others that are over while there are more
+ * than `most`. False: more of them are left. */
+static bool forget_incidents(struct global *g, size_t most, struct out *out)
 {
     struct incidents *t = g->incidents;
     struct incident *i, *next;
     size_t done = 0;
 
-    purge_members(g, out);
-    if (g->now.mono_ms < t->purge_mono_ms && (t->n <= INCIDENTS_MAX || t->n == t->purged_n))
-        return t->purge_mono_ms;
-    t->purge_mono_ms = g->now.mono_ms + PURGE_EVERY_MS;
     TAILQ_FOREACH_SAFE (i, &t->list, list_link, next) {
         bool old = g->now.wall_ms - i->resolved_wall_ms > g->config->retention_ms;
 
-        if (done >= PURGE_AT_ONCE) {
-            t->purge_mono_ms = g->now.mono_ms + MS_PER_S;
-            break;
-        }
-        if (i->resolved && (old || t->n > INCIDENTS_MAX) && !has_firing(i)) {
+        if (i->resolved && (old || t->n > most) && !has_firing(i)) {
             incident_forget(g, i, out);
-            done++;
+            if (++done == PURGE_AT_ONCE)
+                return false;
         }
     }
+    return true;
+}
+
+/* A look may go through all incidents, so it must not be one for each that opens: it makes room for
+ * many, and after one in vain there have to be many more. */
+static void make_room(struct global *g, struct out *out)
+{
+    struct incidents *t = g->incidents;
+    size_t most = g->limits.incidents_max, many = most / 64;
+
+    if (t->n <= most || t->n <= t->full_n)
+        return;
+    t->full_n = forget_incidents(g, most - many, out) && t->n > most ? t->n + many : 0;
+}
+
+int64_t incidents_purge(struct global *g, struct out *out)
+{
+    struct incidents *t = g->incidents;
+
+    purge_members(g, out);
+    make_room(g, out);
+    if (g->now.mono_ms < t->purge_mono_ms)
+        return t->purge_mono_ms;
+    t->full_n = 0;
+    if (!forget_incidents(g, g->limits.incidents_max, out))
+        return t->purge_mono_ms = g->now.mono_ms + MS_PER_S;
+    t->purge_mono_ms = g->now.mono_ms + PURGE_EVERY_MS;
     purge_mirrors(g, out);
     former_purge(g);
     deeds_purge(g, out);
     dedups_purge(g);
-    t->purged_n = t->n; /* no use in looking again before that changes */
     return t->purge_mono_ms;
 }

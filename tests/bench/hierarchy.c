@@ -288,8 +288,10 @@ static void start(struct node *n)
 
 static void make(struct node *n, const char *name)
 {
-    n->engine = global_new(
-        &(struct global_options){.node = name, .external_url = "https://g:9193", .version = "1"});
+    n->engine = global_new(&(struct global_options){.node = name,
+                                                    .external_url = "https://g:9193",
+                                                    .version = "1",
+                                                    .limits = global_limits_for(1000000)});
 }
 
 static struct node *node_new(const char *name, size_t sites)
@@ -424,6 +426,15 @@ static void run_storm(size_t size, size_t sites)
     node_free(p.node, size);
 }
 
+static void run_full(size_t size, size_t sites)
+{
+    struct part p = {.node = node_new("g1", sites), .alerts = {.n = size, .batch = 1}};
+
+    ((struct global *)p.node->engine)->limits.incidents_max = size / 2;
+    meter_run(part_alerts, &p);
+    node_free(p.node, size);
+}
+
 /* The first edge brings what the other node has said, then all alerts. */
 static void part_join(void *arg)
 {
@@ -505,6 +516,7 @@ const struct hierarchy_load hierarchy_loads[] = {
     {"sites", "incidents at one site, one after the other, while the others' edges poll", run_sites,
      200, 2, 10},
     {"storm", "incidents at one site, many at once", run_storm, 300, 1, 0},
+    {"full", "incidents open beyond the bound of those that are kept", run_full, 300, 1, 0},
     {"join", "another node's mirrors and all alerts come to a node with an empty store", run_join,
      300, 1, 0},
     {"end", "the alerts of one incident end", run_end, 300, 1, 0},

@@ -783,6 +783,32 @@ static void the_list_is_by_age_after_a_restart(void **state)
     world_clear(&w);
 }
 
+static void beyond_the_bound_the_oldest_that_are_over_go(void **state)
+{
+    const struct incident *i;
+    struct world w;
+
+    (void)state;
+    begin(&w);
+    real(&w)->limits.incidents_max = 64;
+    SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Stays");
+    for (uint64_t n = 2; n < 200; n += 2) {
+        char name[16];
+
+        (void)snprintf(name, sizeof(name), "A%lu", n);
+        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .name = name);
+        SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .name = name, .state = "resolved");
+        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        assert_true(count(&w) <= 64);
+    }
+    assert_true(count(&w) >= 63);
+    i = TAILQ_FIRST(&real(&w)->incidents->list);
+    assert_ptr_equal(i, world_member(&w, UUID_A, 1)->incident);
+    assert_null(world_member(&w, UUID_A, 2));
+    assert_non_null(world_member(&w, UUID_A, 198));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -813,6 +839,7 @@ int main(void)
         cmocka_unit_test(a_long_timeline_keeps_its_milestones_and_its_end),
         cmocka_unit_test(an_incident_that_all_have_left_is_resolved),
         cmocka_unit_test(the_list_is_by_age_after_a_restart),
+        cmocka_unit_test(beyond_the_bound_the_oldest_that_are_over_go),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
