@@ -16,6 +16,7 @@ static inline unsigned map_hash(const void *key, size_t n)
 #include <uthash.h>
 
 /* A table grows when a chain gets so long. Each link is a miss of the cache: at uthash's 10 a
- * look-up among 100 000 takes half a microsecond. */
+ * look-up among 100 000 takes half a microsecond. At 5 tables are mostly empty, and doubling
+ * one stops the loop for longer. */
 #undef HASH_BKT_CAPACITY_THRESH
-#define HASH_BKT_CAPACITY_THRESH 5U
+#define HASH_BKT_CAPACITY_THRESH 7U

@@ -265,7 +265,7 @@ static void make_room(struct global *g, struct out *out)
     struct incidents *t = g->incidents;
     size_t most = g->limits.incidents_max, many = most / 64;
 
-    if (t->n <= most || t->n <= t->full_n)
+    if (t->n <= most || t->n <= t->full_n || t->n == t->open_n)
         return;
     t->full_n = forget_incidents(g, most - many, out) && t->n > most ? t->n + many : 0;
 }
