@@ -79,10 +79,12 @@ static bool passes(const struct api_v2 *api, const struct api_filter *f, const s
 static bool choose(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                    struct now now, size_t *cost)
 {
-    struct sorted *all = ARENA_ARRAY(l->group_arena, struct sorted, group_size(group));
-    struct sorted **v = ARENA_ARRAY(l->group_arena, struct sorted *, group_size(group));
+    struct sorted *all, **v;
     size_t n = 0;
 
+    arena_reset(l->group_arena);
+    all = ARENA_ARRAY(l->group_arena, struct sorted, group_size(group));
+    v = l->chosen = ARENA_ARRAY(l->group_arena, struct sorted *, group_size(group));
     for (const struct group_alert *m = group_alerts(group); m != NULL; m = TAILQ_NEXT(m, link)) {
         alert_prefetch(m->alert);
         if (passes(api, &l->filter, m->alert, now, cost))
@@ -100,7 +102,6 @@ static bool choose(const struct api_v2 *api, struct api_listing *l, const struct
         l->fps[i] = v[i]->alert->fp;
     l->fps_n = n;
     l->fps_at = 0;
-    arena_reset(l->group_arena);
     return n > 0;
 }
 
@@ -146,8 +147,10 @@ static bool fill_group(const struct api_v2 *api, struct api_listing *l, const st
                        struct now now, struct buf *b, size_t *cost)
 {
     while (l->fps_at < l->fps_n && b->n < API_SLICE_BYTES && *cost < API_SLICE_COST_MAX) {
-        const struct alert *a = alerts_find(api->alerts, l->fps[l->fps_at++]);
+        const struct alert *a = l->chosen != NULL ? l->chosen[l->fps_at]->alert
+                                                  : alerts_find(api->alerts, l->fps[l->fps_at]);
 
+        l->fps_at++;
         if (a == NULL || !a->firing || group == NULL)
             continue; /* it has ended since the group was begun */
         add_one(api, l, a, group_muted_by(group), now, b);
@@ -228,6 +231,17 @@ static void enter(const struct api_v2 *api, struct api_listing *l, const struct 
     l->element_comma = false;
 }
 
+/* Most groups are small, and each of their alerts is a miss of the cache. */
+static void prefetch_first_alerts(const struct group *group)
+{
+    const struct group_alert *m = group != NULL ? group_alerts(group) : NULL;
+
+    for (int i = 0; i < 4 && m != NULL; i++, m = TAILQ_NEXT(m, link)) {
+        __builtin_prefetch(m->alert);
+        __builtin_prefetch(&m->alert->text);
+    }
+}
+
 /* The place is looked for once a slice: within one, nothing changes. */
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
@@ -244,11 +258,14 @@ static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, stru
             if (next != NULL)
                 group_prefetch(next);
             enter(api, l, group, now, b, &cost);
+            prefetch_first_alerts(next);
         } else if (fill_group(api, l, group, now, b, &cost)) {
             close_group(api, l, group, now, b, &cost);
             l->inside = false;
         }
     }
+    arena_reset(l->group_arena);
+    l->chosen = NULL;
     if (group != NULL) {
         arena_reset(l->place_arena);
         l->place = group_place(group, l->place_arena);

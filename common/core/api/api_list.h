@@ -57,9 +57,10 @@ struct api_listing {
 
     /* groups */
     struct arena *place_arena, *group_arena; /* the latter: for sorting its alerts */
-    struct group_place place;                /* of the group being listed, or of the last one */
-    bool placed;                             /* there is such a group */
-    uint64_t *serials;                       /* NULL: all groups; else only these, sorted; owned */
+    struct sorted **chosen;   /* there, as `fps` has them; NULL after the slice that chose them */
+    struct group_place place; /* of the group being listed, or of the last one */
+    bool placed;              /* there is such a group */
+    uint64_t *serials;        /* NULL: all groups; else only these, sorted; owned */
     size_t serials_n;
     bool element_comma; /* before its next alert */
     bool inside;        /* its alerts go on: fps and fps_at */
