@@ -404,7 +404,8 @@ static int listen_federation(struct daemon *d, struct err *err)
                                       .on_close = daemon_on_gone,
                                       .on_drain = daemon_on_drain,
                                       .arg = d,
-                                      .body_bytes_max = MIB(4)};
+                                      .body_bytes_max = MIB(4),
+                                      .impatient = true};
     int listener;
 
     if (o.address == NULL || o.address[0] == '\0')

@@ -270,7 +270,7 @@ static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
     bool crowded;
 
     loop_enter(l->server->loop);
-    crowded = l->o.tls != NULL && listening_waiting(l->fd) > CROWD;
+    crowded = l->o.impatient && listening_waiting(l->fd) > CROWD;
     for (int i = 0; i < ACCEPTS_PER_EVENT; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);

@@ -62,6 +62,7 @@ struct http_listener_options {
     struct tls_server *tls;         /* NULL: plain. Lends; outlives the server */
     const struct http_guard *guard; /* NULL: everybody. Lends; outlives the server */
     size_t body_bytes_max;          /* 0: HTTP_BODY_BYTES_DEFAULT */
+    bool impatient; /* its clients give up on a handshake after handshake_ms, and come again */
 };
 
 /* 0 in a field means its default. Deadlines are absolute, not per read. */

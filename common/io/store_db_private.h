@@ -4,9 +4,10 @@
 
 #include "common/io/store_db.h"
 
+/* `place` is the rowid: VACUUM renumbers one that has no name. */
 #define STORE_ROWS_COLUMNS \
     "(kind INTEGER NOT NULL, key BLOB NOT NULL, seq INTEGER NOT NULL, value BLOB NOT NULL," \
-    " crc INTEGER NOT NULL) STRICT"
+    " crc INTEGER NOT NULL, place INTEGER PRIMARY KEY) STRICT"
 
 /* A rowid: the kind, or the last shelf for any greater one; then a number that rises. */
 #define STORE_NUMBER_BITS 48

@@ -282,8 +282,8 @@ void alert_log_reader_clear(struct alert_log_reader *r)
     VEC_CLEAR(&r->states);
 }
 
-/* Nothing is logged of an alert while it has a row. But the row of one that was over and forgotten
- * may have stayed, when the store refused to remove it. */
+/* With each row of an alert the log hears that it is gone. But the row of one that was over and
+ * forgotten may have stayed, when the store refused to remove it. */
 bool alert_log_is_newer(const struct alert_row *logged, bool own_fires, int64_t own_starts_wall_ms)
 {
     return !own_fires && logged->in.starts_wall_ms > own_starts_wall_ms;

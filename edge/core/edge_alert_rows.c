@@ -78,6 +78,8 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
         return;
     if (a->own_row || a->forwarded || a->forward_txn != 0) {
         put_own_row(a, now, out);
+        if (a->logged) /* each time: an earlier one may have been refused */
+            alert_log_add_gone(block_with_room(e, out), a->fp);
         return;
     }
     if (a->text_logged)

@@ -68,6 +68,20 @@ def test_a_reader_is_waited_for_at_the_start(folder: str) -> None:
     assert edge.end() == 0
 
 
+def test_a_vacuum_is_no_damage(folder: str) -> None:
+    edge = Edge(folder).ready()
+    post(edge, "Before")
+    found = (["Before"], [silence(edge)])
+    assert edge.end() == 0
+    db = sqlite3.connect(f"{folder}/data/tocsin.db", isolation_level=None)
+    db.execute("VACUUM")
+    db.close()
+    again = Edge(folder).ready()
+    assert known(again) == found
+    assert again.end() == 0
+    assert not [name for name in os.listdir(f"{folder}/data") if "damaged" in name]
+
+
 @pytest.fixture
 def nobodys() -> Iterator[tuple[str, Callable[[], subprocess.CompletedProcess[str]]]]:
     """A folder with a store that nobody owns, and a start as nobody. Those of pytest are closed to others, and so may be the programs'."""

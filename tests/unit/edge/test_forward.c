@@ -426,6 +426,26 @@ static void bad_rows_are_counted_and_left(void **state)
     edge_teardown(&d);
 }
 
+/* A second Prometheus knows of an earlier beginning. */
+static void what_the_log_said_before_it_was_forwarded_is_over(void **state)
+{
+    static const char wider[] = FEDERATION "forward: {matchers: ['severity=\"warning\"']}\n";
+    struct driver d;
+
+    (void)state;
+    edge_setup(&d, CONFIG, FEDERATION);
+    edge_post(&d, "[{\"labels\":{\"alertname\":\"Slow\",\"severity\":\"warning\"},"
+                  "\"startsAt\":\"2025-12-31T23:00:00Z\",\"endsAt\":\"2026-02-01T00:00:00Z\"}]");
+    edge_reconfigure(&d, CONFIG, wider);
+    edge_post(&d, "[{\"labels\":{\"alertname\":\"Slow\",\"severity\":\"warning\"},"
+                  "\"startsAt\":\"2025-12-31T22:00:00Z\",\"endsAt\":\"2025-12-31T23:30:00Z\"}]");
+    assert_false(the_alert(&d)->firing);
+    driver_settle(&d);
+    edge_restart(&d, CONFIG, wider);
+    assert_false(the_alert(&d)->firing);
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +467,7 @@ int main(void)
         cmocka_unit_test(what_was_refused_leaves_at_once_after_a_restart),
         cmocka_unit_test(new_forward_matchers_take_what_is_firing),
         cmocka_unit_test(bad_rows_are_counted_and_left),
+        cmocka_unit_test(what_the_log_said_before_it_was_forwarded_is_over),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

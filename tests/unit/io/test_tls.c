@@ -587,6 +587,7 @@ struct web {
     int fd;
     SSL *ssl;
     unsigned gone_before; /* clients that connect and leave before this one */
+    bool impatient;
     unsigned requests, closes;
     uint64_t held;
     char site[64];
@@ -632,7 +633,8 @@ static void web_start(struct web *w, struct fixture *f, SSL_CTX *ctx)
                                       .on_request = on_request,
                                       .on_close = on_close,
                                       .arg = w,
-                                      .tls = f->tls};
+                                      .tls = f->tls,
+                                      .impatient = w->impatient};
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     uint16_t port;
 
@@ -782,13 +784,15 @@ static void those_who_left_a_crowd_are_passed_over(void **state)
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
     SSL_CTX *ctx = client_ctx(&c);
-    struct web w = {.gone_before = 50};
 
     start(f);
-    web_start(&w, f, ctx);
-    assert_int_equal(http_server_stats(w.server)->refused_crowded, 50);
-    assert_int_equal(http_server_stats(w.server)->handshake_failures, 0);
-    web_stop(&w);
+    for (int impatient = 0; impatient < 2; impatient++) { /* sources of alerts are not */
+        struct web w = {.gone_before = 50, .impatient = impatient};
+
+        web_start(&w, f, ctx);
+        assert_int_equal(http_server_stats(w.server)->refused_crowded, impatient ? 50 : 0);
+        web_stop(&w);
+    }
     SSL_CTX_free(ctx);
     test_cert_clear(&c);
 }
