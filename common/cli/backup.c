@@ -284,9 +284,9 @@ static const struct cli_command commands[] = {
     {
         .name = "downgrade",
         .summary = "make a daemon's data folder one that older programs open",
-        .text =
-            "The daemon must not run. Nothing is lost. The disk needs room for the databases "
-            "twice more,\nfor a moment. This version opens the folder, too, and updates it again.",
+        .text = "The daemon must not run. Nothing is lost. The disk needs 4 KB for each alert, and "
+                "15 times\n"
+                "the size of history.db. This version opens the folder, too, and updates it again.",
         .sets = {CLI_SET(downgrade_options)},
         .run = cli_downgrade,
     },

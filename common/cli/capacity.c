@@ -180,13 +180,15 @@ static void warn_of_limits(const struct capacity_load *l, const struct capacity_
     if (n->spool > CAPACITY_SPOOL_MAX)
         cli_warn("the cut fills the spool: edges need spool.max_bytes of at least %s", spool.p);
     if (n->edge.cpu > CPU_BUSY)
-        cli_warn("an edge works in one thread and would answer late: divide the site");
+        cli_warn("an edge works in one thread and would answer late: %s",
+                 l->sites > 10 ? "let fewer alerts be critical, or divide the site"
+                               : "divide the site");
     if (n->global.cpu > CPU_BUSY)
         cli_warn("a global node works in one thread and would page late: let fewer alerts be "
                  "critical");
     if (n->members_max > CAPACITY_MEMBERS_MAX)
         cli_warn("so many alerts fire that global nodes need --alerts.max=%.0f", n->members_max);
-    else if (n->members > MEMBERS_MANY * n->members_max)
+    else if (l->begun > 0 && n->members > MEMBERS_MANY * n->members_max)
         cli_warn("global nodes forget early what is over: they keep %.0f alerts", n->members_max);
     warn_of_history(&n->edge, "an edge", l->retention_h);
     warn_of_history(&n->global, "a global node", l->retention_h);

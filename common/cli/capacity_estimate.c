@@ -48,6 +48,18 @@ static double incidents_begun(const struct capacity_load *l)
     return exp(-most);
 }
 
+/* Of all incidents, those that have an alert of one site, at most: its edges hear of no others. */
+static double share_of_site(const struct capacity_load *l)
+{
+    return l->incidents > l->critical ? l->critical / l->incidents : 1;
+}
+
+/* How many other sites such an incident has then. */
+static double sites_joined(const struct capacity_load *l)
+{
+    return fmax(l->sites * share_of_site(l) - 1, 0);
+}
+
 static double edge_kept(const struct capacity_load *l, const struct capacity_edge_kept *c,
                         double rows)
 {
@@ -55,7 +67,7 @@ static double edge_kept(const struct capacity_load *l, const struct capacity_edg
 
     return c->node + alerts * c->alert + l->groups * c->group + l->silences * c->silence +
            rows * c->row + (alerts + rows) * l->text_bytes * c->text +
-           l->incidents * l->globals * c->incident;
+           l->incidents * share_of_site(l) * l->globals * c->incident;
 }
 
 static double edge_done(const struct capacity_load *l, const struct capacity_edge_done *c,
@@ -66,7 +78,7 @@ static double edge_done(const struct capacity_load *l, const struct capacity_edg
            2 * l->begun * c->change + together(2 * l->begun) * c->commit +
            messages * (c->message + l->alerts / l->groups * c->told) + reports * c->report +
            together(reports) * c->batch +
-           incidents * l->globals * (c->incident + (l->sites - 1) * c->joined);
+           incidents * share_of_site(l) * l->globals * (c->incident + sites_joined(l) * c->joined);
 }
 
 static double global_kept(const struct capacity_load *l, const struct capacity_global_kept *c,
@@ -85,11 +97,12 @@ static double global_done(const struct capacity_load *l, const struct capacity_g
            incidents * c->incident;
 }
 
-/* Every edge carries what each global node says of an incident to the others, whatever its site. */
+/* An edge carries what each global node says of an incident of its site to the others. */
 static double way_done(const struct capacity_load *l, const struct capacity_way *c,
                        double incidents)
 {
-    return incidents * (c->incident + (l->globals - 1) * c->carried + (l->sites - 1) * c->joined);
+    return incidents * share_of_site(l) *
+           (c->incident + (l->globals - 1) * c->carried + sites_joined(l) * c->joined);
 }
 
 static void keep_history(struct capacity_node *n, double retention_h)

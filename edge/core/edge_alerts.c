@@ -211,9 +211,10 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
                         struct now now, struct out *out)
 {
     /* A source that repeats its alert moves the end every minute: that it does is written once, and
-     * that the end goes on moving is not. */
+     * that the end goes on moving is not. One that moves it far may not be heard again in the
+     * minutes that a start waits for it. */
     bool first_move = change == ALERT_REFRESH && a->moved && !a->repeated;
-    bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move);
+    bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
     bool forwarded = a->forwarded;
 
     if (change != ALERT_QUIET && change != ALERT_REFRESH)

@@ -259,6 +259,8 @@ static void send_batch(struct uplink *u, struct uplink_node *n, enum channel_kin
     struct json_writer w;
     struct buf b;
 
+    if (n->ends.epoch == spool_epoch(u->spool) && from <= n->ends.last && n->ends.last < to)
+        to = n->ends.last; /* what fires behind them may be refused */
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, kv_bool("settled", uplink_settled(u, now)),
              KV("lane", kind == CHANNEL_LIVE ? STR("live") : STR("backlog")), KV("start", start));
@@ -460,6 +462,31 @@ static bool leave_out(struct uplink *u, struct uplink_node *n, const struct chan
     return true;
 }
 
+/* A full node has room again when it hears of ends, and these may lie behind what it refuses. So
+ * what fires in the batch goes behind them. Later ends wait for the next time: else each would move
+ * all that waits. False: that changes nothing. */
+static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                          struct now now, struct out *out)
+{
+    struct spool_row row;
+
+    if (sent->epoch != spool_epoch(u->spool))
+        return false;
+    if (n->ends.epoch != sent->epoch)
+        n->ends = (struct ends_ahead){.epoch = sent->epoch};
+    if (n->ends.last < sent->from && now.mono_ms >= n->ends.again_ms) {
+        for (uint64_t from = sent->from; spool_next(u->spool, from, &row); from = row.seq + 1)
+            n->ends.last = row.firing ? n->ends.last : row.seq;
+        if (n->ends.last >= sent->from)
+            n->ends.again_ms = now.mono_ms + UPLINK_BACKOFF_MAX_MS;
+    }
+    if (n->ends.last < sent->from)
+        return false;
+    return spool_put_back(u->spool, sent->from,
+                          sent->high < n->ends.last ? sent->high : n->ends.last, now, out) > 0 ||
+           sent->high > n->ends.last;
+}
+
 static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
                     const struct channel *sent, const struct engine_delivery *d,
                     struct json_object *o, struct now now, struct out *out)
@@ -487,6 +514,9 @@ static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
     } else if ((d->status == 400 || d->status == 422) &&
                leave_out(u, n, sent, d->status == 422 ? seq : 0, error, now, out)) {
         channel_ok(c, now);
+    } else if (str_eq_c(error, "too_many_members") && let_ends_pass(u, n, sent, now, out)) {
+        channel_ok(c, now);
+        ours = false;
     } else if (d->status == 503 || d->status == 429 || d->status >= 500) {
         channel_fail(u, c, now);
         if (d->retry_after_ms >= 0)

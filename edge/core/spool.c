@@ -335,6 +335,24 @@ void spool_bring_forward(struct spool *s, uint64_t from, struct now now, struct 
     }
 }
 
+size_t spool_put_back(struct spool *s, uint64_t from, uint64_t to, struct now now, struct out *out)
+{
+    struct spool_row row;
+    size_t n = 0;
+
+    for (; spool_next(s, from, &row) && row.seq <= to; from = row.seq + 1) {
+        struct kept_row *r = s->entries.v[spool_entry_from(s, row.seq)].row;
+        struct kept_row fields = *r;
+
+        if (!r->firing || !r->newest)
+            continue;
+        fields.seq = s->high + 1;
+        (void)append(s, &fields, kept_row_tail(r), r, now, out);
+        n++;
+    }
+    return n;
+}
+
 uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct now now,
                      struct out *out)
 {

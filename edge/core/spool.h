@@ -100,6 +100,9 @@ void spool_refresh_kind(struct spool *s, struct str kind, struct now now, struct
 /* Says the rows that go before a flood (floods.h), from seq `from` on, once more under new seqs:
  * there they are side by side, and go up together. Each once. */
 void spool_bring_forward(struct spool *s, uint64_t from, struct now now, struct out *out);
+/* Moves the firing rows among [from, to] to the end, under new seqs; to ≤ high. Returns how many.
+ */
+size_t spool_put_back(struct spool *s, uint64_t from, uint64_t to, struct now now, struct out *out);
 /* "fp does not fire here": for a firing that a global believes and this edge knows nothing of. */
 uint64_t spool_deny(struct spool *s, uint64_t fp, struct now now, struct out *out);
 /* Closes the firing episode of fp in its last words; 0 when there is none. */

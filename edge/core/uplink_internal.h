@@ -70,8 +70,12 @@ struct uplink_node {
     char name[IDENTITY_NAME_MAX + 1];
     struct str url; /* lent by the configuration */
     struct channel channels[CHANNELS];
-    int64_t last_answer_ms;   /* of any request; the start when there was none */
-    uint64_t edges;           /* that it has, by its last heartbeat; 0: it does not say */
+    int64_t last_answer_ms; /* of any request; the start when there was none */
+    uint64_t edges;         /* that it has, by its last heartbeat; 0: it does not say */
+    struct ends_ahead {     /* of a full node: see let_ends_pass */
+        uint64_t epoch, last;
+        int64_t again_ms;
+    } ends;
     int64_t crowded_until_ms; /* see channel_has_turn */
     bool reachable;           /* the newest outcome was an answer */
     char

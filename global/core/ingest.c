@@ -229,15 +229,25 @@ static void note_duplicate(struct global *g, const struct stream *s, const struc
                                          .seq = row->state.seq});
 }
 
+/* Only what fires is refused: an end may be what makes room, or stand before those that do, and
+ * ended alerts are forgotten as soon as the table fills. */
 static bool room_for(const struct global *g, const struct stream *s, const struct batch *b)
 {
-    size_t fresh = 0;
+    size_t most = g->limits.members_max, fresh = 0, firing = 0;
 
-    if (g->members.n + b->rows_n <= g->limits.members_max)
+    if (g->members.n + b->rows_n <= most)
         return true;
-    for (size_t i = 0; i < b->rows_n; i++)
-        fresh += b->rows[i].kind->apply == member_apply && member_find(g, s, b->rows[i].fp) == NULL;
-    return g->members.n + fresh <= g->limits.members_max;
+    if (g->members.n > 2 * most + BATCH_ROWS_MAX) /* some ends are kept, against another edge */
+        most = 0;
+    for (size_t i = 0; i < b->rows_n; i++) {
+        const struct batch_row *row = &b->rows[i];
+
+        fresh += row->kind->apply == member_apply && (row->state.firing || most == 0) &&
+                 member_find(g, s, row->fp) == NULL;
+    }
+    for (const struct stream *it = g->streams.by_uuid; it != NULL && fresh > 0; it = it->hh.next)
+        firing += it->firing_n;
+    return firing + fresh <= most;
 }
 
 static void answer_position(struct global *g, const struct engine_request *r,

@@ -105,6 +105,18 @@ static void apply_rows(struct fake_global *g, uint64_t epoch, struct json_object
 }
 
 /* Rows and voids cover [from, to] once: they are merged in order of seq. */
+static bool is_beyond(const struct fake_global *g, struct json_object *rows)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_object_array_length(rows); i++) {
+        struct json_object *row = json_object_array_get_idx(rows, i);
+
+        n += strcmp(json_object_get_string(json_object_object_get(row, "state")), "firing") == 0;
+    }
+    return n > 0 && fake_global_firing(g) + n > g->firing_max;
+}
+
 static void check_cover(struct json_object *rows, struct json_object *voids, uint64_t from,
                         uint64_t to)
 {
@@ -185,6 +197,10 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
     if (g->batch_rows_max != 0 && json_object_array_length(rows) > g->batch_rows_max) {
         buf_add_str(b, STR("{\"error\":\"too_large\"}"));
         return 413;
+    }
+    if (g->firing_max != 0 && is_beyond(g, rows)) {
+        buf_add_str(b, STR("{\"error\":\"too_many_members\"}"));
+        return 503;
     }
     if (g->mood == FAKE_FULL) {
         buf_add_str(b, STR("{\"error\":\"not_stored\"}"));

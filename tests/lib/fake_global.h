@@ -40,6 +40,7 @@ struct fake_global {
     const char *refused_row; /* batches with this text get batch_status; NULL: all do */
     const char *kind;        /* of rows, that it knows beside episodes; NULL: none */
     size_t batch_rows_max;   /* not 0: batches with more rows get 413 */
+    size_t firing_max;       /* not 0: a batch that would make more fire gets 503 */
     bool hold_backlog;       /* batches of the backlog lane are lost on their way */
     bool hold_digests;       /* so are digests */
     size_t link_bytes_max;   /* not 0: so are longer bodies */

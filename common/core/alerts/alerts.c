@@ -365,6 +365,8 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     if (!known) /* labels never change */
         alert_lookup_change(t->lookup, a, true);
     a->moved = was_firing && a->ends_wall_ms != ends;
+    a->leapt = a->moved &&
+               (ends > a->ends_wall_ms + ALERT_LEAP_MS || ends < a->ends_wall_ms - ALERT_LEAP_MS);
     a->steady = reading.steady;
     t->changes += a->starts_wall_ms != starts;
     a->starts_wall_ms = starts;

@@ -30,6 +30,8 @@ struct alert_said {
     uint32_t ends_s, since_s;
 };
 
+#define ALERT_LEAP_MS (3 * MS_PER_MIN) /* further than a source that repeats often moves an end */
+
 struct alert {
     /* What lists ask of every alert stands together; it is one line of the processor's cache. */
     uint64_t fp;
@@ -47,6 +49,7 @@ struct alert {
     bool forwarded;       /* edge: an episode is open at the forwarding side */
     bool timeout : 1;     /* endsAt was synthesised from resolve_timeout */
     bool steady : 1;      /* its source moves endsAt on as time goes */
+    bool leapt : 1;       /* `moved`, by more than ALERT_LEAP_MS */
     bool moved : 1;       /* the last put changed endsAt of a firing alert */
     bool own_row : 1;     /* edge: there is a row of it in the store, though perhaps an older one */
     bool logged : 1;      /* edge: the same of a record in the log of alerts */

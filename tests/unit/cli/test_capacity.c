@@ -230,6 +230,22 @@ static void more_of_anything_needs_no_less(void **state)
     assert_true(n.global.memory > before.global.memory && n.way_hour > before.way_hour);
 }
 
+static void an_edge_pays_nothing_for_the_incidents_of_other_sites(void **state)
+{
+    struct capacity_load few = load, many = load;
+    struct capacity_needs a, b;
+
+    (void)state;
+    many.sites = 500;
+    few.incidents = few.critical * few.sites;
+    many.incidents = many.critical * many.sites;
+    capacity_estimate(&few, &capacity_costs, &a);
+    capacity_estimate(&many, &capacity_costs, &b);
+    near(b.way_hour, a.way_hour);
+    near(b.edge.cpu, a.edge.cpu);
+    near(b.edge.memory, a.edge.memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +257,7 @@ int main(void)
         cmocka_unit_test(a_group_is_notified_once_an_interval),
         cmocka_unit_test(what_is_kept_has_limits),
         cmocka_unit_test(more_of_anything_needs_no_less),
+        cmocka_unit_test(an_edge_pays_nothing_for_the_incidents_of_other_sites),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

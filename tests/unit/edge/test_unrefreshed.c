@@ -279,6 +279,25 @@ static void an_alert_that_fires_again_is_sent_at_once(void **state)
     cluster_net_free(net);
 }
 
+static void an_end_that_was_moved_far_outlives_a_restart(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_post(&d, POST("Down", "a", "2026-01-01T00:03:00Z"));
+    edge_post(&d, POST("Down", "a", SOON));
+    edge_post(&d, POST("Down", "a", LATER));
+    driver_advance(&d, MS_PER_S);
+    accept_all(&d);
+    edge_restart(&d, LONE_CONFIG, NULL);
+    driver_advance(&d, MS_PER_H);
+    assert_non_null(
+        strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "2026-01-01T12:00:00"));
+    assert_int_equal(driver_open_sends(&d), 0);
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +314,7 @@ int main(void)
         cmocka_unit_test(an_end_that_others_have_sent_outlives_a_suspension),
         cmocka_unit_test(an_end_that_others_have_sent_outlives_a_reload),
         cmocka_unit_test(an_alert_that_fires_again_is_sent_at_once),
+        cmocka_unit_test(an_end_that_was_moved_far_outlives_a_restart),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

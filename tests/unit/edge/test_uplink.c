@@ -765,6 +765,32 @@ static void a_crowded_node_gets_no_second_connection(void **state)
     teardown(&w);
 }
 
+/* They are what gives it room for the others. */
+static void ends_pass_what_a_full_node_refuses(void **state)
+{
+    static const unsigned waiting[] = {1, 300, 2500};
+
+    (void)state;
+    for (size_t k = 0; k < ARRAY_SIZE(waiting); k++) {
+        struct world w;
+
+        setup(&w, FED);
+        w.g[0].firing_max = 3000;
+        run(&w, 100);
+        assert_int_equal(post(&w, 0, 3000, true), 200);
+        run(&w, MS_PER_S);
+        assert_int_equal(post(&w, 3000, waiting[k], true), 200);
+        run(&w, MS_PER_MIN);
+        assert_int_equal(w.g[0].registers_n, 3000);
+        assert_int_equal(post(&w, 0, 3000, false), 200);
+        run(&w, MS_PER_MIN);
+        assert_int_equal(fake_global_firing(&w.g[0]), waiting[k]);
+        assert_int_equal(w.g[0].registers_n, 3000 + waiting[k]);
+        assert_int_equal(spool_rows(&w), waiting[k]);
+        teardown(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -797,6 +823,7 @@ int main(void)
         cmocka_unit_test(duty_stays_with_a_node_that_stores_no_rows),
         cmocka_unit_test(somebody_is_notified_that_the_holder_lacks_rows),
         cmocka_unit_test(a_crowded_node_gets_no_second_connection),
+        cmocka_unit_test(ends_pass_what_a_full_node_refuses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -650,6 +650,11 @@ static void a_full_table_takes_more_once_something_ends(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .state = "resolved");
     assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 6, .fp = 5}), 200, "");
     assert_null(world_member(&w, UUID_A, 3));
+    /* the end of one that it has refused may stand before those that make room */
+    assert_answer(
+        &w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 7, .fp = 6, .state = "resolved"}), 200,
+        "");
+    assert_int_equal(real(&w)->members.n, 4);
     world_clear(&w);
 }
 
