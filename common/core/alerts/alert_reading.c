@@ -109,9 +109,10 @@ static void note(struct alert *a, const struct alert_input *in, struct now now)
                               .since_s = seconds(now.mono_ms)};
     size_t at = old != NULL ? (size_t)(old - a->said) : ARRAY_SIZE(a->said) - 1;
 
-    /* a source in a hurry is compared with what it said a while ago */
+    /* a source in a hurry is compared with what it said a while ago, unless this is no such step */
     if (old != NULL &&
-        (old->ends_s == ends_s || (moved_ms(old, in) > 0 && since_ms(old, now) < REPEAT_MIN_MS)))
+        (old->ends_s == ends_s || (moved_ms(old, in) > 0 && since_ms(old, now) < REPEAT_MIN_MS &&
+                                   moved_ms(old, in) <= REPEAT_MIN_MS + SLACK_MS)))
         said = *old;
     memmove(&a->said[1], &a->said[0], at * sizeof(said));
     a->said[0] = said;

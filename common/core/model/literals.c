@@ -212,11 +212,14 @@ struct runs {
     size_t n;
     struct buf run; /* the one that is being read */
     struct str best;
+    bool each; /* goes into v, not only the best */
 };
 
 static void end_run(struct runs *r)
 {
-    if (r->run.n > r->best.n)
+    if (r->each && r->run.n >= LITERAL_RUN_MIN && r->n < LITERALS_MAX)
+        r->v[r->n++] = arena_str(r->arena, buf_str(&r->run));
+    else if (r->run.n > r->best.n)
         r->best = arena_str(r->arena, buf_str(&r->run));
     buf_reset(&r->run);
 }
@@ -324,4 +327,16 @@ size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITER
     known = understood(pattern) && read_all_runs(&r, pattern, 0);
     buf_clear(&r.run);
     return known ? r.n : 0;
+}
+
+size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX])
+{
+    struct runs r = {.arena = a, .v = ret, .each = true};
+
+    if (pattern.n >= KIB(4) || !understood(pattern) || part_end(pattern, 0, true) != pattern.n)
+        return 0;
+    buf_init(&r.run, KIB(4));
+    read_runs(&r, pattern);
+    buf_clear(&r.run);
+    return r.n;
 }

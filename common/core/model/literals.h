@@ -26,3 +26,6 @@ size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITER
  * expression matches: "-db" and "web" of `.*-db|.*web.*`; of each alternative the longest. The
  * number of runs; 0: nothing is known. */
 size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
+/* Runs all of which stand in whatever it matches: "web-" and ".example" of `.*web-\d+[.]example`.
+ */
+size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);

@@ -23,10 +23,24 @@ struct match_name {
     UT_hash_handle hh;
 };
 
+/* A bit for each three bytes that follow each other in a text. */
+struct triples {
+    uint64_t bits[2];
+};
+
+struct unkeyed {
+    struct match_entry *entry;
+    struct str name;       /* of a label, lent by the entry; … */
+    struct triples needed; /* … that cannot match without these */
+};
+
 struct match_index {
     struct match_name *names;
     struct match_buckets buckets;
-    struct match_hits unkeyed;
+    struct {
+        struct unkeyed *v;
+        size_t n, cap;
+    } unkeyed;
     struct arena *scratch;
     struct literal literals[2][LITERALS_MAX]; /* scratch: of the best matcher, and of another */
     size_t entries;
@@ -175,6 +189,43 @@ static struct match_key *keys_of(struct match_entry *e)
     return e->keys_n == 1 ? &e->key : e->keys;
 }
 
+static void add_triples(struct triples *t, struct str s)
+{
+    const unsigned char *p = (const unsigned char *)s.p;
+
+    for (size_t i = 0; i + 2 < s.n; i++) {
+        uint32_t bit = (uint32_t)(p[i] << 16 | p[i + 1] << 8 | p[i + 2]) * 2654435761U >> 25;
+
+        t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
+    }
+}
+
+/* Thousands of expressions fit in no cache, so that each takes a microsecond: most need not run. */
+static struct unkeyed unkeyed_of(struct match_entry *e, struct arena *scratch)
+{
+    struct unkeyed best = {.entry = e, .name = STR_EMPTY};
+    size_t best_bytes = 0;
+
+    for (size_t i = 0; i < e->matchers->n; i++) {
+        const struct matcher *m = &e->matchers->v[i];
+        struct unkeyed u = {.entry = e, .name = m->name};
+        struct str runs[LITERALS_MAX];
+        size_t n = m->op == MATCH_RE && m->name.n > 0 ? literals_needed(m->value, scratch, runs)
+                                                      : 0,
+               bytes = 0;
+
+        for (size_t k = 0; k < n; k++) {
+            add_triples(&u.needed, runs[k]);
+            bytes += runs[k].n;
+        }
+        if (bytes > best_bytes) {
+            best = u;
+            best_bytes = bytes;
+        }
+    }
+    return best;
+}
+
 void match_index_add(struct match_index *ix, struct match_entry *e)
 {
     struct choice best = {0};
@@ -184,7 +235,7 @@ void match_index_add(struct match_index *ix, struct match_entry *e)
     ix->entries++;
     e->keys_n = best.n;
     if (best.n == 0) {
-        *VEC_PUSH(&ix->unkeyed) = e; /* NOLINT(bugprone-sizeof-expression): of pointers */
+        *VEC_PUSH(&ix->unkeyed) = unkeyed_of(e, ix->scratch);
     } else {
         e->name = name_get(ix, best.matcher->name);
         e->name->entries++;
@@ -202,20 +253,20 @@ void match_index_add(struct match_index *ix, struct match_entry *e)
     arena_reset(ix->scratch);
 }
 
-static void forget(struct match_hits *list, const struct match_entry *e)
+static void forget_unkeyed(struct match_index *ix, const struct match_entry *e)
 {
     size_t i = 0;
 
-    while (list->v[i] != e)
+    while (ix->unkeyed.v[i].entry != e)
         i++;
-    list->v[i] = list->v[--list->n];
+    ix->unkeyed.v[i] = ix->unkeyed.v[--ix->unkeyed.n];
 }
 
 void match_index_remove(struct match_index *ix, struct match_entry *e)
 {
     ix->entries--;
     if (e->name == NULL) {
-        forget(&ix->unkeyed, e);
+        forget_unkeyed(ix, e);
         return;
     }
     for (size_t i = 0; i < e->keys_n; i++)
@@ -283,6 +334,22 @@ static int by_order(const void *pa, const void *pb)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
+static void try_unkeyed(const struct match_index *ix, const struct search *s)
+{
+    struct str name = STR_EMPTY;
+    struct triples has = {{0}};
+
+    VEC_EACH (&ix->unkeyed, const struct unkeyed, u) {
+        if (u->name.n > 0 && !str_eq(u->name, name)) {
+            name = u->name;
+            has = (struct triples){{0}};
+            add_triples(&has, labels_get(s->labels, name));
+        }
+        if (((u->needed.bits[0] & ~has.bits[0]) | (u->needed.bits[1] & ~has.bits[1])) == 0)
+            try_all(s, &u->entry, 1);
+    }
+}
+
 void match_index_find(const struct match_index *ix, struct labels l, match_wanted wanted, void *arg,
                       struct match_hits *ret)
 {
@@ -294,7 +361,7 @@ void match_index_find(const struct match_index *ix, struct labels l, match_wante
         LABELS_EACH (&l, it)
             try_label(ix, &s, it);
     }
-    try_all(&s, ix->unkeyed.v, ix->unkeyed.n);
+    try_unkeyed(ix, &s);
     if (ret->n < 2)
         return;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is sorted */

@@ -166,10 +166,10 @@ static void literals_miss_no_match(void **state)
     (void)state;
     for (int round = 0; round < 20000; round++) {
         struct literal v[LITERALS_MAX];
-        struct str within[LITERALS_MAX];
+        struct str within[LITERALS_MAX], needed[LITERALS_MAX];
         char pattern[8], text[4];
         struct regex *re;
-        size_t len, n, within_n;
+        size_t len, n, within_n, needed_n;
 
         seed = seed * 6364136223846793005U + 1442695040888963407U;
         len = 1 + (seed >> 60) % 7;
@@ -177,7 +177,9 @@ static void literals_miss_no_match(void **state)
             pattern[i] = alphabet[(seed >> (13 + 7 * i)) % (sizeof(alphabet) - 1)];
         n = literals_of((struct str){pattern, len}, a, v);
         within_n = literals_within((struct str){pattern, len}, a, within);
-        if ((n == 0 && within_n == 0) || regex_new((struct str){pattern, len}, &re, NULL) < 0)
+        needed_n = literals_needed((struct str){pattern, len}, a, needed);
+        if ((n == 0 && within_n == 0 && needed_n == 0) ||
+            regex_new((struct str){pattern, len}, &re, NULL) < 0)
             continue;
         known++;
         for (int t = 0; t < 4 * 4 * 4 + 4 * 4 + 4 + 1; t++) {
@@ -188,6 +190,8 @@ static void literals_miss_no_match(void **state)
                 text[i] = letters[code % 4];
             if (regex_match(re, (struct str){text, tn})) {
                 compiled++;
+                for (size_t k = 0; k < needed_n; k++)
+                    assert_true(str_contains((struct str){text, tn}, needed[k]));
                 if ((n > 0 && !foretold(v, n, (struct str){text, tn})) ||
                     (within_n > 0 && !found_within(within, within_n, (struct str){text, tn})))
                     fail_msg("%.*s matches %.*s", (int)len, pattern, (int)tn, text);

@@ -5,8 +5,9 @@
 
 #define LISTS 300
 
-static const char *const values[] = {"",      "a",   "b",     "ab",   "abc",     "a|b",   "ab.*",
-                                     "a.*|b", ".*b", "[ab]c", "abc|", "(a|b)c?", "web-1", "web-.*"};
+static const char *const values[] = {"",      "a",      "b",      "ab",     "abc",    "a|b",
+                                     "ab.*",  "a.*|b",  ".*b",    "[ab]c",  "abc|",   "(a|b)c?",
+                                     "web-1", "web-.*", ".*eb-1", ".+b-1?", ".*abc.*"};
 static const char *const names[] = {"x", "y", "z"};
 
 static void random_list(struct rand *r, struct arena *a, struct matchers *m)

@@ -298,6 +298,26 @@ static void an_end_that_was_moved_far_outlives_a_restart(void **state)
     edge_teardown(&d);
 }
 
+/* A script that keeps its start. */
+static void the_second_end_of_a_quick_flap_is_one(void **state)
+{
+    static const char *const words[] = {
+        POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:02Z"),
+        POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:06Z")};
+    struct driver d;
+
+    (void)state;
+    edge_setup(&d, LONE_CONFIG, NULL);
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
+        edge_post(&d, words[i]);
+        assert_int_equal(strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") !=
+                             NULL,
+                         i % 2 == 0);
+        driver_advance(&d, 2 * MS_PER_S);
+    }
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -315,6 +335,7 @@ int main(void)
         cmocka_unit_test(an_end_that_others_have_sent_outlives_a_reload),
         cmocka_unit_test(an_alert_that_fires_again_is_sent_at_once),
         cmocka_unit_test(an_end_that_was_moved_far_outlives_a_restart),
+        cmocka_unit_test(the_second_end_of_a_quick_flap_is_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
