@@ -370,7 +370,7 @@ def test_capacity(run):
     for part, key in [("edge", "memory_bytes"), ("edge", "store_bytes"), ("edge", "cpu_cores"), ("global", "memory_bytes"),
                       ("global", "cpu_cores"), ("link", "bytes_hour"), ("link", "bytes_after_cut")]:
         assert many[part][key] > few[part][key] > 0, (part, key)
-    r = run("capacity", "--alerts", "50000", "--new", "9000000", "--critical", "50000", "--cut", "30d", url=None)
+    r = run("capacity", "--alerts", "50000", "--new", "90000000", "--critical", "50000", "--cut", "30d", url=None)
     assert r.returncode == 0 and re.search(r"^memory +[\d.]+ [MGT]iB +[\d.]+ [MGT]iB", r.stdout, re.M)
     assert "spool.max_bytes" in r.stderr and "one thread" in r.stderr and "--history.max-bytes" in r.stderr
     r = run("capacity", "--critical", "400", "--sites", "500", "--globals", "5", url=None)
