@@ -258,7 +258,7 @@ static void word_of(struct str what, char ret[WHAT_MAX])
     size_t n = what.n < WHAT_MAX ? what.n : WHAT_MAX - 1;
 
     for (size_t i = 0; i < n; i++)
-        ret[i] = what.p[i] == ' ' ? '_' : what.p[i];
+        ret[i] = (char)(what.p[i] == ' ' ? '_' : what.p[i]);
     ret[n] = '\0';
 }
 

@@ -23,3 +23,8 @@ void id_map_drop(struct id_map *t, uint64_t id, uint64_t value); /* if it is the
 /* The id's slot behind `last`, its first one for NULL; NULL: no more. Valid until a change. */
 struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id_slot *last);
 void id_map_remove(struct id_map *t, struct id_slot *p);
+
+static inline void *id_slot_pointer(const struct id_slot *s) /* where values are addresses */
+{
+    return (void *)(uintptr_t)s->value; /* NOLINT(performance-no-int-to-ptr) */
+}

@@ -42,6 +42,7 @@ struct json_field {
     size_t max;    /* a longer text is cut; 0: it is not */
 };
 
+/* NOLINTBEGIN(bugprone-sizeof-expression): a field may be a pointer */
 #define JSON_TYPE(p) \
     _Generic((p), \
         uint64_t *: FIELD_U64, \
@@ -70,6 +71,7 @@ struct json_field {
                          .type = (type_), \
                          .into = (p), \
                          .size = sizeof(*(p))})
+/* NOLINTEND(bugprone-sizeof-expression) */
 #define INTO(name, p) INTO_AS(JSON_TYPE(p), name, p)
 #define INTO_HEX(name, p) INTO_AS(FIELD_HEX, name, p)
 #define INTO_LIST(kind, name, p) \

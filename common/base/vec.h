@@ -12,12 +12,14 @@
 void *vec_grow(void *v, size_t n, size_t *cap, size_t size); /* room for one more than n */
 
 /* A pointer to a new element at the end, contents undefined. Valid until the next push. */
+/* NOLINTBEGIN(bugprone-sizeof-expression): the elements may be pointers */
 #define VEC_PUSH(vec) \
     ((vec)->v = vec_grow((vec)->v, (vec)->n, &(vec)->cap, sizeof(*(vec)->v)), &(vec)->v[(vec)->n++])
 #define VEC_EACH(vec, type, it) \
     for (type *it = (vec)->v; it != NULL && it < (vec)->v + (vec)->n; it++)
 #define VEC_REMOVE(vec, i) \
     vec_remove_at((vec)->v, &(vec)->n, (i), sizeof(*(vec)->v)) /* keeps the order */
+/* NOLINTEND(bugprone-sizeof-expression) */
 #define VEC_CLEAR(vec) (free((vec)->v), (vec)->v = NULL, (vec)->n = (vec)->cap = 0)
 
 void vec_remove_at(void *v, size_t *n, size_t i, size_t size);

@@ -109,7 +109,7 @@ static int set_up(struct history_file *f, struct err *err)
         "CREATE TABLE IF NOT EXISTS blocks(n INTEGER PRIMARY KEY, from_ms INTEGER NOT NULL, "
         "to_ms INTEGER NOT NULL, lines INTEGER NOT NULL, body BLOB NOT NULL)";
     static const char *const steps[] = {
-        "PRAGMA page_size=" PAGE_BYTES, /* of a new file */
+        ("PRAGMA page_size=" PAGE_BYTES), /* of a new file */
         "PRAGMA journal_mode=WAL",
         "PRAGMA synchronous=NORMAL", /* a crash may take the last blocks, and no more */
         "PRAGMA journal_size_limit=4194304",

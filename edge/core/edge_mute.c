@@ -485,7 +485,7 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
             &(struct metric_label){"state", str_from(silence_state_text((enum silence_state)i))}, 1,
             s.by_state[i]);
     for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
-        stored += s.by_state[i];
+        stored += (int64_t)s.by_state[i];
     metrics_gauge(m, "alertmanager_silences_state_size", "Number of silences stored.", stored);
     metrics_gauge(m, "alertmanager_silences_matcher_index_size",
                   "Number of silences whose matchers are compiled: all of them.", stored);

@@ -354,12 +354,11 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
     }
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
+        bool unseen = !seen(&before, row->state.seq);
 
-        if (seen(&before, row->state.seq))
-            note_duplicate(g, s, row, STR_EMPTY, out);
-        else if (is_overruled(g, s, row, out_arena(out)))
+        if (unseen && is_overruled(g, s, row, out_arena(out)))
             note_duplicate(g, s, row, STR("overruled"), out);
-        else if (row->kind->apply(g, s, row->fp, &row->state, out))
+        else if (unseen && row->kind->apply(g, s, row->fp, &row->state, out))
             g->counts.rows_applied++;
         else
             note_duplicate(g, s, row, STR_EMPTY, out);

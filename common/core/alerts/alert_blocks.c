@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-#define WORD_BITS 64
+#define WORD_BITS ((size_t)64)
 #define WORDS 3
 #define PLACES (WORDS * WORD_BITS)
 

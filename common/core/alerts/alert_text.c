@@ -96,7 +96,7 @@ static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
                                     const struct alert_words *words)
 {
     for (struct id_slot *s = NULL; id != 0 && (s = id_map_next(&t->forms, id, s)) != NULL;) {
-        struct alert_form *f = (struct alert_form *)(uintptr_t)s->value;
+        struct alert_form *f = id_slot_pointer(s);
 
         if (alert_words_same_names(&f->pattern, words))
             return f;

@@ -33,7 +33,7 @@ static struct group *group_find(const struct groups *g, const struct group_id *i
     uint64_t hash = id_hash(id);
 
     for (struct id_slot *s = NULL; (s = id_map_next(&g->by_id, hash, s)) != NULL;) {
-        struct group *group = (struct group *)(uintptr_t)s->value;
+        struct group *group = id_slot_pointer(s);
 
         if (group->id.route_index == id->route_index && group->id.labels_fp == id->labels_fp)
             return group;

@@ -150,7 +150,7 @@ static struct kept *find(const struct silence_set *set, struct str id)
     uint64_t hash = id_hash(id);
 
     for (struct id_slot *s = NULL; (s = id_map_next(&set->by_id, hash, s)) != NULL;) {
-        struct kept *k = (struct kept *)(uintptr_t)s->value;
+        struct kept *k = id_slot_pointer(s);
 
         if (str_eq(k->s.id, id))
             return k;
