@@ -106,22 +106,35 @@ bool incident_suppressed(const struct global *g, const struct incident *i)
     return true;
 }
 
+/* Whether it is there; *ret: where, or where it would go. */
+static bool find_site(const struct incident *i, struct str site, size_t *ret)
+{
+    size_t low = 0, high = i->sites.n;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (str_cmp(str_from(i->sites.v[mid]), site) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    *ret = low;
+    return low < i->sites.n && str_eq_c(site, i->sites.v[low]);
+}
+
 bool incident_has_site(const struct incident *i, struct str site)
 {
-    VEC_EACH (&i->sites, char *const, s) {
-        if (str_eq_c(site, *s))
-            return true;
-    }
-    return false;
+    size_t at;
+
+    return find_site(i, site, &at);
 }
 
 bool incident_add_site(struct incident *i, struct str site)
 {
-    size_t at = 0;
+    size_t at;
 
-    while (at < i->sites.n && str_cmp(str_from(i->sites.v[at]), site) < 0)
-        at++;
-    if (at < i->sites.n && str_eq_c(site, i->sites.v[at]))
+    if (find_site(i, site, &at))
         return false;
     if (i->sites.n >= INCIDENT_SITES_MAX)
         return false;
@@ -243,6 +256,12 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
 }
 
 void incident_changed(struct global *g, struct incident *i)
+{
+    i->pace.urgent = true;
+    incident_alerts_changed(g, i);
+}
+
+void incident_alerts_changed(struct global *g, struct incident *i)
 {
     if (i->as_restored && !i->dirty)
         TAILQ_REMOVE(&g->incidents->restored, i, dirty_link);

@@ -28,6 +28,7 @@
 #include "global/core/global_config.h"
 #include "global/core/global_internal.h"
 #include "global/core/known.h"
+#include "global/core/pace.h"
 #include "global/core/timeline.h"
 
 #define INCIDENT_ID_N 24
@@ -196,6 +197,7 @@ struct incident {
     TAILQ_HEAD(, page) pages;
     struct timeline timeline;
     struct deeds deeds;
+    struct pace pace;
     uint64_t reviewed; /* stamp of the last walk that saw it */
     bool dirty;        /* row and mirror are to be written at the end of the step */
     bool as_restored;  /* nothing has changed since the start read it: writing it can wait */
@@ -235,7 +237,7 @@ struct incidents {
     struct dedup *by_key;
     TAILQ_HEAD(incident_list, incident) list; /* oldest first */
     TAILQ_HEAD(, incident) dirty, restored;
-    struct heap due;
+    struct heap due, paced;
     size_t n, open_n;
     size_t full_n;          /* up to so many there is no use in looking for room; 0: there is */
     uint64_t members_order; /* of the last change when a look for members to forget was in vain */
@@ -281,6 +283,8 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
 void incident_changed(
     struct global *g,
     struct incident *i); /* row, mirror and due are brought up to date at the step's end */
+/* The same, when no more than its alerts and their sites are otherwise: it may wait (pace.h). */
+void incident_alerts_changed(struct global *g, struct incident *i);
 bool incident_acked(const struct incident *i);   /* nobody is to be paged */
 bool incident_has_ack(const struct incident *i); /* … but for alerts that it does not cover */
 const char *incident_state(const struct incident *i); /* triggered acknowledged resolved */
@@ -395,6 +399,7 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
 
 /* Its row, and its mirror for the other nodes, which leaves once that is stored. */
 void incident_put(struct global *g, struct incident *i, struct out *out);
+void incident_put_row(struct incident *i, struct out *out); /* the row alone */
 void incident_forget(struct global *g, struct incident *i,
                      struct out *out);                      /* purge: rows, members, mirrors */
 int64_t incidents_purge(struct global *g, struct out *out); /* past retention; next time, mono */

@@ -26,7 +26,7 @@ static uint64_t row_hash(struct str row)
     return xxh64(row.p, row.n, 0) | 1;
 }
 
-void incident_put(struct global *g, struct incident *i, struct out *out)
+void incident_put_row(struct incident *i, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -39,6 +39,11 @@ void incident_put(struct global *g, struct incident *i, struct out *out)
         out_put(out, GLOBAL_ROW_INCIDENT, incident_id(i), buf_str(&b));
     i->row_hash = hash;
     buf_clear(&b);
+}
+
+void incident_put(struct global *g, struct incident *i, struct out *out)
+{
+    incident_put_row(i, out);
     incident_send_mirror(g, i, out);
     timeline_tell(g, i, out);
     deeds_tell(g, i, out);
@@ -169,6 +174,7 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
     pages_drop(g, i, "forgotten", out);
     paged_drop(g, i, out);
     heap_remove(&t->due, &i->due);
+    heap_remove(&t->paced, &i->pace.due);
     if (i->dirty)
         TAILQ_REMOVE(&t->dirty, i, dirty_link);
     else if (i->as_restored)

@@ -221,14 +221,19 @@ static void review_coverage(struct global *g, struct member *m, bool joined, str
         new_alerts_join(g, i, m);
     else
         new_alerts_note(g, m);
-    if (was_acked != incident_acked(i) && !i->resolved)
+    if (was_acked != incident_acked(i) && !i->resolved) {
         incident_log(g, i, out, was_acked ? "uncovered" : "covered");
+        incident_changed(g, i);
+    }
 }
 
 void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out)
 {
+    bool urgent = i->pace.urgent;
+
     if (incident_add_site(i, site)) {
         incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
+        i->pace.urgent = urgent; /* unlike other entries */
         incident_log(g, i, out, "joined");
     }
 }
@@ -316,7 +321,7 @@ static void join(struct global *g, struct member *m, struct out *out)
         }
         take_member(g, i, m, out);
     }
-    incident_changed(g, i);
+    incident_alerts_changed(g, i);
 }
 
 struct incident *incident_of_past(struct global *g, struct member *m, struct out *out)
@@ -399,7 +404,7 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         return;
     if (incident_has_ack(m->incident))
         review_coverage(g, m, false, out);
-    incident_changed(g, m->incident);
+    incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
     /* Should it fire again, that is news to whoever has acknowledged the incident. */
     if (change == MEMBER_RESOLVED && m->of_former)
@@ -543,6 +548,10 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
             if (i == NULL || i->resolved || i->reviewed == walk)
                 continue;
             i->reviewed = walk;
+            if (pace_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
+                incident_alerts_changed(g, i); /* the duty of its other sites moves, too */
+                continue;
+            }
             escalate_review(g, i, out); /* what nobody could tell meanwhile */
             pages_review(g, i, out);
             escalate_schedule(g, i);
@@ -562,6 +571,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         TAILQ_INIT(&g->incidents->dirty);
         TAILQ_INIT(&g->incidents->restored);
         heap_init(&g->incidents->due);
+        heap_init(&g->incidents->paced);
         g->incidents->paged = paged_state_new(fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node)));
         g->pages = pages_new(fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node)));
     }
@@ -706,25 +716,37 @@ void incident_on_node_gone(struct global *g)
     }
 }
 
-/* What follows from a change, once for all changes of the step. Each line needs what those above it
- * have decided; what changes the incident again files it anew, behind the others. */
+/* Each line needs what those above it have decided. */
+static void review(struct global *g, struct incident *i, struct out *out)
+{
+    escalate_review(g, i, out); /* whose policy it is, who is owed a page besides the steps */
+    pages_review(g, i, out);    /* the pages themselves */
+    paged_review(g, i, out);    /* what those who had one are to hear */
+    escalate_schedule(g, i);    /* when the next step is due: sooner if nobody can be reached */
+}
+
+/* What follows from a change, once for all changes of the step. What changes the incident again
+ * files it anew, behind the others. */
 static void flush_dirty(struct global *g, struct out *out)
 {
     struct incident *i;
 
     while ((i = TAILQ_FIRST(&g->incidents->dirty)) != NULL) {
+        struct pace_turn turn = pace_take_turn(g, i);
+
         TAILQ_REMOVE(&g->incidents->dirty, i, dirty_link);
         i->dirty = false;
-        escalate_review(g, i, out); /* whose policy it is, who is owed a page besides the steps */
-        pages_review(g, i, out);    /* the pages themselves */
-        paged_review(g, i, out);    /* what those who had one are to hear */
-        escalate_schedule(g, i);    /* when the next step is due: sooner if nobody can be reached */
+        if (turn.review)
+            review(g, i, out);
         if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
             TAILQ_INSERT_TAIL(&g->incidents->restored, i, dirty_link);
             continue;
         }
         i->as_restored = false;
-        incident_put(g, i, out); /* one row for all of it, and the same for the other nodes */
+        if (turn.tell)
+            incident_put(g, i, out); /* one row for all of it, and the same for the other nodes */
+        else if (turn.review || i->row_hash == 0) /* a new site is stored with its alert */
+            incident_put_row(i, out);
     }
 }
 
@@ -768,6 +790,7 @@ int64_t incident_step(struct global *g, struct out *out)
         return TIME_NEVER;
     wake = run_decisions(g, out);
     responders_tick(g);
+    pace_tick(g);
     while ((n = heap_first(&t->due)) != NULL && n->at_ms <= g->now.mono_ms) {
         struct incident *i = CONTAINER_OF(n, struct incident, due);
 
@@ -785,6 +808,7 @@ int64_t incident_step(struct global *g, struct out *out)
     wake = min_i64(wake, waiting_deeds_step(g, out));
     wake = min_i64(wake, responders_next_ms(g));
     wake = min_i64(wake, reminders_tick(g, out));
+    wake = min_i64(wake, heap_next_ms(&t->paced));
     return min_i64(wake, min_i64(paged_next_ms(g), heap_next_ms(&t->due)));
 }
 
@@ -817,6 +841,7 @@ void incident_free_all(struct global *g)
     uncovered_clear(g);
     pagerduty_clear(g);
     heap_clear(&g->incidents->due); /* while those that it points to live */
+    heap_clear(&g->incidents->paced);
     while ((i = TAILQ_FIRST(&g->incidents->list)) != NULL) {
         TAILQ_REMOVE(&g->incidents->list, i, list_link);
         pages_drop(g, i, NULL, NULL);

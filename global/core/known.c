@@ -9,13 +9,27 @@ void known_clear(struct known *k)
     VEC_CLEAR(k);
 }
 
+/* Of the stream, or where it would go. */
+static size_t place_of(const struct known *k, struct str uuid)
+{
+    size_t low = 0, high = k->n;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (str_cmp(str_from(k->v[mid].uuid), uuid) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
 static struct known_stream *find(const struct known *k, struct str uuid)
 {
-    VEC_EACH (k, struct known_stream, s) {
-        if (str_eq_c(uuid, s->uuid))
-            return s;
-    }
-    return NULL;
+    size_t at = place_of(k, uuid);
+
+    return at < k->n && str_eq_c(uuid, k->v[at].uuid) ? &k->v[at] : NULL;
 }
 
 static bool has(const struct known_stream *s, uint64_t epoch, struct known_window rows)
@@ -74,7 +88,11 @@ static struct known_stream *in_epoch(struct known *k, struct str uuid, uint64_t 
     if (s == NULL && (uuid.n > STREAM_UUID_MAX || k->n >= KNOWN_STREAMS_MAX))
         return NULL;
     if (s == NULL) {
-        s = VEC_PUSH(k);
+        size_t at = place_of(k, uuid);
+
+        (void)VEC_PUSH(k);
+        s = &k->v[at];
+        memmove(s + 1, s, (k->n - 1 - at) * sizeof(*s));
         *s = (struct known_stream){.epoch = epoch};
         memcpy(s->uuid, uuid.p, uuid.n);
     } else if (epoch > s->epoch) {

@@ -25,7 +25,7 @@ struct known_stream {
 };
 
 struct known {
-    struct known_stream *v;
+    struct known_stream *v; /* by uuid */
     size_t n, cap;
 };
 

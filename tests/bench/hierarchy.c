@@ -11,9 +11,10 @@
 #include <time.h>
 
 #define BOOT "b007b007b007b007"
-#define POLL_SHIFT 40 /* of a request's id: which edge polls, from 1 */
-#define SECOND 100000 /* plus the number of a site, which is its first edge's: its second edge */
-#define ROWS_MAX 50   /* of a batch */
+#define POLL_SHIFT 40  /* of a request's id: which edge polls, from 1 */
+#define SECOND 100000  /* plus the number of a site, which is its first edge's: its second edge */
+#define ROWS_MAX 50    /* of a batch */
+#define WIDE_ALERTS 20 /* of a site */
 #define TERM_MS (10 * MS_PER_S)
 
 static const char config_text[] =
@@ -495,6 +496,26 @@ static void run_end(size_t size, size_t sites)
     node_free(p.node, 1);
 }
 
+/* One site after the other. */
+static void part_wide(void *arg)
+{
+    struct part *p = arg;
+
+    for (p->alerts.edge = 0; p->alerts.edge < p->node->sites; p->alerts.edge++)
+        send_alerts(p->node, &p->alerts);
+    pass(p->node, PACE_TELL_MAX_MS);
+}
+
+static void run_wide(size_t size, size_t sites)
+{
+    struct part p = {.node = node_new("g1", size / WIDE_ALERTS + 1),
+                     .alerts = {.n = WIDE_ALERTS, .batch = WIDE_ALERTS / 4, .together = true}};
+
+    (void)sites;
+    meter_run(part_wide, &p);
+    node_free(p.node, 1);
+}
+
 static void part_start(void *arg)
 {
     const struct part *p = arg;
@@ -520,6 +541,7 @@ const struct hierarchy_load hierarchy_loads[] = {
     {"join", "another node's mirrors and all alerts come to a node with an empty store", run_join,
      300, 1, 0},
     {"end", "the alerts of one incident end", run_end, 300, 1, 0},
+    {"wide", "the alerts of one incident come from more and more sites", run_wide, 640, 1, 0},
     {"start", "a start with incidents in the store", run_start, 300, 1, 0},
     {.name = NULL},
 };

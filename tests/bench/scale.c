@@ -159,7 +159,8 @@ static double run_second(struct net *net)
         before[i] = net->nodes[i].cpu_s;
     net_run(net, US_PER_S);
     for (size_t i = 0; i < net->globals_n; i++) {
-        double busy = net->nodes[i].cpu_s - before[i] + (net->nodes[i].busy_us > net->now_us);
+        double ahead_s = (double)max_i64(net->nodes[i].busy_us - net->now_us, 0) / US_PER_S;
+        double busy = net->nodes[i].cpu_s - before[i] + ahead_s;
 
         most = busy > most ? busy : most;
     }

@@ -1,6 +1,7 @@
 """One global node without `cluster.secret_file`: what people have acknowledged outlives its store, whatever was lost or played back."""
 import os
 import shutil
+import subprocess
 
 import pytest
 from cluster import Cluster, Receiver, free_port_base, wait_for
@@ -78,6 +79,14 @@ def test_it_says_when_nobody_could_acknowledge(tmp_path, users):
             assert ("nobody can acknowledge" in log.read()) != users
     finally:
         cluster.stop()
+
+
+@pytest.mark.parametrize("value, says", [("0", "must be positive"), ("-1", "--alerts.max"), ("many", "is no whole number")])
+def test_a_bound_that_is_none_is_refused(tmp_path, value, says):
+    r = subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsin-global"), f"--alerts.max={value}"], cwd=tmp_path,
+                       capture_output=True, text=True, timeout=60, check=False)
+    assert r.returncode == 1
+    assert says in r.stderr and r.stderr.count("\n") == 1
 
 
 def test_what_a_full_node_refuses_pages_when_it_has_more_room(tmp_path):

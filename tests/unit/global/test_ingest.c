@@ -1,3 +1,4 @@
+#include "global/core/ingest.h"
 #include "tests/unit/global/fixture.h"
 
 #include "common/base/rand.h"
@@ -536,6 +537,26 @@ static void test_a_large_batch_is_taken_in_slices(void **state)
     world_clear(&w);
 }
 
+/* Nothing forgets them in this world. */
+static void test_ends_have_a_bound_too(void **state)
+{
+    struct world w;
+    uint64_t seq = 2;
+
+    (void)state;
+    world_init(&w);
+    world_global(&w)->limits.members_max = 1;
+    (void)world_say(&w, fra_e1, UUID_A, 1, 1, "firing");
+    while (seq < 2 * (uint64_t)BATCH_ROWS_MAX &&
+           world_status(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
+        seq++;
+    assert_int_equal(world_global(&w)->members.n,
+                     2 + BATCH_ROWS_MAX + 1); /* twice the bound, and a batch */
+    assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503, "too_many_members");
+    assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, 1, "resolved"), 200, "cursor");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -557,6 +578,7 @@ int main(void)
         cmocka_unit_test(test_metrics),
         cmocka_unit_test(test_any_order_is_the_same),
         cmocka_unit_test(test_crash_keeps_what_was_receipted),
+        cmocka_unit_test(test_ends_have_a_bound_too),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

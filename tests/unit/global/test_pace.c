@@ -1,0 +1,177 @@
+#include "tests/unit/global/incident_world.h"
+
+#include "global/core/known.h"
+
+#define SITES 200 /* so many that a mirror waits longer than a review */
+
+static struct {
+    char name[16], uuid[STREAM_UUID_MAX + 1];
+} sites[SITES + 2];
+
+static struct peer peer_of(size_t site)
+{
+    (void)snprintf(sites[site].name, sizeof(sites[site].name), "site%zu", site);
+    (void)snprintf(sites[site].uuid, sizeof(sites[site].uuid), "%08zx-1111-4111-8111-111111111111",
+                   site * 7919 % 1009);
+    return (struct peer){sites[site].name, "e1"};
+}
+
+static void fire_at(struct world *w, size_t site, const char *severity)
+{
+    struct peer peer = peer_of(site);
+
+    grant(w, peer, sites[site].uuid);
+    SAY(w, peer, sites[site].uuid, .seq = 1, .severity = severity);
+}
+
+static const struct mirror *own(struct world *w)
+{
+    return mirror_find(real(w), STR("g1"), incident_id(newest(w)));
+}
+
+/* An incident of so many sites has been paged, and was told a moment ago. */
+static void begin(struct world *w, size_t sites_n)
+{
+    world_init_config(w, "g1", TWO);
+    for (size_t site = 0; site + 1 < sites_n; site++)
+        fire_at(w, site, "warning");
+    deliver_all(w);
+    advance(w, PACE_TELL_MAX_MS);
+    fire_at(w, sites_n - 1, "warning");
+    assert_int_equal(own(w)->sites_n, sites_n); /* after a calm nothing waits */
+    assert_int_equal(w->sent.n, 1);
+}
+
+static void few_sites_never_wait(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, PACE_SITES_MIN - 2);
+    fire_at(&w, SITES, "critical");
+    assert_int_equal(own(&w)->sites_n, PACE_SITES_MIN - 1);
+    assert_int_equal(w.sent.n, 2);
+    world_clear(&w);
+}
+
+static void sites_that_join_together_are_told_together(void **state)
+{
+    struct world w;
+    uint64_t before;
+
+    (void)state;
+    begin(&w, SITES);
+    before = own(&w)->ver;
+    fire_at(&w, SITES, "warning");
+    fire_at(&w, SITES + 1, "warning");
+    assert_int_equal(newest(&w)->sites.n, SITES + 2);
+    advance(&w, PACE_REVIEW_MAX_MS);
+    assert_int_equal(own(&w)->ver, before);
+    advance(&w, PACE_TELL_MAX_MS - PACE_REVIEW_MAX_MS);
+    assert_int_equal(own(&w)->sites_n, SITES + 2);
+    assert_null(heap_first(&real(&w)->incidents->paced));
+    world_clear(&w);
+}
+
+static void a_higher_severity_is_paged_within_a_second(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    fire_at(&w, SITES, "critical");
+    advance(&w, MS_PER_S);
+    assert_int_equal(w.sent.n, 2);
+    assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
+    assert_int_equal(own(&w)->sites_n, SITES + 1); /* no other node pages it, too */
+    world_clear(&w);
+}
+
+static void an_ack_does_not_wait(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    fire_at(&w, SITES, "warning");
+    (void)act(&w, newest(&w), "ack", "");
+    assert_true(str_contains(own(&w)->body, STR("\"state\":\"acknowledged\"")));
+    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    world_clear(&w);
+}
+
+static void the_end_does_not_wait(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    for (size_t site = 0; site < SITES; site++)
+        SAY(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
+    assert_true(str_contains(own(&w)->body, STR("\"state\":\"resolved\"")));
+    world_clear(&w);
+}
+
+static void a_stop_tells_what_waits(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    fire_at(&w, SITES, "warning");
+    world_step(&w, &(struct engine_input){.kind = ENGINE_STOP});
+    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    world_clear(&w);
+}
+
+static void a_crash_loses_nothing_that_waits(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    fire_at(&w, SITES, "critical");
+    assert_int_equal(w.sent.n, 1);
+    world_restart(&w);
+    assert_true(incident_has_site(newest(&w), str_from(sites[SITES].name)));
+    for (size_t site = 0; site <= SITES; site++)
+        grant(&w, peer_of(site), sites[site].uuid);
+    advance(&w, PACE_TELL_MAX_MS);
+    assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
+    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    world_clear(&w);
+}
+
+static void what_is_known_of_many_streams_is_found_in_any_order(void **state)
+{
+    struct known k = {.v = NULL};
+
+    (void)state;
+    for (size_t site = 0; site < SITES; site++) {
+        (void)peer_of(site);
+        known_add(&k, str_from(sites[site].uuid),
+                  &(struct stream_position){.epoch = 1, .cursor = site + 1});
+    }
+    for (size_t site = 0; site < SITES; site++) {
+        assert_true(known_has(&k, sites[site].uuid, 1, site + 1));
+        assert_false(known_has(&k, sites[site].uuid, 1, site + 2));
+    }
+    assert_false(known_has(&k, UUID_C, 1, 1));
+    known_clear(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(few_sites_never_wait),
+        cmocka_unit_test(sites_that_join_together_are_told_together),
+        cmocka_unit_test(a_higher_severity_is_paged_within_a_second),
+        cmocka_unit_test(an_ack_does_not_wait),
+        cmocka_unit_test(the_end_does_not_wait),
+        cmocka_unit_test(a_stop_tells_what_waits),
+        cmocka_unit_test(a_crash_loses_nothing_that_waits),
+        cmocka_unit_test(what_is_known_of_many_streams_is_found_in_any_order),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
