@@ -17,7 +17,7 @@ function(tocsin_fuzz name)
 endfunction()
 
 tocsin_fuzz(json base)
-tocsin_fuzz(regex base)
+tocsin_fuzz(regex core)
 tocsin_fuzz(time_text base)
 tocsin_fuzz(yaml base)
 tocsin_fuzz(http_reader io)

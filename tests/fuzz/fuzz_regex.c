@@ -3,6 +3,8 @@
 #include "common/base/regex.h"
 #include "common/base/regex_plain.h"
 #include "common/base/utf8.h"
+#include "common/core/model/literals.h"
+#include "common/core/mute/triples.h"
 
 /* What is said of a pattern without compiling it. */
 static void check_plain(struct str pattern)
@@ -20,6 +22,26 @@ static void check_plain(struct str pattern)
     regex_free(r);
 }
 
+/* What indexes read from a pattern holds of a text that it matches; with any other they only have
+ * to end. */
+static void check_literals(struct str pattern, struct str text, bool matches)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct triples_needed needed = triples_needed_by(pattern, a);
+    struct literal literals[LITERALS_MAX];
+    struct str runs[LITERALS_MAX];
+    size_t n = literals_of(pattern, a, literals), runs_n = literals_within(pattern, a, runs);
+    bool begins = n == 0, within = runs_n == 0;
+
+    for (size_t i = 0; i < n; i++)
+        begins |=
+            literals[i].exact ? str_eq(text, literals[i].text) : str_starts(text, literals[i].text);
+    for (size_t i = 0; i < runs_n; i++)
+        within |= str_contains(text, runs[i]);
+    assert(!matches || (begins && within && triples_may_match(&needed, triples_of(text))));
+    triples_needed_clear(&needed);
+}
+
 /* The first line is the pattern, the rest the text. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -35,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     assert(regex_match(r, rest) == regex_match(r, rest));
+    check_literals(pattern, rest, utf8_valid(rest) && regex_match(r, rest));
     regex_free(r);
     return 0;
 }

@@ -11,6 +11,7 @@ struct reading {
 };
 
 #define NESTING_MAX 8
+#define GROUPS_OPENED_MAX 3
 
 /* The index behind the class that begins at i; 0 when it has no plain end. */
 static size_t class_end(struct str p, size_t i)
@@ -250,9 +251,10 @@ static size_t skip_other(struct str alt, size_t i)
 
     if (alt.p[i] == '(')
         return part_end(alt, i + (alt.p[i + 1] == '?' ? 3 : 1), false) + 1;
-    if (alt.p[i] == '{') { /* or a plain brace: then what is up to the next one is not used */
-        end = i + str_find_char(str_sub(alt, i, alt.n), '}');
-        return end < alt.n ? end + 1 : alt.n;
+    if (alt.p[i] == '{') { /* or a plain brace: it ends where no repetition could go on */
+        for (end = i + 1; end < alt.n && (ascii_is_digit(alt.p[end]) || alt.p[end] == ',');)
+            end++;
+        return end + (end < alt.n && alt.p[end] == '}');
     }
     return element_end(alt, i, &depth);
 }
@@ -264,6 +266,7 @@ static void read_runs(struct runs *r, struct str alt)
         if (end == 0) {
             end_run(r);
             end = skip_other(alt, i);
+            end = end > i ? end : alt.n;
         } else if (end < alt.n && is_quantifier(alt.p[end])) { /* it need not be there */
             end_run(r);
         } else {
@@ -339,4 +342,85 @@ size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITER
     read_runs(&r, pattern);
     buf_clear(&r.run);
     return r.n;
+}
+
+/* ---- ways to match ---- */
+
+struct ways {
+    struct arena *arena;
+    struct str *v;
+    size_t n;
+};
+
+/* The first group of alt that is not empty and has to match: what stands before, in and behind it.
+ */
+static bool find_group(struct str alt, struct str ret[3])
+{
+    for (size_t i = 0; i < alt.n;) {
+        size_t from = i + (i + 1 < alt.n && alt.p[i + 1] == '?' ? 3 : 1), end;
+        int depth = 0;
+
+        if (alt.p[i] != '(') {
+            i = element_end(alt, i, &depth);
+            continue;
+        }
+        end = part_end(alt, from, false);
+        if (end > from && (end + 1 == alt.n || !is_quantifier(alt.p[end + 1]))) {
+            ret[0] = str_sub(alt, 0, i);
+            ret[1] = str_sub(alt, from, end);
+            ret[2] = str_sub(alt, end + 1, alt.n);
+            return true;
+        }
+        i = end + 1;
+    }
+    return false;
+}
+
+/* Empty groups keep the three from being read as one. */
+static struct str between(struct arena *a, struct str before, struct str middle, struct str behind)
+{
+    const struct str parts[] = {before, STR("()"), middle, STR("()"), behind};
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        buf_add_str(&b, parts[i]);
+    return arena_str(a, buf_str(&b));
+}
+
+/* Each alternative of part[1], between the two others; so many groups more are opened. */
+static bool add_ways(struct ways *w, const struct str part[3], int groups)
+{
+    for (size_t i = 0, end = 0; i <= part[1].n; i = end + 1) {
+        struct str inner[3], way;
+
+        end = part_end(part[1], i, true);
+        way = between(w->arena, part[0], str_sub(part[1], i, end), part[2]);
+        if (groups > 0 && find_group(way, inner)) {
+            if (!add_ways(w, inner, groups - 1))
+                return false;
+        } else if (w->n == LITERAL_WAYS_MAX) {
+            return false;
+        } else {
+            w->v[w->n++] = way;
+        }
+    }
+    return true;
+}
+
+size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL_WAYS_MAX],
+                     bool *ret_any_case)
+{
+    bool any_case = str_starts(pattern, STR("(?i)"));
+    struct str part[3] = {STR_EMPTY, str_sub(pattern, any_case ? 4 : 0, pattern.n), STR_EMPTY};
+
+    *ret_any_case = any_case;
+    if (pattern.n >= KIB(2) || !understood(part[1]))
+        return 0;
+    for (int groups = GROUPS_OPENED_MAX; groups >= 0; groups--) {
+        struct ways w = {.arena = a, .v = ret};
+
+        if (add_ways(&w, part, groups))
+            return w.n;
+    }
+    return 0;
 }

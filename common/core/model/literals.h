@@ -12,6 +12,7 @@
 
 #define LITERALS_MAX 256
 #define LITERAL_RUN_MIN 2
+#define LITERAL_WAYS_MAX 16
 
 struct literal {
     struct str text; /* not empty; in the arena */
@@ -29,3 +30,8 @@ size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITER
 /* Runs all of which stand in whatever it matches: "web-" and ".example" of `.*web-\d+[.]example`.
  */
 size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
+/* Expressions without alternatives, for literals_needed: whatever the pattern matches has the runs
+ * of one of them. `.*(web|db)-1` has two. *ret_any_case: it begins with (?i), which they do not.
+ * Their number; 0: nothing is known. */
+size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL_WAYS_MAX],
+                     bool *ret_any_case);

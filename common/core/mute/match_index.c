@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/literals.h"
 #include "common/core/mute/match_buckets.h"
+#include "common/core/mute/triples.h"
 
 #include <assert.h>
 
@@ -23,15 +24,10 @@ struct match_name {
     UT_hash_handle hh;
 };
 
-/* A bit for each three bytes that follow each other in a text. */
-struct triples {
-    uint64_t bits[2];
-};
-
 struct unkeyed {
     struct match_entry *entry;
-    struct str name;       /* of a label, lent by the entry; … */
-    struct triples needed; /* … that cannot match without these */
+    struct str name;              /* of a label, lent by the entry; … */
+    struct triples_needed needed; /* … that cannot match without these */
 };
 
 struct match_index {
@@ -189,38 +185,22 @@ static struct match_key *keys_of(struct match_entry *e)
     return e->keys_n == 1 ? &e->key : e->keys;
 }
 
-static void add_triples(struct triples *t, struct str s)
-{
-    const unsigned char *p = (const unsigned char *)s.p;
-
-    for (size_t i = 0; i + 2 < s.n; i++) {
-        uint32_t bit = (uint32_t)(p[i] << 16 | p[i + 1] << 8 | p[i + 2]) * 2654435761U >> 25;
-
-        t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
-    }
-}
-
-/* Thousands of expressions fit in no cache, so that each takes a microsecond: most need not run. */
 static struct unkeyed unkeyed_of(struct match_entry *e, struct arena *scratch)
 {
     struct unkeyed best = {.entry = e, .name = STR_EMPTY};
-    size_t best_bytes = 0;
 
     for (size_t i = 0; i < e->matchers->n; i++) {
         const struct matcher *m = &e->matchers->v[i];
         struct unkeyed u = {.entry = e, .name = m->name};
-        struct str runs[LITERALS_MAX];
-        size_t n = m->op == MATCH_RE && m->name.n > 0 ? literals_needed(m->value, scratch, runs)
-                                                      : 0,
-               bytes = 0;
 
-        for (size_t k = 0; k < n; k++) {
-            add_triples(&u.needed, runs[k]);
-            bytes += runs[k].n;
-        }
-        if (bytes > best_bytes) {
+        if (m->op != MATCH_RE || m->name.n == 0)
+            continue;
+        u.needed = triples_needed_by(m->value, scratch);
+        if (triples_needed_least(&u.needed) > triples_needed_least(&best.needed)) {
+            triples_needed_clear(&best.needed);
             best = u;
-            best_bytes = bytes;
+        } else {
+            triples_needed_clear(&u.needed);
         }
     }
     return best;
@@ -259,6 +239,7 @@ static void forget_unkeyed(struct match_index *ix, const struct match_entry *e)
 
     while (ix->unkeyed.v[i].entry != e)
         i++;
+    triples_needed_clear(&ix->unkeyed.v[i].needed);
     ix->unkeyed.v[i] = ix->unkeyed.v[--ix->unkeyed.n];
 }
 
@@ -342,10 +323,9 @@ static void try_unkeyed(const struct match_index *ix, const struct search *s)
     VEC_EACH (&ix->unkeyed, const struct unkeyed, u) {
         if (u->name.n > 0 && !str_eq(u->name, name)) {
             name = u->name;
-            has = (struct triples){{0}};
-            add_triples(&has, labels_get(s->labels, name));
+            has = triples_of(labels_get(s->labels, name));
         }
-        if (((u->needed.bits[0] & ~has.bits[0]) | (u->needed.bits[1] & ~has.bits[1])) == 0)
+        if (triples_may_match(&u->needed, has))
             try_all(s, &u->entry, 1);
     }
 }
