@@ -112,7 +112,7 @@ static void note(struct alert *a, const struct alert_input *in, struct now now)
     /* a source in a hurry is compared with what it said a while ago, unless this is no such step */
     if (old != NULL &&
         (old->ends_s == ends_s || (moved_ms(old, in) > 0 && since_ms(old, now) < REPEAT_MIN_MS &&
-                                   moved_ms(old, in) <= REPEAT_MIN_MS + SLACK_MS)))
+                                   moved_ms(old, in) <= since_ms(old, now) + ENDS_NOW_MS)))
         said = *old;
     memmove(&a->said[1], &a->said[0], at * sizeof(said));
     a->said[0] = said;

@@ -301,21 +301,26 @@ static void an_end_that_was_moved_far_outlives_a_restart(void **state)
 /* A script that keeps its start. */
 static void the_second_end_of_a_quick_flap_is_one(void **state)
 {
-    static const char *const words[] = {
-        POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:02Z"),
-        POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:06Z")};
-    struct driver d;
+    static const char *const words[][4] = {
+        {POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:02Z"),
+         POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:06Z")},
+        {POST("Down", "a", "2026-01-01T00:00:10Z"), POST("Down", "a", "2026-01-01T00:00:02Z"),
+         POST("Down", "a", "2026-01-01T00:00:14Z"), POST("Down", "a", "2026-01-01T00:00:06Z")}};
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        edge_post(&d, words[i]);
-        assert_int_equal(strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") !=
-                             NULL,
-                         i % 2 == 0);
-        driver_advance(&d, 2 * MS_PER_S);
+    for (size_t k = 0; k < ARRAY_SIZE(words); k++) {
+        struct driver d;
+
+        edge_setup(&d, LONE_CONFIG, NULL);
+        for (size_t i = 0; i < ARRAY_SIZE(words[k]); i++) {
+            edge_post(&d, words[k][i]);
+            assert_int_equal(
+                strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") != NULL,
+                i % 2 == 0);
+            driver_advance(&d, 2 * MS_PER_S);
+        }
+        edge_teardown(&d);
     }
-    edge_teardown(&d);
 }
 
 int main(void)
