@@ -791,6 +791,27 @@ static void ends_pass_what_a_full_node_refuses(void **state)
     }
 }
 
+static void what_has_room_passes_a_burst_that_has_none(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    w.g[0].firing_max = 1000;
+    run(&w, 100);
+    assert_int_equal(post(&w, 0, 900, true), 200);
+    run(&w, MS_PER_S);
+    assert_int_equal(post(&w, 900, 300, true), 200);
+    run(&w, 3 * MS_PER_S);
+    assert_int_equal(post(&w, 1200, 1, true), 200);
+    run(&w, MS_PER_S);
+    assert_int_equal(fake_global_firing(&w.g[0]), 901);
+    assert_int_equal(post(&w, 0, 900, false), 200);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(fake_global_firing(&w.g[0]), 301);
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -824,6 +845,7 @@ int main(void)
         cmocka_unit_test(somebody_is_notified_that_the_holder_lacks_rows),
         cmocka_unit_test(a_crowded_node_gets_no_second_connection),
         cmocka_unit_test(ends_pass_what_a_full_node_refuses),
+        cmocka_unit_test(what_has_room_passes_a_burst_that_has_none),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
