@@ -126,6 +126,7 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     s->poll_request = 0;
     heap_remove(&g->streams.poll, &s->poll);
     g->counts.polls_answered++;
+    g->mirrors.step_bytes += bytes;
 }
 
 /* Streams whose polls wait for what has just become durable. */
@@ -157,8 +158,12 @@ static int by_number(const void *a, const void *b)
 
 static void answer_news(struct global *g, struct stream *s, struct out *out)
 {
-    if (s->poll_request != 0 && has_news(g, s))
+    if (s->poll_request == 0 || !has_news(g, s))
+        return;
+    if (g->mirrors.step_bytes < POLL_STEP_BYTES)
         answer_poll(g, s, out);
+    else if (s->poll.at_ms > g->now.mono_ms)
+        heap_set(&g->streams.poll, &s->poll, g->now.mono_ms);
 }
 
 /* Those of the sites only, unless it is for every edge. */
@@ -208,7 +213,8 @@ void mirrors_tick(struct global *g, struct out *out)
     struct heap_node *n;
 
     mirrors_follow_key(g, out);
-    while ((n = heap_first(&g->streams.poll)) != NULL && n->at_ms <= g->now.mono_ms)
+    while ((n = heap_first(&g->streams.poll)) != NULL && n->at_ms <= g->now.mono_ms &&
+           g->mirrors.step_bytes < POLL_STEP_BYTES)
         answer_poll(g, CONTAINER_OF(n, struct stream, poll), out);
 }
 

@@ -220,6 +220,7 @@ void mirrors_end_step(struct global *g, struct out *out)
     struct json_writer w = {.out = &b};
     struct mirrors *t = &g->mirrors;
 
+    t->step_bytes = 0;
     if (!t->counted_on)
         return;
     t->counted_on = false;

@@ -14,6 +14,9 @@
 #define POLL_HOLD_MS (25 * MS_PER_S)
 #define OWN_WAIT_MS (5 * MS_PER_S) /* for edges to bring back what we said before a restore */
 #define POLL_ANSWER_MAX MIB(1)     /* bytes of bodies in one answer; the next poll gets the rest */
+#define POLL_STEP_BYTES \
+    MIB(4) /* … and in the answers of one step; other polls wait for the next \
+            */
 
 /* Others' registers of one incident. */
 struct mirror_group {
@@ -63,6 +66,7 @@ struct mirrors {
     uint64_t ver;         /* the last one given */
     uint64_t sent_ver;    /* durable, polls were woken for it */
     bool counted_on;      /* in this step */
+    size_t step_bytes;    /* of the bodies that polls were answered with in it */
 };
 
 void mirrors_init(struct mirrors *t);

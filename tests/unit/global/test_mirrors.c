@@ -545,6 +545,41 @@ static void test_what_is_over_makes_room(void **state)
     world_clear(&w);
 }
 
+static size_t answered(const struct world *w, const uint64_t *ids, size_t n)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < n; i++)
+        count += world_status(w, ids[i]) == 200;
+    return count;
+}
+
+static void test_much_for_many_goes_in_several_steps(void **state)
+{
+    static char body[KIB(60)];
+    uint64_t ids[2 * POLL_STEP_BYTES / sizeof(body)];
+    struct world w;
+
+    (void)state;
+    world_init(&w);
+    for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
+        char site[16], uuid[STREAM_UUID_MAX + 1];
+
+        (void)snprintf(site, sizeof(site), "site%zu", i);
+        (void)snprintf(uuid, sizeof(uuid), "%08zx-1111-4111-8111-111111111111", i);
+        ids[i] = poll(&w, (struct peer){site, "e1"}, uuid, 1, 0);
+    }
+    (void)snprintf(body, sizeof(body), "{%*s}", (int)sizeof(body) - 3, "");
+    w.manual = true;
+    touch(&w, "i1", NULL, body);
+    world_commit(&w);
+    assert_in_range(answered(&w, ids, ARRAY_SIZE(ids)), 1, ARRAY_SIZE(ids) - 1);
+    world_run_to(&w, w.now.mono_ms + 1);
+    for (size_t i = 0; i < ARRAY_SIZE(ids); i++)
+        assert_answer(&w, ids[i], 200, "\"incident\":\"i1\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -565,6 +600,7 @@ int main(void)
         cmocka_unit_test(test_bad_journals),
         cmocka_unit_test(test_bound_of_mirrors),
         cmocka_unit_test(test_what_is_over_makes_room),
+        cmocka_unit_test(test_much_for_many_goes_in_several_steps),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
