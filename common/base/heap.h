@@ -24,6 +24,13 @@ void heap_remove(struct heap *h, struct heap_node *node); /* no-op when not in t
 struct heap_node *heap_first(const struct heap *h);       /* NULL when empty */
 int64_t heap_next_ms(const struct heap *h);               /* TIME_NEVER when empty */
 
+/* A node will be inserted soon: the one that it is compared with first is fetched meanwhile. */
+static inline void heap_expect(const struct heap *h)
+{
+    if (h->n > 0)
+        __builtin_prefetch(h->v[(h->n - 1) / 2]);
+}
+
 static inline bool heap_has(const struct heap_node *node)
 {
     return node->place != 0;

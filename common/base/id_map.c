@@ -47,6 +47,12 @@ void id_map_add(struct id_map *t, uint64_t id, uint64_t value)
     t->n++;
 }
 
+void id_map_expect(const struct id_map *t, uint64_t id)
+{
+    if (t->cap > 0)
+        __builtin_prefetch(&t->v[home_of(t, id)]);
+}
+
 struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id_slot *last)
 {
     size_t mask = t->cap - 1;

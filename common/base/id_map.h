@@ -19,6 +19,8 @@ void id_map_clear(struct id_map *t);
 void id_map_add(struct id_map *t, uint64_t id, uint64_t value);  /* value: not 0 */
 uint64_t id_map_find(const struct id_map *t, uint64_t id);       /* one of its values; 0: none */
 void id_map_drop(struct id_map *t, uint64_t id, uint64_t value); /* if it is there */
+void id_map_expect(const struct id_map *t,
+                   uint64_t id); /* a look-up soon will not miss the cache */
 
 /* The id's slot behind `last`, its first one for NULL; NULL: no more. Valid until a change. */
 struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id_slot *last);

@@ -133,8 +133,10 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
 {
     struct arena *scratch = arena_new(KIB(1)); /* most need no more */
     struct silence s;
-    int r = silence_row_parse(value, scratch, &s, err);
+    int r;
 
+    silence_set_expect(e->mute->silences, key);
+    r = silence_row_parse(value, scratch, &s, err);
     if (r == 0 && !str_eq(s.id, key))
         r = err_set(err, -EINVAL, "the key is not the silence's id");
     if (r == 0) {

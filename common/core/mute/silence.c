@@ -348,6 +348,12 @@ static bool stays(const struct silence *old, const struct silence *s)
            (old->updated_wall_us == s->updated_wall_us && silence_hash(old) >= silence_hash(s));
 }
 
+void silence_set_expect(const struct silence_set *set, struct str id)
+{
+    id_map_expect(&set->by_id, id_hash(id));
+    heap_expect(&set->wakes);
+}
+
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,
                                      struct now now, struct err *err)
 {

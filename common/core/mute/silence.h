@@ -99,6 +99,10 @@ enum silence_merge {
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,
                                      struct now now, struct err *err);
 
+/* That one will be merged next. Only for speed, when thousands are: while its row is read, what
+ * the merge looks at comes into the cache. */
+void silence_set_expect(const struct silence_set *set, struct str id);
+
 /* Follows the time; to be called before questions are asked at a new one (after a step back of the
  * clock above all: ended silences are not in the index). on_gone is told of each silence that is
  * forgotten, before it is. */
