@@ -7,6 +7,11 @@
 #define NOT_ASCII 0x808080
 #define LOWER_CASE 0x202020
 
+static void set_bit(struct triples *t, uint8_t bit)
+{
+    t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
+}
+
 /* ascii_only: the other case of other letters has other bytes. */
 static void add(struct triples *t, struct str s, bool ascii_only)
 {
@@ -14,10 +19,12 @@ static void add(struct triples *t, struct str s, bool ascii_only)
 
     for (size_t i = 0; i + 2 < s.n; i++) {
         uint32_t bytes = (uint32_t)(p[i] << 16 | p[i + 1] << 8 | p[i + 2]);
-        uint32_t bit = (bytes | LOWER_CASE) * 2654435761U >> 25;
+        uint32_t hash = (bytes | LOWER_CASE) * 2654435761U;
 
-        if (!ascii_only || (bytes & NOT_ASCII) == 0)
-            t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
+        if (ascii_only && (bytes & NOT_ASCII) != 0)
+            continue;
+        set_bit(t, (uint8_t)(hash >> 24));
+        set_bit(t, (uint8_t)(hash >> 16));
     }
 }
 
@@ -27,7 +34,7 @@ struct triples triples_of(struct str text)
 
     /* The long s and the Kelvin sign are cases of s and k. */
     if (str_contains(text, STR("\u017f")) || str_contains(text, STR("\u212a")))
-        return (struct triples){{UINT64_MAX, UINT64_MAX}};
+        return (struct triples){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     add(&t, text, false);
     return t;
 }
@@ -59,8 +66,10 @@ int triples_needed_least(const struct triples_needed *t)
     int least = 0;
 
     for (size_t i = 0; i < t->n; i++) {
-        int n = __builtin_popcountll(t->v[i].bits[0]) + __builtin_popcountll(t->v[i].bits[1]);
+        int n = 0;
 
+        for (size_t k = 0; k < ARRAY_SIZE(t->v[i].bits); k++)
+            n += __builtin_popcountll(t->v[i].bits[k]);
         least = i == 0 || n < least ? n : least;
     }
     return least;

@@ -5,8 +5,8 @@
 
 #include "common/base/arena.h"
 
-struct triples { /* a bit for each three bytes that follow each other, whatever their case */
-    uint64_t bits[2];
+struct triples { /* two bits for each three bytes that follow each other, whatever their case */
+    uint64_t bits[4];
 };
 
 struct triples_needed { /* all of one of them; zeroed: nothing */
@@ -23,7 +23,11 @@ int triples_needed_least(const struct triples_needed *t); /* bits: the more, the
 static inline bool triples_may_match(const struct triples_needed *t, struct triples has)
 {
     for (size_t i = 0; i < t->n; i++) {
-        if (((t->v[i].bits[0] & ~has.bits[0]) | (t->v[i].bits[1] & ~has.bits[1])) == 0)
+        uint64_t missing = 0;
+
+        for (size_t k = 0; k < ARRAY_SIZE(has.bits); k++)
+            missing |= t->v[i].bits[k] & ~has.bits[k];
+        if (missing == 0)
             return true;
     }
     return t->n == 0;
