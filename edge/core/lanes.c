@@ -229,13 +229,13 @@ static void set_boundary(struct uplink *u, struct uplink_node *n)
         return;
     if (n->boundary != 0)
         sent = n->window_to > n->boundary ? n->window_to : n->boundary;
-    late = n->boundary == 0 && n->falls_back;
+    late = n->boundary == 0 && n->was_down;
     if (late || is_much(u, sent)) {
         /* the backlog's next batch has what is new at its front, too */
         next = spool_first_from(u->spool, sent == n->cursor ? sent + n->rows_max + 1 : sent + 1);
         n->boundary = next != 0 && next <= top ? next - 1 : top;
     }
-    n->falls_back = false;
+    n->was_down = false;
 }
 
 /* Of much that waits the live lane takes only what is new, and what lies between when it is little.
@@ -521,8 +521,6 @@ static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
         channel_fail(u, c, now);
         if (d->retry_after_ms >= 0)
             channel_hold(c, clamp_i64(d->retry_after_ms, 0, UPLINK_HOLD_MS), now);
-        /* It may have room for less than that: what comes later need not wait behind it. */
-        n->falls_back |= str_eq_c(error, "too_many_members") && sent->rows > 1;
         ours = false;
     } else {
         channel_hold(c, UPLINK_HOLD_MS, now);

@@ -357,7 +357,7 @@ static void node_answered(struct uplink_node *n, struct now now, struct out *out
     if (!n->reachable) {
         OUT_LOG(out, LOG_INFO, "uplink", "global node answers", KV("node", n->name),
                 KV("silent_ms", now.mono_ms - n->last_answer_ms));
-        n->falls_back = now.mono_ms - n->last_answer_ms > UPLINK_BACKLOG_MS;
+        n->was_down = now.mono_ms - n->last_answer_ms > UPLINK_BACKLOG_MS;
         for (size_t k = 0; k < CHANNELS; k++) {
             struct channel *c = &n->channels[k];
 

@@ -85,7 +85,7 @@ struct uplink_node {
     int64_t clock_mono_ms;   /* when a heartbeat's answer told its clock; 0: never */
     int64_t clock_ahead_ms;  /* by so much that was ahead of this machine's */
     int64_t clock_corrected_ms; /* … and the time that the node goes by, of its machine's */
-    bool falls_back; /* what waits becomes backlog: it was away for UPLINK_BACKLOG_MS, or is full */
+    bool was_down; /* it came back after UPLINK_BACKLOG_MS: what waits becomes backlog */
     uint64_t cursor;
     uint64_t taken;         /* it has all rows up to here, if only in memory; 0: it does not say */
     int64_t stuck_since_ms; /* rows wait for it and it takes none; TIME_NEVER */

@@ -24,6 +24,7 @@ static void write_again(uint64_t fp, struct alert_row *row, void *arg)
 
     (void)fp;
     (void)arg;
+    row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms); /* as an edge */
     assert(alerts_restore(t, &row->in, row->firing, 1000, (struct now){0}, &a) == 0);
     alert_log_add_alert(&block, a, (struct now){0});
     assert(alert_log_read(&reader, buf_str(&block.bytes), assert_same, row, NULL) == 0);
