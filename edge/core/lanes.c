@@ -487,6 +487,16 @@ static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct 
            sent->high > n->ends.last;
 }
 
+/* The node may have room for fewer than these: they become backlog, so that what comes later need
+ * not wait behind them. */
+static void let_later_pass(const struct uplink *u, struct uplink_node *n, const struct channel *c,
+                           const struct channel *sent)
+{
+    if (c == &n->channels[CHANNEL_LIVE] && sent->rows > 1 && sent->epoch == spool_epoch(u->spool) &&
+        sent->high > later(n->cursor, n->boundary))
+        n->boundary = sent->high;
+}
+
 static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
                     const struct channel *sent, const struct engine_delivery *d,
                     struct json_object *o, struct now now, struct out *out)
@@ -521,6 +531,8 @@ static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
         channel_fail(u, c, now);
         if (d->retry_after_ms >= 0)
             channel_hold(c, clamp_i64(d->retry_after_ms, 0, UPLINK_HOLD_MS), now);
+        if (str_eq_c(error, "too_many_members"))
+            let_later_pass(u, n, c, sent);
         ours = false;
     } else {
         channel_hold(c, UPLINK_HOLD_MS, now);

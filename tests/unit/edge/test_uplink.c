@@ -806,9 +806,14 @@ static void what_has_room_passes_a_burst_that_has_none(void **state)
     assert_int_equal(post(&w, 1200, 1, true), 200);
     run(&w, MS_PER_S);
     assert_int_equal(fake_global_firing(&w.g[0]), 901);
+    assert_int_equal(post(&w, 1201, 200, true), 200);
+    run(&w, 3 * MS_PER_S);
+    assert_int_equal(post(&w, 1401, 1, true), 200);
+    run(&w, MS_PER_S);
+    assert_int_equal(fake_global_firing(&w.g[0]), 902);
     assert_int_equal(post(&w, 0, 900, false), 200);
     run(&w, MS_PER_MIN);
-    assert_int_equal(fake_global_firing(&w.g[0]), 301);
+    assert_int_equal(fake_global_firing(&w.g[0]), 502);
     teardown(&w);
 }
 
