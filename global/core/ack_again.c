@@ -40,7 +40,7 @@ static bool is_since_any(const struct incident *i, const struct ack *a)
     return false;
 }
 
-void ack_again_review(const struct global *g, struct incident *i)
+void ack_again_review(struct global *g, struct incident *i)
 {
     bool news = false;
 
@@ -51,6 +51,8 @@ void ack_again_review(const struct global *g, struct incident *i)
             continue;
         a->outlived = news = true;
     }
-    if (news)
-        i->reopened_mono_ms = g->now.mono_ms;
+    if (!news)
+        return;
+    i->reopened_mono_ms = g->now.mono_ms;
+    incident_changed(g, i);
 }

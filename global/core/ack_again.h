@@ -9,4 +9,4 @@
 /* The incident was over, and m has it go on. */
 void ack_again_reopened(struct incident *i, const struct member *m);
 /* An end is told late: was the incident over before all that fires? */
-void ack_again_review(const struct global *g, struct incident *i);
+void ack_again_review(struct global *g, struct incident *i);

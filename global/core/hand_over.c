@@ -20,8 +20,9 @@ static bool is_sending(const struct global *g)
 static bool is_unsent(const struct global *g)
 {
     const struct mirror *last = TAILQ_LAST(&g->mirrors.own, mirror_list);
+    const struct incidents *t = g->incidents;
 
-    return (g->incidents != NULL && !TAILQ_EMPTY(&g->incidents->dirty)) ||
+    return (t != NULL && (!TAILQ_EMPTY(&t->dirty) || heap_first(&t->paced) != NULL)) ||
            (last != NULL && last->pending);
 }
 

@@ -112,15 +112,46 @@ static void the_end_does_not_wait(void **state)
     world_clear(&w);
 }
 
-static void a_stop_tells_what_waits(void **state)
+/* Else its edges would page the incident by themselves. */
+static void a_stop_tells_the_site_that_has_just_joined(void **state)
 {
+    struct relay polls[SITES + 1] = {{0}};
     struct world w;
 
     (void)state;
     begin(&w, SITES);
     fire_at(&w, SITES, "warning");
+    for (size_t site = 0; site <= SITES; site++)
+        relay(&polls[site], &w, NULL, peer_of(site), sites[site].uuid);
     world_step(&w, &(struct engine_input){.kind = ENGINE_STOP});
-    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    advance(&w, 100);
+    assert_answer(&w, polls[SITES].request, 200, newest(&w)->id);
+    world_clear(&w);
+}
+
+static void the_end_of_an_ack_is_stored_with_its_cause(void **state)
+{
+    static const char again[] =
+        "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000},"
+        "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
+        "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":1700000010000,\"labels\":{"
+        "\"alertname\":\"A\",\"severity\":\"warning\",\"team\":\"plat\"}}";
+    struct world w;
+
+    (void)state;
+    begin(&w, SITES);
+    SAY(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
+    SAY(&w, fra_e2, UUID_B, .seq = 1, .severity = "warning");
+    for (size_t site = 0; site < SITES; site++)
+        SAY(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
+    grant(&w, fra_e1, UUID_A);
+    (void)act(&w, newest(&w), "ack", "");
+    (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, again, "");
+    (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 2, 3, again, "");
+    assert_true(newest(&w)->acks.v[0].outlived);
+    world_restart(&w);
+    assert_true(newest(&w)->acks.v[0].outlived);
     world_clear(&w);
 }
 
@@ -168,7 +199,8 @@ int main(void)
         cmocka_unit_test(a_higher_severity_is_paged_within_a_second),
         cmocka_unit_test(an_ack_does_not_wait),
         cmocka_unit_test(the_end_does_not_wait),
-        cmocka_unit_test(a_stop_tells_what_waits),
+        cmocka_unit_test(a_stop_tells_the_site_that_has_just_joined),
+        cmocka_unit_test(the_end_of_an_ack_is_stored_with_its_cause),
         cmocka_unit_test(a_crash_loses_nothing_that_waits),
         cmocka_unit_test(what_is_known_of_many_streams_is_found_in_any_order),
     };
