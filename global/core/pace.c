@@ -11,8 +11,7 @@ bool pace_applies(const struct incident *i)
 
 struct pace_turn pace_take_turn(struct global *g, struct incident *i)
 {
-    int64_t now = g->now.mono_ms,
-            wait_ms = (int64_t)(i->sites.n * i->sites.n) / SITES_SQUARED_A_MS;
+    int64_t now = g->now.mono_ms, wait_ms = (int64_t)(i->sites.n * i->sites.n) / SITES_SQUARED_A_MS;
     struct pace *p = &i->pace;
     bool at_once = p->urgent || g->stopping || !pace_applies(i);
     struct pace_turn turn = {.tell = at_once || now >= p->tell_mono_ms};

@@ -68,8 +68,10 @@ int triples_needed_least(const struct triples_needed *t)
     for (size_t i = 0; i < t->n; i++) {
         int n = 0;
 
-        for (size_t k = 0; k < ARRAY_SIZE(t->v[i].bits); k++)
-            n += __builtin_popcountll(t->v[i].bits[k]);
+        for (size_t k = 0; k < ARRAY_SIZE(t->v[i].bits); k++) {
+            for (uint64_t bits = t->v[i].bits[k]; bits != 0; bits &= bits - 1)
+                n++;
+        }
         least = i == 0 || n < least ? n : least;
     }
     return least;
