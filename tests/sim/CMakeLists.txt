@@ -1,5 +1,5 @@
 # The simulator: the cores that ship, and nothing of io.
-file(GLOB sim_sources CONFIGURE_DEPENDS *.c escalation/*.c)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.c checks/*.c workloads/*.c escalation/*.c)
 list(FILTER sim_sources EXCLUDE REGEX "/main\\.c$")
 add_library(sim_lib STATIC ${sim_sources})
 target_link_libraries(sim_lib PUBLIC edge_core global_core)
