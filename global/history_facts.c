@@ -1,9 +1,9 @@
 #include "global/history_facts.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/map.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "global/core/global_rows.h"
 
 #define INCIDENT_ID_N 24

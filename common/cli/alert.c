@@ -1,6 +1,6 @@
 /* tocsinctl alert: amtool's commands for alerts. */
 #include "common/base/ascii.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/am.h"
 #include "common/cli/label_hints.h"
 #include "common/cli/lists.h"

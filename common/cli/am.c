@@ -1,6 +1,6 @@
 #include "common/cli/am.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/http_file.h"
 #include "common/cli/settings.h"
 #include "common/daemon/version.h"

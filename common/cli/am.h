@@ -47,7 +47,7 @@ struct go_time am_time_of(struct json_object *o, const char *key);
 struct str am_text_of(struct json_object *o, const char *key); /* "" when there is none */
 
 /* Any value, in Go's manner of escaping. */
-struct json_writer; /* common/base/json.h */
+struct json_writer; /* common/base/json/json.h */
 void am_put_json(struct json_writer *w, struct json_object *v);
 
 /* The colour of a state's name. */

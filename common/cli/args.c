@@ -1,5 +1,5 @@
 /* Options and arguments of a command line, and what commands ask of them. */
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 #include "common/cli/cli.h"
 #include "common/cli/settings.h"
 

@@ -1,7 +1,7 @@
 /* What a backup is made of, and how it is opened again. */
 #include "common/cli/backup.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/work_folder.h"
 #include "common/io/bundle.h"
 #include "common/io/clock.h"

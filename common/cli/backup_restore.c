@@ -3,7 +3,7 @@
  * raises its epoch, and has the others tell it what it does not know (docs/formats/store.md). */
 #include "common/cli/backup.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/work_folder.h"
 #include "common/io/clock.h"
 #include "common/io/files.h"

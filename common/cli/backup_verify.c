@@ -2,8 +2,8 @@
  * compares what that shows with what the store has. */
 #include "common/cli/backup.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/aside.h"
 #include "common/cli/work_folder.h"
 #include "common/io/clock.h"

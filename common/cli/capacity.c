@@ -1,8 +1,8 @@
 /* tocsinctl capacity: reads a planner's load, prints what each daemon needs for it. */
 #include "common/cli/capacity.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/table.h"
 
 #include <errno.h>

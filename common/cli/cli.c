@@ -1,6 +1,6 @@
 #include "common/cli/cli.h"
 
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 #include "common/cli/settings.h"
 #include "common/cli/table.h"
 #include "common/daemon/version.h"

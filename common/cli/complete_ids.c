@@ -1,5 +1,5 @@
 /* Completion of ids: the server is asked for them, quickly and without a word when it fails. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/am.h"
 #include "common/cli/cli.h"
 #include "common/io/clock.h"

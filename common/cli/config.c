@@ -5,7 +5,7 @@
 #include "common/cli/routes.h"
 #include "common/cli/tabbed.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "common/cli/config_kind.h"
 
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 #include "common/core/config/am_config.h"
 #include "common/io/transport_tls.h"
 #include "common/io/web_file.h"

@@ -1,5 +1,5 @@
 /* tocsinctl duplicates: who was notified twice of the same, and why. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/cli/history.h"

@@ -1,5 +1,5 @@
 /* tocsinctl explain: why somebody was notified of an alert or paged for it, or why nobody was. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/explain_story.h"
 #include "common/cli/history_text.h"

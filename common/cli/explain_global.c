@@ -1,6 +1,6 @@
 /* The current state of the global tier, which no history records: silences and heartbeats. */
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/explain_story.h"
 #include "common/cli/history_text.h"

@@ -1,8 +1,8 @@
 /* Who was notified of an alert by the edges of its site, or why nobody was. */
 #include "common/cli/explain_story.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/history_text.h"
 #include "common/cli/label_hints.h"

@@ -1,8 +1,8 @@
 /* Whom the global tier has paged for an alert's incident, or why it has paged nobody (any more). */
 #include "common/cli/explain_story.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/history_text.h"
 

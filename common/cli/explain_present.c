@@ -1,7 +1,7 @@
 /* What fires now, as the edge's API has it, in the words of a history. */
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/explain_story.h"
 
 #define TAKEN_MAX 100 /* alerts: more than explain tells of */

@@ -1,6 +1,6 @@
 #include "common/cli/explain_story.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"

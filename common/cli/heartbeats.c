@@ -1,5 +1,5 @@
 /* tocsinctl heartbeats: what an edge, or the global tier, waits to hear of. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/am.h"
 #include "common/cli/lists.h"
 #include "common/cli/objects.h"

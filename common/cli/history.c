@@ -1,8 +1,8 @@
 /* tocsinctl history: what happened to alerts, as an edge remembers it. */
 #include "common/cli/history.h"
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/am.h"
 #include "common/cli/history_text.h"
 #include "common/cli/lists.h"

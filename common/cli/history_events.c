@@ -1,8 +1,8 @@
 #include "common/cli/history_events.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/history.h"
 #include "common/cli/history_text.h"

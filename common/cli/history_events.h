@@ -4,7 +4,7 @@
 
 #include "common/cli/am.h"
 
-struct json_writer; /* common/base/json.h */
+struct json_writer; /* common/base/json/json.h */
 
 struct history_event {
     bool page; /* of an incident, which stands for its alerts */

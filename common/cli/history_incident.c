@@ -1,6 +1,6 @@
 #include "common/cli/history_incident.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 
 #define SHORT_ID_N 8
 

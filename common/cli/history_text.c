@@ -1,6 +1,6 @@
 #include "common/cli/history_text.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/history_incident.h"
 #include "common/core/model/labels_json.h"
 

@@ -1,8 +1,8 @@
 #include "common/cli/http.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/settings.h"
 #include "common/io/clock.h"
 #include "common/io/files.h"

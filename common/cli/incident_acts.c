@@ -1,7 +1,7 @@
 /* tocsinctl incidents ack, resolve, note …: what one does about incidents that are named, or about
  * all that match. */
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/incidents.h"
 #include "common/cli/objects.h"
 

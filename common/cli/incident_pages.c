@@ -1,7 +1,7 @@
 /* tocsinctl incidents pages: who was paged for what, and who took it, over all incidents. */
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/lists.h"
 #include "common/cli/objects.h"
 #include "common/io/clock.h"

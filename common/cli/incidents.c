@@ -1,7 +1,7 @@
 /* tocsinctl incidents: what is wrong. What one does about it: incident_acts.c. */
 #include "common/cli/incidents.h"
 #include "common/base/ascii.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/objects.h"
 
 #include <stdio.h>

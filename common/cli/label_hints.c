@@ -1,7 +1,7 @@
 #include "common/cli/label_hints.h"
 
-#include "common/base/near.h"
-#include "common/base/odd_chars.h"
+#include "common/base/text/confusables.h"
+#include "common/base/text/typo.h"
 #include "common/cli/routes.h"
 #include "common/core/model/label_doubt.h"
 #include "common/core/model/literals.h"

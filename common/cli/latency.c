@@ -1,8 +1,8 @@
 /* tocsinctl latency: from the time at which Prometheus saw an alert begin to the notification, by
  * stage. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/map.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/history.h"
 #include "common/cli/history_events.h"

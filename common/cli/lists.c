@@ -1,6 +1,6 @@
 #include "common/cli/lists.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* tocsinctl maintenance: planned work, announced at the global tier. */
 #include "common/base/ascii.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/matcher_args.h"
 #include "common/cli/objects.h"
 #include "common/cli/silences.h"

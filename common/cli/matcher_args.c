@@ -1,6 +1,6 @@
 #include "common/cli/matcher_args.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/time_args.h"
 #include "common/core/model/matcher_meant.h"

@@ -1,10 +1,10 @@
 /* tocsinctl pki: a private CA for those who have none. The work is done by common/io/pki. */
-#include "common/io/pki.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/cli.h"
 #include "common/cli/pki_renew.h"
 #include "common/cli/table.h"
 #include "common/cli/time_args.h"
+#include "common/io/pki.h"
 
 #include <errno.h>
 #include <stdio.h>

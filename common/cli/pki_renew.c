@@ -4,7 +4,7 @@
 #include "common/cli/pki_renew.h"
 
 #include "common/base/buf.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/io/files.h"
 #include "common/io/pki.h"
 

@@ -1,5 +1,5 @@
 /* tocsinctl receivers test: what a receiver would be sent, and whether it takes it. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/cli.h"
 #include "common/cli/matcher_args.h"

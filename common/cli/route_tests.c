@@ -1,6 +1,6 @@
 #include "common/cli/route_tests.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/time_args.h"
 

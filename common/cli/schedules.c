@@ -1,6 +1,6 @@
 /* tocsinctl oncall, schedule: who is on call, and who takes over. */
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/objects.h"
 #include "common/cli/time_args.h"
 #include "common/io/clock.h"

@@ -1,7 +1,7 @@
 #include "common/cli/settings.h"
 
 #include "common/base/vec.h"
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 #include "common/io/files.h"
 
 #define SETTINGS_BYTES_MAX MIB(1)

@@ -1,6 +1,6 @@
 /* tocsinctl silence: amtool's commands for silences. */
 #include "common/base/ascii.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/label_hints.h"
 #include "common/cli/matcher_args.h"
 #include "common/cli/silences.h"

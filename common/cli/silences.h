@@ -1,7 +1,7 @@
 /* What the silence commands share: tables, bodies, posting. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/am.h"
 #include "common/core/model/matcher.h"
 

@@ -2,7 +2,7 @@
  * an earlier run, says 404; that is as good, unless all do. */
 #include "common/cli/site_retire.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/cli/objects.h"
 #include "common/core/model/identity.h"
 

@@ -1,5 +1,5 @@
 /* tocsinctl sites and teams: what the global tier knows of both. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/cli/objects.h"
 #include "common/cli/site_retire.h"
 

@@ -1,6 +1,6 @@
 #include "common/cli/template_data.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/model/labels.h"
 #include "common/core/template/data.h"
 

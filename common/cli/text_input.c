@@ -1,6 +1,6 @@
 #include "common/cli/text_input.h"
 
-#include "common/base/text_file.h"
+#include "common/base/text/text_file.h"
 #include "common/cli/cli.h"
 #include "common/io/files.h"
 

@@ -1,6 +1,6 @@
 #include "common/cli/time_args.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/io/zoneinfo.h"
 #include "global/core/zones.h"
 

@@ -1,6 +1,6 @@
 #include "common/cli/witnesses.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/routes.h"
 

@@ -1,6 +1,6 @@
 #include "common/core/engine.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 
 #include <assert.h>

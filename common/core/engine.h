@@ -12,9 +12,9 @@
 #pragma once
 
 #include "common/base/arena.h"
-#include "common/base/log.h"
+#include "common/base/log/log.h"
 #include "common/base/now.h"
-#include "common/base/row.h"
+#include "common/base/store_row.h"
 #include "common/core/gossip/gossip.h"
 #include "common/core/ledger.h"
 #include "common/core/model/identity.h"

@@ -1,7 +1,7 @@
 #include "common/core/monitors.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/gossip/pb.h"
 #include "common/core/metrics/metrics.h"

@@ -1,7 +1,7 @@
 /* What of an engine's output goes into the history, and requests for it. */
 #include "common/daemon/history_notes.h"
 #include "common/base/hash.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/api/http.h"
 #include "common/daemon/daemon_internal.h"
 

@@ -1,6 +1,6 @@
 #include "common/daemon/loads.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/daemon/daemon_internal.h"
 #include "common/io/transport.h"
 

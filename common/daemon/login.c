@@ -1,7 +1,7 @@
 #include "common/daemon/login.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/daemon/daemon_internal.h"
 
 /* Whom a certificate names: its URI SAN's last part, or its common name. Machines have certificates

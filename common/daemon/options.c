@@ -1,7 +1,7 @@
 #include "common/daemon/options.h"
 
-#include "common/base/float_text.h"
-#include "common/base/time_text.h"
+#include "common/base/text/float_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/daemon/version.h"
 

@@ -3,7 +3,7 @@
  * token and connections outlive a reload. One that nobody refers to is kept for a while. */
 #pragma once
 
-#include "common/base/redactor.h"
+#include "common/base/log/redactor.h"
 #include "common/io/client.h"
 #include "common/io/client_transport.h"
 

@@ -1,7 +1,7 @@
 #include "common/io/config_visit.h"
 
-#include "common/base/float_text.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
+#include "common/base/text/float_text.h"
 
 #include <math.h>
 

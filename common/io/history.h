@@ -6,7 +6,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/model/matcher.h"
 #include "common/io/loop.h"
 

@@ -1,6 +1,6 @@
 #include "common/io/history_lines.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/mute/silence_row.h"
 
 static void put_text(struct json_object *o, const char *key, struct str text)

@@ -1,4 +1,4 @@
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/io/http_conn.h"
 
 #include <assert.h>

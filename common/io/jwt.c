@@ -1,7 +1,7 @@
 #include "common/io/jwt.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/io/clock.h"
 

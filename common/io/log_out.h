@@ -7,7 +7,7 @@
  *     log_warn("database set aside", KV("file", path), KV("reason", reason)); */
 #pragma once
 
-#include "common/base/log.h"
+#include "common/base/log/log.h"
 
 #define LOG_OUT_BUFFER_MAX KIB(256)
 #define LOG_OUT_LINE_MAX KIB(16) /* a longer record is cut short */

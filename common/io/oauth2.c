@@ -1,6 +1,6 @@
 #include "common/io/oauth2.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/io/client_check.h"
 #include "common/io/client_profile.h"
 #include "common/io/config_visit.h"

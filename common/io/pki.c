@@ -1,6 +1,6 @@
 #include "common/io/pki.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/io/files.h"
 #include "common/io/pki_x509.h"

@@ -1,7 +1,7 @@
 /* The recipients of a mail that its server would not take, and how the caller is told of them. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/io/smtp_text.h"
 
 struct smtp_refusals { /* not to be moved once it has some */

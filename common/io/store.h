@@ -48,7 +48,7 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "common/base/row.h"
+#include "common/base/store_row.h"
 
 struct store;
 

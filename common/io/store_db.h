@@ -7,7 +7,7 @@
 
 #include "common/base/err.h"
 #include "common/base/id_map.h"
-#include "common/base/row.h"
+#include "common/base/store_row.h"
 #include "common/io/store_gather.h"
 #include "common/io/store_hwm.h"
 

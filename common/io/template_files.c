@@ -1,6 +1,6 @@
 #include "common/io/template_files.h"
 
-#include "common/base/text_file.h"
+#include "common/base/text/text_file.h"
 #include "common/base/vec.h"
 #include "common/io/files.h"
 

@@ -1,7 +1,7 @@
 #include "common/io/zoneinfo.h"
 
 #include "common/base/map.h"
-#include "common/base/tzif.h"
+#include "common/base/text/tzif.h"
 #include "common/io/files.h"
 #include "common/io/zoneinfo_zip.h"
 

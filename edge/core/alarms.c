@@ -1,6 +1,6 @@
 #include "edge/core/alarms.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/uplink.h"
 

@@ -1,6 +1,6 @@
 #include "edge/core/alert_row.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 #include "common/core/model/labels_json.h"
 

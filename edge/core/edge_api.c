@@ -2,7 +2,7 @@
 #include "edge/core/edge_monitors.h"
 #include "edge/core/uplink.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_reading.h"
 #include "common/core/api/cors.h"
 #include "common/core/model/act_link.h"

@@ -1,7 +1,7 @@
 /* What the site's edges tell each other of the steps that they take while they stand by:
  * docs/formats/gossip.md. Records are registers, so the order in which they come does not matter,
  * and to say one twice does no harm: a packet may be lost, so each is. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/gossip/parts.h"
 #include "edge/core/duty.h"
 #include "edge/core/edge_internal.h"

@@ -1,6 +1,6 @@
 #include "edge/core/edge_import.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/gossip/import.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/edge_internal.h"

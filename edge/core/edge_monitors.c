@@ -1,6 +1,6 @@
 #include "edge/core/edge_monitors.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/gossip/parts.h"
 #include "edge/core/alarms.h"
 #include "edge/core/edge_internal.h"

@@ -2,7 +2,7 @@
  * are restored in this order. Numbers are never reused. */
 #pragma once
 
-#include "common/base/row.h"
+#include "common/base/store_row.h"
 
 enum edge_row_kind {
     EDGE_ROW_NFLOG = 1, /* notification log entries */

@@ -1,7 +1,7 @@
 /* Reports senders whose clock may be wrong. Nothing here changes an alert. */
 #include "edge/core/edge_internal.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_reading.h"
 #include "common/core/metrics/metrics.h"
 

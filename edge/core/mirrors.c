@@ -1,6 +1,6 @@
 #include "edge/core/mirrors.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/base/vec.h"

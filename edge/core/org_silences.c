@@ -1,6 +1,6 @@
 #include "edge/core/org_silences.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/mute/silence_plain.h"
 #include "common/core/mute/silence_row.h"
 #include "edge/core/edge_internal.h"

@@ -1,6 +1,6 @@
 #include "edge/core/spool_internal.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "edge/core/edge_rows.h"
 

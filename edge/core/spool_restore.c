@@ -1,7 +1,7 @@
 /* The spool as a start finds it in the store. */
 #include "edge/core/spool_internal.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/epoch_step.h"

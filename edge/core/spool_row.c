@@ -1,8 +1,8 @@
 /* Rows of the spool as text: the same is stored and sent. */
 #include "edge/core/spool_internal.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "edge/core/edge_rows.h"
 
 #include <assert.h>

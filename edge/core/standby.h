@@ -11,7 +11,7 @@
 #pragma once
 
 #include "common/base/heap.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json_view.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/model/standby_id.h"

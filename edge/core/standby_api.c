@@ -1,7 +1,7 @@
 /* /api/v1/incidents, as at the global tier: what the site's edges escalate while they stand by, and
  * acknowledgements of it. */
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/api/cors.h"
 #include "common/core/api/http.h"

@@ -1,7 +1,7 @@
 /* What a global node had paged before the cut, and when its next step would be due. An edge that
  * was restarted since may know nothing of that, and would page at once: the others tell it. That
  * holds up alerts by name, and none for longer than the step's delay. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "edge/core/standby.h"
 
 #include <stdlib.h>

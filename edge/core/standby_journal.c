@@ -1,6 +1,6 @@
 /* What the site's edges did while they stood by goes up before a global node is granted the duty:
  * it then pages nobody too soon. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "edge/core/standby.h"
 
 #define JOURNAL_MAX 500      /* records in one request */

@@ -3,7 +3,7 @@
  * alone, which sign with it what they tell each other while they stand by: else whoever reaches the
  * cluster's port could acknowledge. And their reopen_window (common/core/model/reopen.h). */
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "edge/core/edge_rows.h"
 #include "edge/core/standby.h"
 

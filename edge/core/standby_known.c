@@ -1,7 +1,7 @@
 /* What the global nodes have done about the site's incidents, by the mirrors that the edge carries
  * (docs/formats/federation.md): whether people have acknowledged them, and when the next step is
  * due. Read once, when the edge begins to stand by: from then on no mirror comes. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "edge/core/duty.h"
 #include "edge/core/edge_internal.h"

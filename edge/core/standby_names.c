@@ -1,6 +1,6 @@
 /* Alerts of which the site's edges tell each other that somebody knows of them. One that was down
  * hears of an alert when its source repeats it, and cannot tell how long it has fired. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
 #include "edge/core/standby.h"

@@ -1,6 +1,6 @@
 /* What people note of an incident at an edge that stands by. A note never changes: of two lists of
  * an incident both count. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "edge/core/standby.h"
 

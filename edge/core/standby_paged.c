@@ -1,7 +1,7 @@
 /* Whom this edge has paged of an incident, and when: for whoever looks a page up, at this edge and
  * later at the global nodes. The other edges are not told: they page by the record alone, which is
  * to fit into one packet. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/message.h"
 #include "edge/core/standby_told.h"

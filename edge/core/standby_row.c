@@ -1,5 +1,5 @@
 /* What an edge has done for an incident while it stood by, as text. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "edge/core/edge_rows.h"
 #include "edge/core/standby.h"
 #include "edge/core/standby_told.h"

@@ -1,6 +1,6 @@
 #include "edge/core/standby_told_internal.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 

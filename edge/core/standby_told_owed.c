@@ -3,7 +3,7 @@
 #include "edge/core/standby_told_internal.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "edge/core/uplink.h"
 
 #define LOOK_MS (5 * MS_PER_S)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/rand.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_v2.h"

@@ -1,6 +1,6 @@
 #include "global/core/acts.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/cut_off.h"

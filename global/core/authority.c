@@ -1,6 +1,6 @@
 #include "global/core/authority.h"
 
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 #include "global/core/global_load.h"
 
 #include <stdlib.h>

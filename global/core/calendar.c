@@ -1,7 +1,7 @@
 #include "global/core/calendar.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/api/http.h"
 #include "common/core/template/gotime.h"
 #include "global/core/global_internal.h"

@@ -1,6 +1,6 @@
 #include "global/core/clocks.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/global_internal.h"

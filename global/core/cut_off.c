@@ -1,6 +1,6 @@
 #include "global/core/cut_off.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/duty.h"
 #include "global/core/global_peers.h"
 

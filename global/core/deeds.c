@@ -1,6 +1,6 @@
 #include "global/core/deeds.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/incident.h"

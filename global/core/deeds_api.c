@@ -1,5 +1,5 @@
 /* Requests for deeds, and their answers: 200 once the node that pages has it, too. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/acts.h"
 #include "global/core/authority.h"

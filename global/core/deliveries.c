@@ -1,7 +1,7 @@
 #include "global/core/deliveries.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/twilio.h"
 #include "global/core/pages.h"

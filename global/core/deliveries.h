@@ -10,8 +10,8 @@
  * off call. It then cannot make up for a later page that fails. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 
 #define DELIVERIES_MAX 128 /* per incident; the oldest record is dropped first */
 

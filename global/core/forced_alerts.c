@@ -1,6 +1,6 @@
 #include "global/core/forced_alerts.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/incident.h"

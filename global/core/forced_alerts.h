@@ -5,8 +5,8 @@
  * identified by their site, labels and startsAt. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 
 #define FORCED_ALERTS_MAX 500 /* per incident; further alerts page again after a restore */
 

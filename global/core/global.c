@@ -1,6 +1,6 @@
 #include "global/core/global.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/secret_files.h"
 #include "global/core/digests.h"

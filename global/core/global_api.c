@@ -2,7 +2,7 @@
  * docs/formats/global-api.md. */
 #include "global/core/api.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_v2.h"
 #include "common/core/api/http.h"

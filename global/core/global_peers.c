@@ -1,6 +1,6 @@
 #include "global/core/global_peers.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/duty.h"
 #include "global/core/global_internal.h"

@@ -3,7 +3,7 @@
  * are never reused. */
 #pragma once
 
-#include "common/base/row.h"
+#include "common/base/store_row.h"
 
 enum global_row {
     GLOBAL_ROW_META = 1,      /* this node's own counters */

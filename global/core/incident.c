@@ -6,7 +6,7 @@
 #include "global/core/owner.h"
 #include "global/core/pages.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "global/core/sites.h"
 

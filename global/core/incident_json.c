@@ -1,6 +1,6 @@
 #include "global/core/incident_json.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/paged.h"

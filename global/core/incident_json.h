@@ -2,8 +2,8 @@
  * of it (docs/formats/federation.md). */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "global/core/incident.h"
 
 /* What a body leaves out to stay within its bound, step by step: the timeline then goes

@@ -1,8 +1,8 @@
 /* Incidents on disk: GLOBAL_ROW_INCIDENT (key: id); docs/formats/global-store.md. */
 #include "global/core/incident.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "global/core/former.h"
 #include "global/core/global_rows.h"

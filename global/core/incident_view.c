@@ -1,6 +1,6 @@
 #include "global/core/incident_view.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "global/core/escalate.h"
 #include "global/core/incident_json.h"

@@ -1,6 +1,6 @@
 #include "global/core/ingest.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "global/core/global_internal.h"
 #include "global/core/member_row.h"
 #include "global/core/wire.h"

@@ -3,7 +3,7 @@
  * follows the last commit. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/queue.h"
 #include "common/core/engine.h"
 

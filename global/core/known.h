@@ -3,8 +3,8 @@
  * whoever gave it had before them. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "global/core/streams.h"
 
 #define KNOWN_STREAMS_MAX 8192

@@ -1,6 +1,6 @@
 #include "global/core/many.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/api/misnamed.h"
 #include "common/core/model/matcher.h"
 #include "global/core/incident.h"

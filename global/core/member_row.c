@@ -1,6 +1,6 @@
 #include "global/core/member_row.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 
 #include <errno.h>
 

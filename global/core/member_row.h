@@ -3,8 +3,8 @@
  * missing: an edge takes what Alertmanager takes, and a long annotation must not lose a page. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "global/core/members.h"
 
 struct member_row_limits {

@@ -1,7 +1,7 @@
 #include "global/core/mirror_codec.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "global/core/global_internal.h"
 

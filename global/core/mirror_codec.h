@@ -1,8 +1,8 @@
 /* A mirror on the wire and in the store: the same JSON fields, and its MAC. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "global/core/mirrors.h"
 
 struct mirror_wire { /* lent by the JSON */

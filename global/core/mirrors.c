@@ -1,7 +1,7 @@
 #include "global/core/mirrors.h"
 
 #include "common/base/bytes.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/epoch_step.h"
 #include "global/core/duty.h"
 #include "global/core/global_internal.h"

@@ -1,6 +1,6 @@
 #include "global/core/open_page.h"
 
-#include "common/base/seal.h"
+#include "common/base/aead.h"
 #include "common/base/vec.h"
 #include "global/core/targets.h"
 

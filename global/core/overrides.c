@@ -1,7 +1,7 @@
 #include "global/core/overrides.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/global_internal.h"
 #include "global/core/shift_changes.h"

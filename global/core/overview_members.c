@@ -1,7 +1,7 @@
 #include "global/core/overview_members.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/api/overview.h"
 #include "common/core/api/polls.h"
 #include "global/core/global_internal.h"

@@ -1,7 +1,7 @@
 #include "global/core/page_notice.h"
 
 #include "common/base/hash.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/notice.h"
 #include "common/core/model/reopen.h"

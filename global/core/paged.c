@@ -1,6 +1,6 @@
 #include "global/core/paged.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/notice.h"
 #include "common/core/integrations/page_address.h"

@@ -12,7 +12,7 @@
  * travels with the incident's row and mirror. */
 #pragma once
 
-#include "common/base/json_view.h"
+#include "common/base/json/json_view.h"
 #include "common/core/notify/attempt.h"
 #include "global/core/incident.h"
 

@@ -1,7 +1,7 @@
 #include "global/core/pagerduty_acks.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/integration.h"
 #include "global/core/global_internal.h"

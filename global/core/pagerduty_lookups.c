@@ -1,6 +1,6 @@
 #include "global/core/pagerduty_lookups.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/global_rows.h"
 

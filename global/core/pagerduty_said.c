@@ -1,8 +1,8 @@
 #include "global/core/pagerduty_said.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 
 static struct json_object *object_in(struct json_object *o, const char *name)
 {

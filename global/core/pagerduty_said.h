@@ -1,7 +1,7 @@
 /* What a webhook of PagerDuty (version 3) says that has been done to an incident there. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/incident.h"
 
 #define PAGERDUTY_ID_MAX 64

@@ -1,5 +1,5 @@
 /* `users` and `schedules`. */
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 #include "global/core/global_load.h"
 #include "global/core/zones.h"
 

@@ -1,7 +1,7 @@
 #include "global/core/phone_news.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "global/core/global_internal.h"
 
 static const struct json_field fields[] = {

@@ -1,7 +1,7 @@
 #include "global/core/phone_opt_outs.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/integrations/twilio.h"
 #include "global/core/contacts.h"
 #include "global/core/pages.h"

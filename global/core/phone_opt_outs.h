@@ -7,7 +7,7 @@
  * changes. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #define OPT_OUTS_MAX 128 /* a phone that has replied START makes room for a new entry */
 

@@ -1,6 +1,6 @@
 #include "global/core/recovered.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/notice.h"
 #include "global/core/incident_json.h"

@@ -5,7 +5,7 @@
  * incident is acknowledged. It is answered permanently when one of them acknowledges. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/incident.h"
 
 #define RESPONDER_REASON "responder:"

@@ -1,7 +1,7 @@
 #include "global/core/schedules_api.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/core/api/http.h"
 #include "common/core/api/misnamed.h"
 #include "global/core/acts.h"

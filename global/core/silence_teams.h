@@ -6,7 +6,7 @@
  * all teams has no record. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
 #include "global/core/global_config.h"
 

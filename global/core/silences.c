@@ -1,7 +1,7 @@
 #include "global/core/silences.h"
 
 #include "common/base/hash.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/incident.h"

@@ -4,7 +4,7 @@
  * silences is paged by nobody while it lasts (member_suppressed, incident_suppressed). */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/engine.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence.h"

@@ -2,7 +2,7 @@
  * (silence_scope.h), and the ids of those that said so before and are to end. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
 #include "global/core/global_config.h"
 

@@ -1,6 +1,6 @@
 #include "global/core/sites.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/global_internal.h"
 #include "global/core/global_rows.h"
 #include "global/core/unreachable.h"

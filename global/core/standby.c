@@ -1,6 +1,6 @@
 #include "global/core/standby.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/escalate.h"

@@ -5,7 +5,7 @@
  * "Journal"). It is kept in memory only: to a node that starts anew they bring it again. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/core/model/identity.h"
 #include "common/core/model/standby_id.h"

@@ -1,5 +1,5 @@
 /* What a site's edges did while they reached no global node, as they bring it. */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/global_internal.h"
 #include "global/core/members.h"

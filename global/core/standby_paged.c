@@ -1,6 +1,6 @@
 /* The pages of a site's edges, as their journals bring them (standby_told.c tells them to people).
  */
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/global_internal.h"
 #include "global/core/standby.h"

@@ -1,6 +1,6 @@
 #include "global/core/streams.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "global/core/global_internal.h"
 #include "global/core/global_rows.h"
 #include "global/core/sites.h"

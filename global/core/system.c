@@ -1,6 +1,6 @@
 /* What becomes a system incident: a silent site or node, a wrong clock, a missing heartbeat, a full
  * table, a certificate of this node that ends, or an hour for which nobody is on call. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "global/core/api.h"
 #include "global/core/escalate.h"
 #include "global/core/global_monitors.h"

@@ -2,8 +2,8 @@
  * step, and who has been notified. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "global/core/incident.h"
 
 /* Behind a reason, with a number: by their own rules the person hears of it there once more. */

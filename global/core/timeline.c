@@ -1,7 +1,7 @@
 #include "global/core/timeline.h"
 
-#include "common/base/json_fields.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "global/core/global_rows.h"
 #include "global/core/incident.h"

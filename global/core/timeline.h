@@ -4,8 +4,8 @@
 #pragma once
 
 #include "common/base/arena.h"
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 
 #define TIMELINE_MAX 400 /* entries kept of each node, and shown; old ones make room */
 #define TIMELINE_TEXT_MAX 1024

@@ -3,7 +3,7 @@
  * own, now and then (docs/formats/federation.md). */
 #include "global/core/timeline.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/former.h"
 #include "global/core/incident.h"

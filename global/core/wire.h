@@ -1,7 +1,7 @@
 /* What the federation handlers share: requests in, answers out. */
 #pragma once
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/engine.h"
 
 struct global;

@@ -1,7 +1,7 @@
 #include "global/core/zones.h"
 
 #include "common/base/ascii.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/template/gotime.h"
 
 #define ZONE_REACH_MS (26 * MS_PER_H) /* no clock is further from UTC */

@@ -1,7 +1,7 @@
 #include "global/io/history_copy.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/io/clock.h"
 #include "common/io/file_mark.h"
 #include "common/io/files.h"

@@ -1,6 +1,6 @@
 #include "tests/bench/hierarchy.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "global/core/global_config.h"
 #include "global/core/global_internal.h"

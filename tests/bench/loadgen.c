@@ -3,7 +3,7 @@
  * starts. See usage() for the modes. */
 #include "tests/bench/http.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <errno.h>
 #include <fcntl.h>

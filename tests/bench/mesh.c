@@ -3,7 +3,7 @@
  * stdout. See usage(). */
 #include "tests/bench/http.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <errno.h>
 #include <getopt.h>

@@ -3,7 +3,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 #include "common/io/zoneinfo.h"

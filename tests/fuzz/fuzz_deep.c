@@ -1,6 +1,6 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/integrations/message.h"
 
 #include <errno.h>

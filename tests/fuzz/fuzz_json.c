@@ -1,7 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "common/base/utf8.h"
 
 static void check_value(struct json_object *o, unsigned depth)

@@ -1,7 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "common/base/regex.h"
-#include "common/base/regex_plain.h"
+#include "common/base/text/regex.h"
+#include "common/base/text/regex_fast_check.h"
 #include "common/base/utf8.h"
 #include "common/core/model/literals.h"
 #include "common/core/mute/triples.h"

@@ -1,6 +1,6 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 
 /* What was read is written and read again as the same. */

@@ -1,7 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/utf8.h"
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 static size_t check_node(const struct yaml_node *n, size_t depth)
 {

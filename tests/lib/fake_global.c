@@ -1,7 +1,7 @@
 #include "tests/lib/fake_global.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

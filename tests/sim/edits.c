@@ -2,8 +2,8 @@
  * whichever edge answers: the versions have to meet. The silences match nothing that fires. */
 #include "tests/sim/sim.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "edge/core/edge_rows.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "tests/sim/sim.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "edge/core/edge_rows.h"
 #include "global/core/global_rows.h"
 

@@ -1,7 +1,7 @@
 /* What a notification to a datacenter's own receiver says: which alerts fire, which have ended. */
 #include "tests/sim/sim.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 static struct str text(struct json_object *o, const char *key)
 {

@@ -1,7 +1,7 @@
 /* Receivers in their moods, and the people who read their pagers. */
 #include "tests/sim/escalation/escalation.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/global_rows.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * dies, be it in the middle of a notification. */
 #include "tests/sim/verdicts.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "tests/sim/check.h"
 
 #include <stdio.h>

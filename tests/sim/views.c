@@ -1,8 +1,8 @@
 /* What the nodes' APIs show at the end of a run. */
 #include "tests/sim/sim.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 
 #define STORIES 20 /* of each node */
 

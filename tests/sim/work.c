@@ -3,7 +3,7 @@
  * A POST that fails is not repeated; the next minute's is. */
 #include "tests/sim/sim.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/model/labels.h"
 
 #include <stdio.h>

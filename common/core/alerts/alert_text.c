@@ -1,7 +1,7 @@
 #include "common/core/alerts/alert_text.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #include <assert.h>
 

@@ -15,7 +15,7 @@
 
 #include "common/base/heap.h"
 #include "common/base/now.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_text.h"
 
 struct group_alert; /* common/core/group/groups.h */

@@ -1,6 +1,6 @@
 #include "common/core/api/api_list.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #include <errno.h>
 

@@ -3,8 +3,8 @@
  * though. */
 #include "common/core/api/api_v2.h"
 
-#include "common/base/json_reader.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json_reader.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 

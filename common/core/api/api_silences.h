@@ -2,7 +2,7 @@
  * of lists. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/api/api_v2.h"
 #include "common/core/mute/silence.h"
 

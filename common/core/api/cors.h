@@ -7,7 +7,7 @@
  * Origin header are not affected. */
 #pragma once
 
-#include "common/base/regex.h"
+#include "common/base/text/regex.h"
 #include "common/core/engine.h"
 
 /* Compiles the values of --web.cors.origin into one expression. "*" matches every origin, and ""

@@ -1,7 +1,7 @@
 #include "common/core/api/misnamed.h"
 
 #include "common/base/ascii.h"
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 
 #include <errno.h>
 

@@ -6,7 +6,7 @@
  * that the request does not set. All other unknown fields are still ignored. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/api/http.h"
 
 /* A field without which the action would do more than the client intended. */

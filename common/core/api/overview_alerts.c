@@ -3,7 +3,7 @@
 #include "common/core/api/overview_alerts.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/api/label_filter.h"
 
 #define BATCH 32 /* alerts whose memory is on its way to the processor at the same time */

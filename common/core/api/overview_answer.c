@@ -1,7 +1,7 @@
 /* What an answer says, within its bounds. */
 #include "common/core/api/overview_internal.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 
 void overview_open_by(struct json_writer *w, const struct overview_query *q, struct labels l)

@@ -1,6 +1,6 @@
 #include "common/core/config/config_text.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/config/schema_text.h"
 #include "common/core/integrations/integration.h"
 

@@ -1,7 +1,7 @@
 #include "common/core/config/lint.h"
 
 #include "common/base/map.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/config/lint_receivers.h"
 #include "common/core/model/label_doubt.h"

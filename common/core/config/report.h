@@ -4,7 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 struct config_report {
     struct str name; /* the file's path as messages show it; lent */

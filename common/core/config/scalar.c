@@ -1,7 +1,7 @@
 #include "common/core/config/scalar.h"
 
 #include "common/base/ascii.h"
-#include "common/base/float_text.h"
+#include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>

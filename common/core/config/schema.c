@@ -1,7 +1,7 @@
 #include "common/core/config/schema_value.h"
 
-#include "common/base/near.h"
-#include "common/base/odd_chars.h"
+#include "common/base/text/confusables.h"
+#include "common/base/text/typo.h"
 #include "common/core/config/joined.h"
 #include "common/core/config/matchers_load.h"
 

@@ -12,7 +12,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 #include "common/core/model/matcher.h"
 
 enum config_kind {

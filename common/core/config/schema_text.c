@@ -1,8 +1,8 @@
 #include "common/core/config/schema_text.h"
 
 #include "common/base/ascii.h"
-#include "common/base/float_text.h"
-#include "common/base/time_text.h"
+#include "common/base/text/float_text.h"
+#include "common/base/text/time_text.h"
 
 #include <stdio.h>
 

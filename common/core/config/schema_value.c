@@ -1,8 +1,8 @@
 /* Single values of a configuration: by the rows of tables, and for custom parsers. */
 #include "common/core/config/schema_value.h"
 
-#include "common/base/odd_chars.h"
-#include "common/base/time_text.h"
+#include "common/base/text/confusables.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/config/scalar.h"
 

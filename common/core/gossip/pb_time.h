@@ -1,7 +1,7 @@
 /* google.protobuf.Timestamp, as Alertmanager's records have it. */
 #pragma once
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/gossip/pb.h"
 
 struct pb_time { /* seconds since the epoch, years 1 to 9999; zeroed: absent, which is the epoch */

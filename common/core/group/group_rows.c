@@ -4,7 +4,7 @@
  * crash has cut off is begun again at once. */
 #include "common/core/group/groups_internal.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/engine.h"
 
 #include <errno.h>

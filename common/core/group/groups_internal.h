@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/map.h"
-#include "common/base/skip.h"
+#include "common/base/skip_list.h"
 #include "common/base/vec.h"
 #include "common/core/group/groups.h"
 

@@ -2,7 +2,7 @@
 
 #include "common/base/ascii.h"
 #include "common/base/buf.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <errno.h>
 

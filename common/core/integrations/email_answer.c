@@ -1,6 +1,6 @@
 #include "common/core/integrations/email_answer.h"
 
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/core/integrations/message.h"
 
 /* False when it is none, or of nobody. */

@@ -1,6 +1,6 @@
 #include "common/core/integrations/jira_issue.h"
 
-#include "common/base/json_compact.h"
+#include "common/base/json/json_compact.h"
 #include "common/core/integrations/jira_fields.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/required.h"

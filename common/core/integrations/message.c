@@ -1,7 +1,7 @@
 #include "common/core/integrations/message.h"
 
 #include "common/base/hash.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/template/cut.h"
 #include "common/core/template/data.h"

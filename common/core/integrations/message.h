@@ -2,8 +2,8 @@
  * JSON, and the usual reading of an answer. Texts are cut by common/core/template/cut.h. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/yaml.h"
+#include "common/base/json/json.h"
+#include "common/base/yaml/yaml.h"
 #include "common/core/integrations/notice.h"
 
 #define MESSAGE_BYTES_MAX MIB(64) /* of a request's body */

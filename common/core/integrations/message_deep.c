@@ -1,6 +1,6 @@
 #include "common/core/integrations/message.h"
 
-#include "common/base/yaml_value.h"
+#include "common/base/yaml/yaml_value.h"
 
 #include <errno.h>
 #include <math.h>

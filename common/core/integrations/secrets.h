@@ -1,7 +1,7 @@
 /* Keeps the secrets in a receiver's settings out of texts that people can read. */
 #pragma once
 
-#include "common/base/redactor.h"
+#include "common/base/log/redactor.h"
 #include "common/core/integrations/integration.h"
 
 #define SECRETS_TEXT_BYTES_MAX KIB(8) /* a longer error text is cut */

@@ -1,7 +1,7 @@
 #include "common/core/integrations/template_faults.h"
 
 #include "common/base/map.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/config/report.h"
 #include "common/core/config/schema_each.h"

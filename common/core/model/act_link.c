@@ -2,7 +2,7 @@
 
 #include "common/base/ascii.h"
 #include "common/base/hash.h"
-#include "common/base/sign.h"
+#include "common/base/signature.h"
 
 #define HOURS_BYTES 4
 #define ID_N 24 /* hexadecimal digits */

@@ -1,6 +1,6 @@
 #include "common/core/model/label_doubt.h"
 
-#include "common/base/odd_chars.h"
+#include "common/base/text/confusables.h"
 
 #define BETWEEN " \t\r\n,;|" /* several names */
 #define AROUND "\"'`[]()"    /* quotes and brackets that have come along */

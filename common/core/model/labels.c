@@ -3,7 +3,7 @@
 #include "common/base/ascii.h"
 #include "common/base/bytes.h"
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 
 #include <stdlib.h>

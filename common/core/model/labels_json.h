@@ -1,8 +1,8 @@
 /* Label sets as they stand in JSON. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 #include "common/core/model/labels.h"
 
 /* {"n1":"v1","n2":"v2"}: sorted, empty values too; the texts are lent by the object. */

@@ -3,7 +3,7 @@
  * counts as ""; a regular expression has to match the whole value. */
 #pragma once
 
-#include "common/base/regex.h"
+#include "common/base/text/regex.h"
 #include "common/core/model/labels.h"
 
 enum matcher_op { MATCH_EQ, MATCH_NE, MATCH_RE, MATCH_NRE };

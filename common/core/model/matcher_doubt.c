@@ -1,6 +1,6 @@
 #include "common/core/model/matcher_doubt.h"
 
-#include "common/base/odd_chars.h"
+#include "common/base/text/confusables.h"
 #include "common/core/model/matcher_meant.h"
 
 static void add(struct buf *b, const struct matcher *m, enum matcher_op op, struct str value)

@@ -2,7 +2,7 @@
  * global nodes speak of it. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/now.h"
 #include "common/base/str.h"
 

@@ -5,7 +5,7 @@
  * changes no month's length. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/now.h"
 #include "common/core/config/schema.h"
 

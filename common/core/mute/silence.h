@@ -14,7 +14,7 @@
 
 #include "common/base/now.h"
 #include "common/base/rand.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/model/matcher.h"
 
 #define SILENCES_MAX 200000 /* whatever the options say; peers' are counted, too */

@@ -6,7 +6,7 @@
  * All of the silence, so that it is restored by silence_set_merge. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
 
 void silence_row_write(struct json_writer *w, const struct silence *s); /* into an open object */

@@ -1,7 +1,7 @@
 #include "common/core/notify/nflog.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/config/receivers.h"

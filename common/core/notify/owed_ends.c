@@ -1,6 +1,6 @@
 #include "common/core/notify/owed_ends.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/vec.h"
 

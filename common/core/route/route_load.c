@@ -1,7 +1,7 @@
 /* From the `route` block to the tree. */
 #include "common/core/route/route.h"
 
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 #include "common/core/route/route_index.h"
 
 #include <assert.h>

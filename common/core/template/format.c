@@ -1,8 +1,8 @@
 #include "common/core/template/format.h"
 
 #include "common/base/ascii.h"
-#include "common/base/float_text.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
+#include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 #include "common/core/template/data.h"
 

@@ -1,8 +1,8 @@
 /* Alertmanager's own template functions. */
 #include "common/base/ascii.h"
-#include "common/base/float_text.h"
-#include "common/base/regex.h"
-#include "common/base/time_text.h"
+#include "common/base/text/float_text.h"
+#include "common/base/text/regex.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/template/data.h"
 #include "common/core/template/exec.h"

@@ -1,7 +1,7 @@
 #include "common/core/template/gotime.h"
 
 #include "common/base/ascii.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #define NS_PER_S INT64_C(1000000000)
 

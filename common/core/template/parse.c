@@ -1,7 +1,7 @@
 #include "common/core/template/tree.h"
 
 #include "common/base/ascii.h"
-#include "common/base/float_text.h"
+#include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/template/funcs.h"

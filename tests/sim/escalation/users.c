@@ -1,8 +1,8 @@
 /* The users. They acknowledge, unacknowledge, escalate, add responders and look at incidents. */
 #include "tests/sim/escalation/escalation.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 
 #include <stdio.h>
 

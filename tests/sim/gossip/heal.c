@@ -3,7 +3,7 @@
  * version with the latest updatedAt holds, everywhere, and what it has ended is never active again.
  * Times are those of the clock of the node that was written to. */
 #include "common/base/hash.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "tests/sim/gossip/experiments.h"
 #include "tests/sim/gossip/silences.h"

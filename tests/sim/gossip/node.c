@@ -1,7 +1,7 @@
 /* A node: a gossip with its peers, or an edge; what comes goes in, and what comes out goes onto the
  * wire. Both do what is due after each input. */
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "tests/sim/gossip/world.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 #include "tests/sim/gossip/silences.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 /* How long until every edge has a silence that was made at one; and a thousand made at once. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "tests/sim/gossip/experiments.h"
 #include "tests/sim/gossip/silences.h"
 

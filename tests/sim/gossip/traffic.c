@@ -1,5 +1,5 @@
 /* What a cluster of edges says, at rest and while people make and edit silences. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "tests/sim/gossip/experiments.h"
 #include "tests/sim/gossip/silences.h"
 

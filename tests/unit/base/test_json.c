@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>

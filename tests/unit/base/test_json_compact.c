@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/json_compact.h"
+#include "common/base/json/json_compact.h"
 
 static void values_are_copied_without_space(void **state UNUSED)
 {

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/json_reader.h"
+#include "common/base/json/json_reader.h"
 
 static void a_known_shape_is_read_in_place(void **state UNUSED)
 {

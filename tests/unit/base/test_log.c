@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/log.h"
+#include "common/base/log/log.h"
 
 static void a_record_is_one_line_of_logfmt_or_json(void **state UNUSED)
 {

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/regex.h"
+#include "common/base/text/regex.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 
 #include "common/base/buf.h"
 #include "common/base/rand.h"
-#include "common/base/regex.h"
-#include "common/base/regex_plain.h"
+#include "common/base/text/regex.h"
+#include "common/base/text/regex_fast_check.h"
 
 static void plain_ones_are_known(void **state UNUSED)
 {

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/seal.h"
+#include "common/base/aead.h"
 
 #define SECRET STR("a secret of the cluster")
 #define PURPOSE STR("test")

@@ -2,7 +2,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/ascii.h"
-#include "common/base/sign.h"
+#include "common/base/signature.h"
 
 static struct str bytes(struct arena *a, const char *hex)
 {

@@ -1,5 +1,5 @@
 /* The skip list against a sorted array. */
-#include "common/base/skip.h"
+#include "common/base/skip_list.h"
 
 #include "common/base/rand.h"
 #include "tests/lib/test.h"

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
-#include "common/base/tzif.h"
+#include "common/base/text/tzif.h"
 
 static struct arena *arena;
 

@@ -1,7 +1,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "tests/lib/test.h"
 
-#include "common/base/json.h"
-#include "common/base/yaml_value.h"
+#include "common/base/json/json.h"
+#include "common/base/yaml/yaml_value.h"
 
 #include <math.h>
 

@@ -2,7 +2,7 @@
  * put in comes out, as texts and as JSON. */
 #include "common/core/alerts/alert_text.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/core/model/labels_json.h"
 #include "tests/lib/test.h"

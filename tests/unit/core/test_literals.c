@@ -1,5 +1,5 @@
 #include "common/base/buf.h"
-#include "common/base/regex.h"
+#include "common/base/text/regex.h"
 #include "common/core/model/literals.h"
 #include "tests/lib/test.h"
 

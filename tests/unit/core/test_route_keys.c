@@ -5,7 +5,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/hash.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/core/config/am_config.h"
 

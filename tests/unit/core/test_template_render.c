@@ -1,7 +1,7 @@
 /* Templates as a whole: what a text renders to over one notice, or why it fails. */
 #include "tests/lib/test.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 

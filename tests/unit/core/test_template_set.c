@@ -1,7 +1,7 @@
 /* Sets: what configurations find when they call a template by name, and what their files change. */
 #include "tests/lib/test.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 

@@ -1,6 +1,6 @@
 #include "common/base/buf.h"
 #include "common/base/rand.h"
-#include "common/base/regex.h"
+#include "common/base/text/regex.h"
 #include "common/core/mute/triples.h"
 #include "tests/lib/test.h"
 

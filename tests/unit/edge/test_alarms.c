@@ -1,7 +1,7 @@
 /* Alarms of the edge about itself: its certificates, its store, its spool. */
 #include "tests/unit/edge/uplink_world.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 static struct engine_health well(void)
 {

@@ -2,7 +2,7 @@
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/alerts/senders.h"
 
 #define CONFIG \

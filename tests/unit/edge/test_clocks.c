@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #define CONFIG \
     "route: {receiver: team, group_by: ['...'], group_wait: 30s, group_interval: 1m, " \

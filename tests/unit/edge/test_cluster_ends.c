@@ -2,7 +2,7 @@
  * that and the other after it. The receiver is told what happened, in that order and once. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/notify/turns.h"
 
 #define STEP_MS 20

@@ -2,7 +2,7 @@
 #include "tests/unit/edge/cluster_edges.h"
 #include "tests/unit/edge/uplink_world.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #define HEARTBEATS \
     "heartbeats:\n- {name: watchdog, matchers: ['alertname=\"Watchdog\"'], every: 5m}\n"

@@ -1,7 +1,7 @@
 /* What the web page is told of filtered alerts, against a count of Alertmanager's plain list, while
  * alerts, silences and inhibition change. One seed each time: SEED=N shows one, RUNS=N tries so
  * many. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/core/api/overview.h"
 #include "tests/lib/edge_setup.h"

@@ -6,7 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/rand.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #include "tests/lib/engine_driver.h"
 #include "tests/lib/test.h"
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "edge/core/edge_rows.h"
 #include "edge/core/spool.h"

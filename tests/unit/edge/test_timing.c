@@ -1,8 +1,8 @@
 /* Alertmanager's timing rules, exact to the millisecond: the situations of its acceptance tests
  * about sending, inhibition and silences, played in virtual time. A play is a list of what happens
  * when, and a list of the notifications that come of it, neither more nor fewer. */
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* The uplink through the edge's door, against global nodes that follow the protocol's page. */
 #include "tests/unit/edge/uplink_world.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  * they are the real ones, and world.config_text is the configuration. */
 #pragma once
 
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "global/core/duty.h"
 #include "global/core/global_config.h"

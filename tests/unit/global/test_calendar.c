@@ -1,5 +1,5 @@
 /* Calendars of who is on call: who may read them, and what stands in them. */
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "global/core/ics.h"
 #include "tests/unit/global/incident_world.h"
 

@@ -1,5 +1,5 @@
 /* What people do at PagerDuty, as its webhooks tell it. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/paged.h"
 #include "tests/unit/global/incident_world.h"

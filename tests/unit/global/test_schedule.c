@@ -1,8 +1,8 @@
 /* Who is on call when. The whole year, minute by minute: tests/compat/test_schedules.py. */
 #include "tests/lib/test.h"
 
-#include "common/base/time_text.h"
-#include "common/base/tzif.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/tzif.h"
 #include "global/core/schedule.h"
 
 static struct arena *arena;

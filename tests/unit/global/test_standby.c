@@ -1,7 +1,7 @@
 /* What a site's edges did while they reached no global node counts at the one that pages next. */
 #include "tests/unit/global/cluster_pair.h"
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/core/model/standby_id.h"
 
 static const char *id_of(const char *site, const char *alertname)

@@ -1,5 +1,5 @@
 /* The history has one line for a change that several edges report, and loses no real change. */
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "global/io/history_repeats.h"
 
 #include "tests/lib/test.h"

@@ -1,6 +1,6 @@
 /* Tokens, against an authorization server and a receiver on loopback. */
-#include "common/base/json.h"
-#include "common/base/yaml.h"
+#include "common/base/json/json.h"
+#include "common/base/yaml/yaml.h"
 #include "common/core/config/http_config.h"
 #include "common/io/files.h"
 #include "common/io/form.h"

@@ -2,7 +2,7 @@
  * of integers, underscores between digits, no base 60. Timestamps stay texts. */
 #pragma once
 
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 enum yaml_type {
     YAML_IS_NULL,

@@ -14,8 +14,8 @@
  * an error with its name, and nothing more is read. */
 #pragma once
 
-#include "common/base/json.h"
-#include "common/base/json_view.h"
+#include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
 
 struct json_field {
     const char *name;

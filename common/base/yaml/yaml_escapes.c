@@ -1,6 +1,6 @@
-#include "common/base/yaml_escapes.h"
+#include "common/base/yaml/yaml_escapes.h"
 
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 #include <yaml.h>
 

@@ -1,4 +1,4 @@
-#include "common/base/skip.h"
+#include "common/base/skip_list.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "common/base/near.h"
+#include "common/base/text/typo.h"
 
 #include "common/base/ascii.h"
 

@@ -1,4 +1,4 @@
-#include "common/base/regex_class.h"
+#include "common/base/text/regex_class.h"
 
 #include "common/base/ascii.h"
 

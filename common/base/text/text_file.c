@@ -1,4 +1,4 @@
-#include "common/base/text_file.h"
+#include "common/base/text/text_file.h"
 
 #include "common/base/utf8.h"
 

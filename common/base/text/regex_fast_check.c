@@ -1,4 +1,4 @@
-#include "common/base/regex_plain.h"
+#include "common/base/text/regex_fast_check.h"
 
 #include "common/base/ascii.h"
 

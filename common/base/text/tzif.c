@@ -1,4 +1,4 @@
-#include "common/base/tzif.h"
+#include "common/base/text/tzif.h"
 
 #include "common/base/ascii.h"
 

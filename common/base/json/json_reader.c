@@ -1,4 +1,4 @@
-#include "common/base/json_reader.h"
+#include "common/base/json/json_reader.h"
 
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"

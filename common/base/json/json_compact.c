@@ -1,4 +1,4 @@
-#include "common/base/json_compact.h"
+#include "common/base/json/json_compact.h"
 
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"

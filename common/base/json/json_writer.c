@@ -1,7 +1,7 @@
 #include "common/base/bytes.h"
-#include "common/base/float_text.h"
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/float_text.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 extern "C" {
-#include "common/base/float_text.h"
+#include "common/base/text/float_text.h"
 }
 
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "common/base/float_text.h"
+#include "common/base/text/float_text.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
-#include "common/base/yaml_value.h"
+#include "common/base/yaml/yaml_value.h"
 
 #include "common/base/ascii.h"
 #include "common/base/buf.h"
-#include "common/base/float_text.h"
+#include "common/base/text/float_text.h"
 
 #include <math.h>
 

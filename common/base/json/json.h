@@ -6,7 +6,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/base/json_reader.h"
+#include "common/base/json/json_reader.h"
 #include "common/base/kv.h"
 
 #include <json-c/json.h>

@@ -1,4 +1,4 @@
-#include "common/base/sign.h"
+#include "common/base/signature.h"
 
 #include <openssl/evp.h>
 

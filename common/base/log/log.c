@@ -1,7 +1,7 @@
-#include "common/base/log.h"
+#include "common/base/log/log.h"
 
-#include "common/base/json.h"
-#include "common/base/time_text.h"
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 
 static const char *const level_names[] = {

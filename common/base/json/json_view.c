@@ -1,7 +1,7 @@
-#include "common/base/json_view.h"
+#include "common/base/json/json_view.h"
 
 #include "common/base/bytes.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #include "common/base/utf8.h"
 

@@ -1,7 +1,7 @@
-#include "common/base/redactor.h"
+#include "common/base/log/redactor.h"
 
 #include "common/base/ascii.h"
-#include "common/base/json.h"
+#include "common/base/json/json.h"
 
 #define SECRET_BYTES_MIN 4
 #define TOKEN_BYTES_MIN 8 /* of a URL segment without digits, and of a secret that was cut off */

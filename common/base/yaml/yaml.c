@@ -1,12 +1,12 @@
-#include "common/base/yaml.h"
+#include "common/base/yaml/yaml.h"
 
 #include "common/base/map.h"
-#include "common/base/odd_chars.h"
-#include "common/base/text_file.h"
+#include "common/base/text/confusables.h"
+#include "common/base/text/text_file.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
-#include "common/base/yaml_escapes.h"
-#include "common/base/yaml_value.h"
+#include "common/base/yaml/yaml_escapes.h"
+#include "common/base/yaml/yaml_value.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "common/base/seal.h"
+#include "common/base/aead.h"
 
 #include "common/base/ascii.h"
 #include "common/base/hash.h"

@@ -1,4 +1,4 @@
-#include "common/base/odd_chars.h"
+#include "common/base/text/confusables.h"
 
 #include "common/base/utf8.h"
 

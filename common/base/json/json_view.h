@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "common/base/json_reader.h"
+#include "common/base/json/json_reader.h"
 
 struct json_view {
     struct str key; /* of an object's member */

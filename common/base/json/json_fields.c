@@ -1,4 +1,4 @@
-#include "common/base/json_fields.h"
+#include "common/base/json/json_fields.h"
 
 #include <assert.h>
 #include <errno.h>
