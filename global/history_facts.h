@@ -3,7 +3,7 @@
  * docs/operate/history.md has the fields. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/history.h"
 #include "global/io/history_repeats.h"
 

@@ -1,10 +1,10 @@
 #include "common/cli/check_contacts.h"
 
 #include "common/base/ascii.h"
-#include "common/core/integrations/address.h"
-#include "common/core/integrations/email.h"
-#include "common/core/integrations/phone.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/mail_address.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/email.h"
+#include "common/core/integrations/services/twilio.h"
 #include "global/core/contacts.h"
 
 struct check {

@@ -1,7 +1,7 @@
 /* How check-config checks the files of --web.config.file and --cluster.tls-config. */
 #pragma once
 
-#include "common/core/config/report.h"
+#include "common/core/schema/diagnostics.h"
 
 /* Both add the file's errors to the report. Certificates that cannot be loaded are only a note,
  * because the check often runs on another machine than the node. */

@@ -5,8 +5,8 @@
 #include "common/cli/explain_story.h"
 #include "common/cli/history_text.h"
 #include "common/cli/table.h"
-#include "common/core/monitors.h"
-#include "common/core/mute/silence_plain.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
+#include "common/core/mute/org_silence_copy.h"
 
 #define END_COMMAND "to end the global silence, run: tocsinctl maintenance end"
 

@@ -1,7 +1,7 @@
 #include "common/cli/http_file.h"
 
-#include "common/core/config/http_config.h"
-#include "common/core/config/report.h"
+#include "common/core/schema/diagnostics.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/files.h"
 
 #include <curl/curl.h>

@@ -3,10 +3,10 @@
 #include "common/base/text/confusables.h"
 #include "common/base/text/typo.h"
 #include "common/cli/routes.h"
-#include "common/core/model/label_doubt.h"
-#include "common/core/model/literals.h"
-#include "common/core/model/matcher_doubt.h"
-#include "common/core/model/matcher_meant.h"
+#include "common/core/model/label_warnings.h"
+#include "common/core/model/matcher_suggest.h"
+#include "common/core/model/matcher_warnings.h"
+#include "common/core/model/regex_prefixes.h"
 
 /* What the configuration has of one label. */
 struct search {

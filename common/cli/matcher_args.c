@@ -3,7 +3,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/time_args.h"
-#include "common/core/model/matcher_meant.h"
+#include "common/core/model/matcher_suggest.h"
 #include "common/io/clock.h"
 
 #define NS_PER_MS INT64_C(1000000)

@@ -1,6 +1,6 @@
 #include "common/cli/redact.h"
 
-#include "common/core/integrations/secrets.h"
+#include "common/core/integrations/secret_redaction.h"
 
 struct redact {
     struct redactor secrets;

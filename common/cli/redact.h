@@ -1,8 +1,8 @@
 /* Texts for a person's eyes: whatever a receiver's settings hold as a secret is <secret>. */
 #pragma once
 
-#include "common/core/config/receivers.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/receivers/receivers.h"
 
 struct redact;
 

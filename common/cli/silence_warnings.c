@@ -1,7 +1,7 @@
 /* What is told of the matchers of a silence before it is made. */
 #include "common/cli/silences.h"
-#include "common/core/model/matcher_doubt.h"
-#include "common/core/model/matcher_meant.h"
+#include "common/core/model/matcher_suggest.h"
+#include "common/core/model/matcher_warnings.h"
 
 /* What is sent is what was read; what else may have been meant is said. */
 static void warn_of_note(const struct matcher *m)

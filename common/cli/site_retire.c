@@ -4,7 +4,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/cli/objects.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "common/core/cluster.h"
+#include "common/core/engine/cluster_driver.h"
 #include "common/daemon/options.h"
 #include "common/io/transport.h"
 

@@ -7,8 +7,8 @@
  * /-/reload: configuration and certificates again; a bad file leaves the running ones in force. */
 #pragma once
 
-#include "common/core/config/report.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
+#include "common/core/schema/diagnostics.h"
 #include "common/daemon/config_follow.h"
 #include "common/daemon/options.h"
 #include "common/io/client.h"

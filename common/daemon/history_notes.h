@@ -2,7 +2,7 @@
  * the ledger; and requests for it. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/history.h"
 
 #define HISTORY_PATH "/api/tocsin/v1/history"

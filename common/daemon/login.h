@@ -1,7 +1,7 @@
 /* Who asks over the web listener; how people see that, and how they log out. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/http_server.h"
 
 struct daemon;

@@ -1,6 +1,6 @@
 /* From an HTTP request to an engine input, and back. */
 #include "common/core/api/cors.h"
-#include "common/core/model/act_link.h"
+#include "common/core/model/ack_link_key.h"
 #include "common/core/template/gotime.h"
 #include "common/core/web/assets.h"
 #include "common/daemon/daemon_internal.h"

@@ -2,9 +2,9 @@
 
 #include "common/base/map.h"
 #include "common/base/vec.h"
-#include "common/core/config/receivers.h"
-#include "common/core/config/schema_each.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/schema/schema_walk.h"
 #include "common/io/file_mark.h"
 #include "common/io/files.h"
 #include "common/io/log_out.h"

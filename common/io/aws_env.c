@@ -1,7 +1,7 @@
 #include "common/io/aws_env.h"
 
-#include "common/core/config/receivers.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/receivers/receivers.h"
 #include "common/io/files.h"
 #include "common/io/log_out.h"
 

@@ -1,7 +1,7 @@
 /* What Amazon's tools take from a process: AWS_… variables and the shared files below ~/.aws. */
 #pragma once
 
-#include "common/core/integrations/aws.h"
+#include "common/core/integrations/services/aws_credentials.h"
 
 #define AWS_FILE_BYTES_MAX KIB(64)
 

@@ -1,7 +1,7 @@
 /* What the engine sends and hears, in the client's words. Texts are lent by the argument. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/client.h"
 
 #define CLIENT_ENGINE_HEADERS_MAX (ENGINE_SEND_HEADERS_MAX + 1)

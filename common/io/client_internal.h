@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/client_addresses.h"
 #include "common/io/client_check.h"
 #include "common/io/client_pool.h"

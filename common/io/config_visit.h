@@ -4,7 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 /* With `key` each value is appended, with `arena` each text is replaced by its copy there. */
 struct config_visit {

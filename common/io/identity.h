@@ -1,8 +1,8 @@
-/* From a certificate to the identity it carries (common/core/model/identity.h). Does not verify
+/* From a certificate to the identity it carries (common/core/model/cert_identity.h). Does not verify
  * the chain: call it for a certificate that OpenSSL has verified, or in the verify callback. */
 #pragma once
 
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 
 #include <openssl/x509.h>
 

@@ -10,7 +10,7 @@
 
 #include "common/base/err.h"
 #include "common/base/str.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 
 /* Certificates and CRLs are valid from this long before they were made, for clocks that are slow.
  */

@@ -4,7 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 struct proxy {
     const char *url;             /* scheme://host:port; NULL: none */

@@ -1,8 +1,8 @@
 #include "common/io/receivers_check.h"
 
 #include "common/base/vec.h"
-#include "common/core/config/schema_each.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/schema/schema_walk.h"
 #include "common/io/client_transport.h"
 
 #include <errno.h>

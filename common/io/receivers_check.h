@@ -4,8 +4,8 @@
  */
 #pragma once
 
-#include "common/core/config/receivers.h"
-#include "common/core/config/report.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/schema/diagnostics.h"
 
 /* -EINVAL with mistakes in the report. Only receivers with used[receiver->index] are looked at, as
  * there. */

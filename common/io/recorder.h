@@ -4,7 +4,7 @@
  * notifications. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/loop.h"
 
 #define RECORDER_STOP_MS (2 * MS_PER_S) /* for what waits at a stop */

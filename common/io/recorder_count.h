@@ -2,7 +2,7 @@
  * reload: outputs of one name share them. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/log_out.h"
 
 #define RECORDER_TYPES_MAX 16

@@ -1,7 +1,7 @@
 #include "common/io/smtp.h"
 
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/log_out.h"
 #include "common/io/loop.h"
 #include "common/io/networks.h"

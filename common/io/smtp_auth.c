@@ -1,7 +1,7 @@
 #include "common/io/smtp_auth.h"
 
 #include "common/base/ascii.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>

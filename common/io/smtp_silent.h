@@ -2,7 +2,7 @@
  * greeting need not do so for each mail. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct smtp_silent; /* a set; NULL is an empty one */
 

@@ -1,7 +1,7 @@
 /* Template files, by patterns as a configuration's `templates` has them. */
 #pragma once
 
-#include "common/core/config/schema.h"
+#include "common/core/schema/schema.h"
 #include "common/core/template/template.h"
 
 /* The defaults and all files that the patterns name, in their order. Every file that can't be read

@@ -15,7 +15,7 @@
 
 #include "common/base/err.h"
 #include "common/base/now.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 #include "common/io/load_state.h"
 
 #include <openssl/ssl.h>

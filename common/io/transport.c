@@ -2,7 +2,7 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/gossip/tls_frame.h"
+#include "common/core/gossip/wire/tls_frame.h"
 #include "common/io/log_out.h"
 #include "common/io/loop.h"
 #include "common/io/net_address.h"

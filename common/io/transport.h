@@ -9,7 +9,7 @@
  * that are still shaking hands count, and those that read their last answer. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct loop;
 struct transport;

@@ -1,6 +1,6 @@
 #include "common/io/transport_tls.h"
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/client_transport.h"
 #include "common/io/files.h"
 #include "common/io/loop.h"

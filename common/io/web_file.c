@@ -1,7 +1,7 @@
 #include "common/io/web_file.h"
 
 #include "common/base/vec.h"
-#include "common/core/config/schema.h"
+#include "common/core/schema/schema.h"
 
 #include <crypt.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"
-#include "common/core/config/schema.h"
+#include "common/core/schema/schema.h"
 #include "common/io/http_server.h"
 
 #define HEADER_BYTES_MAX 64

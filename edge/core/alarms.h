@@ -19,7 +19,7 @@
 #pragma once
 
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 struct federation_config;

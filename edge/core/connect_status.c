@@ -1,7 +1,7 @@
 #include "edge/core/connect_status.h"
 
 #include "common/core/api/http.h"
-#include "common/core/gossip/pb_time.h"
+#include "common/core/gossip/wire/protobuf_time.h"
 
 /* Field numbers and enum values from Alertmanager's proto/api/status/v3/status.proto. */
 enum { RESPONSE_STATUS = 1 };

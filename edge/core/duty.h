@@ -10,7 +10,7 @@
 
 #include "common/base/now.h"
 #include "common/base/str.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 
 #define DUTY_NODES_MAX 16
 #define DUTY_TOKEN_AGE_MAX_MS (15 * MS_PER_S)

@@ -1,9 +1,9 @@
 /* The deciding part of tocsin-edge: alerts → route → group → notify, and what is forwarded. An
- * engine (common/core/engine.h): make it here, drive it by engine_step. */
+ * engine (common/core/engine/engine.h): make it here, drive it by engine_step. */
 #pragma once
 
-#include "common/core/cluster.h"
-#include "common/core/engine.h"
+#include "common/core/engine/cluster_driver.h"
+#include "common/core/engine/engine.h"
 #include "common/core/mute/interval.h"
 #include "edge/core/edge_config.h"
 

@@ -7,7 +7,7 @@
  * alert. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "edge/core/alert_log.h"
 
 struct edge;

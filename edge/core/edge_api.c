@@ -3,9 +3,9 @@
 #include "edge/core/uplink.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/alerts/alert_reading.h"
+#include "common/core/alerts/alert_timestamps.h"
 #include "common/core/api/cors.h"
-#include "common/core/model/act_link.h"
+#include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
 #include "edge/core/connect_status.h"
 

@@ -8,11 +8,11 @@
  * paging duty. Parts of other channels are ignored. */
 #pragma once
 
-#include "common/core/cluster.h"
-#include "common/core/model/identity.h"
+#include "common/core/engine/cluster_driver.h"
+#include "common/core/model/cert_identity.h"
 #include "common/core/mute/silence.h"
 #include "common/core/notify/nflog.h"
-#include "common/core/notify/turns.h"
+#include "common/core/notify/peer_turns.h"
 #include "edge/core/edge_import.h"
 
 struct alert;

@@ -1,4 +1,4 @@
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/edge_sources.h"
 

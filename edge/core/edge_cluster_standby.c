@@ -2,7 +2,7 @@
  * docs/formats/gossip.md. Records are registers, so the order in which they come does not matter,
  * and to say one twice does no harm: a packet may be lost, so each is. */
 #include "common/base/json/json_fields.h"
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "edge/core/duty.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/standby.h"

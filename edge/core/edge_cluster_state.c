@@ -1,5 +1,5 @@
-#include "common/core/gossip/import.h"
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/snapshot_import.h"
+#include "common/core/gossip/wire/parts.h"
 #include "common/core/mute/silence.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/edge_monitors.h"

@@ -1,5 +1,5 @@
 #include "common/base/hash.h"
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/edge_internal.h"
 

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "common/core/config/am_config.h"
-#include "common/core/config/nodes_load.h"
-#include "common/core/monitors_load.h"
-#include "common/core/snitch.h"
+#include "common/core/monitoring/heartbeat_monitors_load.h"
+#include "common/core/monitoring/snitch.h"
+#include "common/core/schema/nodes_load.h"
 #include "common/core/template/template.h"
 
 #define UPLINK_GLOBALS_MAX CONFIG_NODES_MAX

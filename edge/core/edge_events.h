@@ -7,7 +7,7 @@
 #pragma once
 
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/mute/inhibit.h"
 #include "common/core/mute/silence.h"
 #include "common/core/notify/notifier.h"

@@ -1,7 +1,7 @@
 #include "edge/core/edge_import.h"
 
 #include "common/base/json/json.h"
-#include "common/core/gossip/import.h"
+#include "common/core/gossip/snapshot_import.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/edge_mute.h"

@@ -4,7 +4,7 @@
  * the last of its transactions: a crash before that begins again, which does no harm. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 struct nflog_record;

@@ -1,7 +1,7 @@
 #include "edge/core/edge_monitors.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "edge/core/alarms.h"
 #include "edge/core/edge_internal.h"
 

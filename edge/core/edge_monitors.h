@@ -1,4 +1,4 @@
-/* An edge's heartbeat monitors (common/core/monitors.h): alerts that must keep coming, such as a
+/* An edge's heartbeat monitors (common/core/monitoring/heartbeat_monitors.h): alerts that must keep coming, such as a
  * Watchdog. When none that matches has been refreshed for its interval, an alert takes the ordinary
  * way: routes, and up when forward.matchers say so.
  *
@@ -7,7 +7,7 @@
  * All edges of a cluster hear what one hears, and raise the same alert: one of them notifies. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
 struct edge;

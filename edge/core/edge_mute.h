@@ -7,7 +7,7 @@
 #pragma once
 
 #include "common/core/api/alert_status.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/group/groups.h"
 #include "common/core/mute/inhibit.h"
 #include "common/core/mute/silence.h"

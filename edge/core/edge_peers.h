@@ -3,7 +3,7 @@
  * reported by the readiness page, metrics, the log and an alarm. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 struct metrics;

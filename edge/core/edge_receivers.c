@@ -1,6 +1,6 @@
 /* Tells of receivers that accept nothing: whoever was to hear of an alert there hears nothing of
  * it, nor of the receiver's fault. An alarm is no way around it: it goes where the routes lead. */
-#include "common/core/notify/outages.h"
+#include "common/core/notify/receiver_outages.h"
 #include "edge/core/alarms.h"
 #include "edge/core/edge_internal.h"
 

@@ -1,8 +1,8 @@
 #include "edge/core/edge_records.h"
 
-#include "common/core/gossip/nflog_record.h"
-#include "common/core/gossip/pb.h"
-#include "common/core/gossip/silence_record.h"
+#include "common/core/gossip/wire/nflog_record.h"
+#include "common/core/gossip/wire/protobuf.h"
+#include "common/core/gossip/wire/silence_record.h"
 
 void edge_record_add_silence(struct buf *b, const struct silence *s)
 {

@@ -2,7 +2,7 @@
 #include "edge/core/edge_internal.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/alerts/alert_reading.h"
+#include "common/core/alerts/alert_timestamps.h"
 #include "common/core/metrics/metrics.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_silences.h"
-#include "common/core/model/matcher_apart.h"
+#include "common/core/model/matcher_disjoint.h"
 #include "edge/core/edge_internal.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
-/* The edge's snitch (common/core/snitch.h): it is told that all is well while the store takes rows,
+/* The edge's snitch (common/core/monitoring/snitch.h): it is told that all is well while the store takes rows,
  * receivers take notifications and some global node takes critical alerts. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 

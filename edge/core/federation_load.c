@@ -1,9 +1,9 @@
 #include "edge/core/federation_load.h"
 
 #include "common/base/ascii.h"
-#include "common/core/config/matchers_load.h"
-#include "common/core/model/act_link.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/ack_link_key.h"
+#include "common/core/model/cert_identity.h"
+#include "common/core/schema/matchers_load.h"
 
 struct federation_loader {
     struct config_loader base; /* first: parsers get it and cast back */

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 struct metrics;

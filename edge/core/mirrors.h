@@ -6,7 +6,7 @@
  * first, and goes last. Pure. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #define EDGE_MIRRORS_MAX 10000
 #define EDGE_MIRRORS_OPEN_MAX 200000 /* some 600 bytes each */

@@ -1,7 +1,7 @@
 #include "edge/core/org_silences.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/mute/silence_plain.h"
+#include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/uplink.h"

@@ -4,7 +4,7 @@
  * or how often. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct edge;
 

@@ -1,7 +1,7 @@
 #include "edge/core/sources_message.h"
 
 #include "common/base/hash.h"
-#include "common/core/gossip/pb.h"
+#include "common/core/gossip/wire/protobuf.h"
 
 enum {
     SAID_PEER = 1,

@@ -14,7 +14,7 @@
  * uplink.h). */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
 #define SPOOL_STREAM_CHARS 36

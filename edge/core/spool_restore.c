@@ -4,7 +4,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
-#include "common/core/epoch_step.h"
+#include "common/core/engine/epoch_step.h"
 #include "edge/core/edge_rows.h"
 
 /* ---- a row, as kept_row_put wrote it ---- */

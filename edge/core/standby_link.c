@@ -2,7 +2,7 @@
  * of its own, which is open without a login, as "/" may be behind one. There a key shows one
  * incident, and acknowledges it, as at the global tier; it is made of the site's key, so any edge
  * of the site takes it. */
-#include "common/core/model/act_link.h"
+#include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/standby.h"

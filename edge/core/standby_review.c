@@ -1,7 +1,7 @@
 /* What fires at the site, and which of it an edge that stands by is to page. */
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
-#include "common/core/monitors_load.h"
+#include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "edge/core/edge_internal.h"
 #include "edge/core/standby.h"
 #include "edge/core/uplink.h"

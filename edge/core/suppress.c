@@ -2,7 +2,7 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/model/literals.h"
+#include "common/core/model/regex_prefixes.h"
 
 /* A watched alert under one of its labels. */
 struct filed {

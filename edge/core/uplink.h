@@ -7,7 +7,7 @@
  * outcome is a failure like others: the same seqs are sent again and are no-ops there. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/edge_config.h"
 #include "edge/core/spool.h"

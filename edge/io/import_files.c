@@ -1,6 +1,6 @@
 #include "edge/io/import_files.h"
 
-#include "common/core/gossip/import.h"
+#include "common/core/gossip/snapshot_import.h"
 #include "common/io/files.h"
 #include "common/io/log_out.h"
 #include "edge/core/edge.h"

@@ -4,7 +4,7 @@
  * store fails nothing is begun. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #define ACK_WAIT_MS 3000
 #define ACKS_ASKED_MAX 1024 /* by other nodes at the same time; beyond, they have to answer 202 */

@@ -1,7 +1,7 @@
 /* What the API keeps between requests; incident_hooks.h has its entry points. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct api;

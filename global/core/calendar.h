@@ -4,7 +4,7 @@
  * the schedule or user in global.yml, or another secret, makes another one. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

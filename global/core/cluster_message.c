@@ -1,6 +1,6 @@
 #include "global/core/cluster_message.h"
 
-#include "common/core/gossip/pb.h"
+#include "common/core/gossip/wire/protobuf.h"
 #include "global/core/global_internal.h"
 
 #include <assert.h>

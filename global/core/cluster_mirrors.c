@@ -1,5 +1,5 @@
 /* Mirrors over the cluster: each global node sends its own registers, and takes others'. */
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "global/core/cluster_message.h"
 #include "global/core/global_internal.h"
 

@@ -1,11 +1,11 @@
 #include "global/core/contacts.h"
 
 #include "common/base/ascii.h"
-#include "common/core/config/schema_each.h"
-#include "common/core/integrations/address.h"
-#include "common/core/integrations/email.h"
-#include "common/core/integrations/phone.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/mail_address.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/email.h"
+#include "common/core/integrations/services/twilio.h"
+#include "common/core/schema/schema_walk.h"
 #include "global/core/global_internal.h"
 
 #define USER_FIELD ".User."

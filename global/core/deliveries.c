@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/services/twilio.h"
 #include "global/core/pages.h"
 #include "global/core/responders.h"
 #include "global/core/targets.h"

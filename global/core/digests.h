@@ -1,7 +1,7 @@
 /* POST /federation/v1/digests: compares the firing registers of a stream with what its edge has. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

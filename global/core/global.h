@@ -1,4 +1,4 @@
-/* tocsin-global's deciding part. Daemon and simulator use it through common/core/engine.h.
+/* tocsin-global's deciding part. Daemon and simulator use it through common/core/engine/engine.h.
  *
  * Inputs it expects, in order: ENGINE_CONFIG, ENGINE_RESTORE for each row, ENGINE_START, then
  * anything. LISTENER_FEDERATION speaks docs/formats/federation.md, LISTENER_WEB the API. After
@@ -6,7 +6,7 @@
  * may go once the edges had a heartbeat's time to hear it. */
 #pragma once
 
-#include "common/core/cluster.h"
+#include "common/core/engine/cluster_driver.h"
 #include "common/core/template/template.h"
 
 #define GLOBAL_MEMBERS_MAX 200000

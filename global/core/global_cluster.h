@@ -7,7 +7,7 @@
  * (epoch, ver); whoever has less than is there asks for the rest. */
 #pragma once
 
-#include "common/core/cluster.h"
+#include "common/core/engine/cluster_driver.h"
 #include "global/core/mirrors.h"
 
 #define CLUSTER_NODES_MAX 64            /* whose registers are followed */
@@ -57,7 +57,7 @@ struct global_cluster {
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out);
 void global_cluster_clear(struct global *g);
 
-/* Around each step, as in common/core/cluster.h. What has become durable is sent at the end of the
+/* Around each step, as in common/core/engine/cluster_driver.h. What has become durable is sent at the end of the
  * step in which that is heard: the one in which a claim's pages leave. */
 void global_cluster_begin(struct global *g, struct out *out);
 void global_cluster_input(struct global *g, const struct engine_cluster_input *in);

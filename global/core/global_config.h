@@ -2,12 +2,12 @@
  * policy; what a step may name is known to resolve for every team that can reach it. */
 #pragma once
 
-#include "common/core/config/nodes_load.h"
-#include "common/core/config/receivers.h"
-#include "common/core/config/report.h"
 #include "common/core/model/matcher.h"
-#include "common/core/monitors_load.h"
-#include "common/core/snitch.h"
+#include "common/core/monitoring/heartbeat_monitors_load.h"
+#include "common/core/monitoring/snitch.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/schema/diagnostics.h"
+#include "common/core/schema/nodes_load.h"
 #include "common/core/template/template.h"
 #include "global/core/history_config.h"
 #include "global/core/pagerduty_acks.h"

@@ -1,10 +1,10 @@
 /* struct global, for the files of global/core. */
 #pragma once
 
-#include "common/core/deferred.h"
-#include "common/core/engine.h"
-#include "common/core/model/link_tries.h"
-#include "common/core/monitors.h"
+#include "common/core/engine/deferred_replies.h"
+#include "common/core/engine/engine.h"
+#include "common/core/model/link_rate_limit.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/acts.h"
 #include "global/core/clocks.h"
 #include "global/core/deeds.h"

@@ -1,9 +1,9 @@
-/* Heartbeats of the global tier (common/core/monitors.h): jobs that say over HTTP that they have
+/* Heartbeats of the global tier (common/core/monitoring/heartbeat_monitors.h): jobs that say over HTTP that they have
  * run. Any node takes their word, and tells the others. Who was not heard of
  * for its interval is an incident, TocsinHeartbeatMissing NAME, on all nodes: one of them pages. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct json_object;

@@ -3,7 +3,7 @@
  * the name GLOBAL_PEER_KEY, so it travels as those do. Released nodes tell nothing. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #define GLOBAL_PEER_KEY "node"
 #define GLOBAL_PEER_APART_MS \

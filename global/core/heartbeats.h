@@ -1,7 +1,7 @@
 /* POST /federation/v1/heartbeats: a token goes out, an echo comes in. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

@@ -1,7 +1,7 @@
 /* `history`: where the memory of what happened goes besides this node's own file. */
 #pragma once
 
-#include "common/core/config/schema.h"
+#include "common/core/schema/schema.h"
 
 struct postgres_config {
     struct str dsn, dsn_file; /* one of them, or neither: nothing goes there */

@@ -4,7 +4,7 @@
  * engine step, each after the state it speaks of has changed; none may free what it was given. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct json_writer;

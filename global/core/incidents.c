@@ -17,7 +17,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
-#include "common/core/monitors_load.h"
+#include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "global/core/duty.h"
 #include "global/core/sites.h"
 #include "global/core/standby.h"

@@ -5,7 +5,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

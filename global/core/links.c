@@ -1,6 +1,6 @@
 #include "global/core/links.h"
 
-#include "common/core/model/act_link.h"
+#include "common/core/model/ack_link_key.h"
 #include "global/core/global_config.h"
 #include "global/core/incident.h"
 

@@ -1,7 +1,7 @@
 #include "global/core/many.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/api/misnamed.h"
+#include "common/core/api/misnamed_fields.h"
 #include "common/core/model/matcher.h"
 #include "global/core/incident.h"
 #include "global/core/incident_view.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #define MANY_DEFAULT 100 /* incidents, when the request has no bound */
 #define MANY_MAX 500

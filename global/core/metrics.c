@@ -1,5 +1,5 @@
+#include "common/core/api/overview/overview.h"
 #include "common/core/metrics/metrics.h"
-#include "common/core/api/overview.h"
 #include "global/core/duty.h"
 #include "global/core/global_internal.h"
 

@@ -2,7 +2,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/json/json_fields.h"
-#include "common/core/epoch_step.h"
+#include "common/core/engine/epoch_step.h"
 #include "global/core/duty.h"
 #include "global/core/global_internal.h"
 #include "global/core/global_rows.h"

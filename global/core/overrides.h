@@ -5,7 +5,7 @@
  * knows. Who is on call: the schedule (schedule.h) with these. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/schedule.h"
 

@@ -2,8 +2,8 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json.h"
-#include "common/core/api/overview.h"
-#include "common/core/api/polls.h"
+#include "common/core/api/etag.h"
+#include "common/core/api/overview/overview.h"
 #include "global/core/global_internal.h"
 #include "global/core/incident.h"
 

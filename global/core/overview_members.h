@@ -1,7 +1,7 @@
 /* GET /api/tocsin/v1/alerts and …/labels: the members that fire, as the web page asks for them. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

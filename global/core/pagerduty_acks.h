@@ -10,9 +10,9 @@
  * business, and what would fail each time, is a 200. */
 #pragma once
 
-#include "common/core/config/schema.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/schema/schema.h"
 
 struct global;
 struct incident;

@@ -1,9 +1,9 @@
 /* Users and schedules as global.yml describes them. */
 #pragma once
 
-#include "common/core/config/receivers.h"
 #include "common/core/model/user.h"
 #include "common/core/mute/interval.h"
+#include "common/core/receivers/receivers.h"
 
 #define USERS_MAX 10000
 #define USER_RULES_MAX 20

@@ -4,7 +4,7 @@
  * it is on disk. It also says there what has become of the pages that it took (phone_reports.c). */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
 
 struct global;

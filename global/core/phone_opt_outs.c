@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/services/twilio.h"
 #include "global/core/contacts.h"
 #include "global/core/pages.h"
 #include "global/core/targets.h"

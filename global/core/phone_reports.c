@@ -1,8 +1,8 @@
 /* What Twilio says of a page that it took, once it knows: https://www.twilio.com/docs/messaging/
  * guides/outbound-message-status-in-status-callbacks; of a call, when it is over. */
 #include "common/core/api/http.h"
-#include "common/core/integrations/phone.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/twilio.h"
 #include "global/core/global_internal.h"
 #include "global/core/incident.h"
 #include "global/core/phone_news.h"

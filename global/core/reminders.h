@@ -6,7 +6,7 @@
  * one fail meanwhile nobody does; every node's log has it. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct global_config;

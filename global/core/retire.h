@@ -3,7 +3,7 @@
  * the same makes the site anew. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

@@ -1,5 +1,5 @@
 /* `rules`: how alerts become incidents. */
-#include "common/core/config/matchers_load.h"
+#include "common/core/schema/matchers_load.h"
 #include "global/core/global_load.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/core/api/http.h"
-#include "common/core/api/misnamed.h"
+#include "common/core/api/misnamed_fields.h"
 #include "global/core/acts.h"
 #include "global/core/authority.h"
 #include "global/core/contacts.h"

@@ -1,7 +1,7 @@
 /* The API's side of schedules: who is on call, and overrides (docs/formats/global-api.md). */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 

@@ -1,6 +1,6 @@
 #include "global/core/silence_scope.h"
 
-#include "common/core/model/matcher_apart.h"
+#include "common/core/model/matcher_disjoint.h"
 
 #define SETS_MAX 256      /* before they are joined */
 #define TERMS_MAX 64      /* in a set */

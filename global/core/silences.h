@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence.h"
 

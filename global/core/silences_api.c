@@ -1,6 +1,6 @@
 /* Silences as Alertmanager's clients ask for them: amtool, karma, Grafana. */
 #include "common/core/api/api_silences.h"
-#include "common/core/model/matcher_apart.h"
+#include "common/core/model/matcher_disjoint.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/authority.h"
 #include "global/core/global_internal.h"

@@ -1,7 +1,7 @@
 #include "global/core/silences_edges.h"
 
 #include "common/base/map.h"
-#include "common/core/mute/silence_plain.h"
+#include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/silence_scope.h"
 #include "global/core/silence_teams.h"

@@ -7,7 +7,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/map.h"
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 #include "common/core/model/standby_id.h"
 
 struct arena;

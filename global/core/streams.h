@@ -10,7 +10,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct member;

@@ -1,5 +1,5 @@
 /* `teams`: the tree, who owns what, and whether every step finds somebody. */
-#include "common/core/config/matchers_load.h"
+#include "common/core/schema/matchers_load.h"
 #include "global/core/authority.h"
 #include "global/core/global_load.h"
 

@@ -1,6 +1,6 @@
 /* Two teams of one depth must never own the same alert. That they do not must be seen from their
  * matchers: on some label what one takes the other cannot take. */
-#include "common/core/model/matcher_apart.h"
+#include "common/core/model/matcher_disjoint.h"
 #include "global/core/global_load.h"
 
 static bool apart(const struct team *a, const struct matcher_forms *fa, const struct team *b,

@@ -9,7 +9,7 @@
  * the highest of them. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
 
 struct global;

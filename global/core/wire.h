@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/json/json_fields.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct global;
 struct stream;

@@ -2,7 +2,7 @@
  * alert, so that the same report from another edge is not written again. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct history_repeats;
 

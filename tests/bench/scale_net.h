@@ -5,7 +5,7 @@
 
 #include "common/base/heap.h"
 #include "common/base/queue.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #define NET_HOP_US 5000
 #define NET_COMMIT_US 2000

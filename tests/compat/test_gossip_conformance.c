@@ -4,8 +4,8 @@
 #include "tests/lib/test.h"
 
 #include "common/base/err.h"
-#include "common/core/gossip/conn_message.h"
-#include "common/core/gossip/packet.h"
+#include "common/core/gossip/wire/conn_message.h"
+#include "common/core/gossip/wire/packet.h"
 #include "tests/lib/lzw_compress.h"
 
 #include <dirent.h>

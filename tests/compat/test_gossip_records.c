@@ -3,9 +3,9 @@
  * for byte. The envelopes around them are peeled off here, as far as the captures need it. */
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/nflog_record.h"
-#include "common/core/gossip/parts.h"
-#include "common/core/gossip/silence_record.h"
+#include "common/core/gossip/wire/nflog_record.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/silence_record.h"
 
 #include <dirent.h>
 #include <stdio.h>

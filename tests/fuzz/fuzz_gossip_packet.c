@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/gossip.h"
-#include "common/core/gossip/packet.h"
+#include "common/core/gossip/wire/packet.h"
 
 static void round_trip(struct str message, struct arena *a)
 {

@@ -2,9 +2,9 @@
  * What is read is written, and that reads and writes the same again. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/gossip/nflog_record.h"
-#include "common/core/gossip/parts.h"
-#include "common/core/gossip/silence_record.h"
+#include "common/core/gossip/wire/nflog_record.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/silence_record.h"
 
 static void check_silence(struct str record, struct arena *a)
 {

@@ -3,8 +3,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/gossip/conn_message.h"
 #include "common/core/gossip/gossip.h"
+#include "common/core/gossip/wire/conn_message.h"
 
 static int read_in_pieces(struct str bytes, size_t piece, bool from_dialler, struct conn_reader *r,
                           const char **why)

@@ -2,7 +2,7 @@
  * it is read as the same. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/gossip/tls_frame.h"
+#include "common/core/gossip/wire/tls_frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {

@@ -1,8 +1,8 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/integrations/address.h"
-#include "common/core/integrations/aws.h"
-#include "common/core/integrations/email_message.h"
+#include "common/core/integrations/mail_address.h"
+#include "common/core/integrations/services/aws_credentials.h"
+#include "common/core/integrations/services/email_message.h"
 
 /* The input is, one after the other, a list of addresses, a header's value, a body, and what
  * Amazon's services and files hold. What comes out stays where it was put, and is what went in. */

@@ -1,7 +1,7 @@
 /* The same bytes as a phone number and as the reply to a text message. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/integrations/phone.h"
+#include "common/core/integrations/phone_number.h"
 #include "global/core/phone_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

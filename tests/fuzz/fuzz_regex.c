@@ -3,8 +3,8 @@
 #include "common/base/text/regex.h"
 #include "common/base/text/regex_fast_check.h"
 #include "common/base/utf8.h"
-#include "common/core/model/literals.h"
-#include "common/core/mute/triples.h"
+#include "common/core/model/regex_prefixes.h"
+#include "common/core/mute/trigram_filter.h"
 
 /* What is said of a pattern without compiling it. */
 static void check_plain(struct str pattern)

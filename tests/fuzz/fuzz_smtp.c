@@ -2,7 +2,7 @@
  * wire. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/io/smtp.h"
 #include "common/io/smtp_auth.h"
 #include "common/io/smtp_text.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/queue.h"
 #include "common/base/vec.h"
-#include "common/core/gossip/wire.h"
+#include "common/core/gossip/wire/messages.h"
 
 #include <assert.h>
 

@@ -2,7 +2,7 @@
  * into a disk, so that another engine can be started from them. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct driver_text { /* owned, NUL-terminated */
     char *p;

@@ -3,9 +3,9 @@
 
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/conn_message.h"
 #include "common/core/gossip/gossip.h"
-#include "common/core/gossip/packet.h"
+#include "common/core/gossip/wire/conn_message.h"
+#include "common/core/gossip/wire/packet.h"
 
 #define T0 INT64_C(500000) /* when it begins */
 

@@ -2,9 +2,9 @@
  * out, and what an answer to it means. Everything lies in the case's arena. */
 #pragma once
 
-#include "common/core/config/receivers.h"
-#include "common/core/config/report.h"
 #include "common/core/integrations/message.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/schema/diagnostics.h"
 
 struct integration_case {
     struct arena *arena;

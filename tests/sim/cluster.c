@@ -5,7 +5,7 @@
 #include "tests/sim/sim.h"
 
 #include "common/base/queue.h"
-#include "common/core/cluster.h"
+#include "common/core/engine/cluster_driver.h"
 #include "edge/core/edge.h"
 
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "common/base/map.h"
 #include "common/base/rand.h"
 #include "common/base/vec.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct disk_row {
     char *key; /* kind, then the row's key: what the table is hashed by */

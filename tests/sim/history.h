@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/base/vec.h"
-#include "common/core/ledger.h"
+#include "common/core/engine/decision_ledger.h"
 
 enum mark_kind {
 #define MARK(name, text) MARK_##name,

@@ -11,7 +11,7 @@
 #include "common/base/map.h"
 #include "common/base/rand.h"
 #include "common/base/vec.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/history.h"
 

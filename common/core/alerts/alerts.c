@@ -3,8 +3,8 @@
 #include "common/base/hash.h"
 #include "common/core/alerts/alert_blocks.h"
 #include "common/core/alerts/alert_limit.h"
-#include "common/core/alerts/alert_lookup.h"
-#include "common/core/alerts/alert_reading.h"
+#include "common/core/alerts/alert_timestamps.h"
+#include "common/core/alerts/indexed_labels.h"
 
 #include <assert.h>
 #include <errno.h>

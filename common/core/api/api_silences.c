@@ -1,7 +1,7 @@
 #include "common/core/api/api_silences.h"
 
 #include "common/base/ascii.h"
-#include "common/core/api/misnamed.h"
+#include "common/core/api/misnamed_fields.h"
 
 #include <stdarg.h>
 

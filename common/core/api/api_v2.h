@@ -5,12 +5,12 @@
 
 #include "common/core/alerts/alerts.h"
 #include "common/core/api/alert_status.h"
-#include "common/core/api/api_cut.h"
+#include "common/core/api/alert_truncate.h"
 #include "common/core/api/http.h"
-#include "common/core/config/receivers.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/matcher.h"
 #include "common/core/mute/interval.h"
+#include "common/core/receivers/receivers.h"
 
 /* ---- POST /api/v2/alerts ---- */
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "common/base/text/regex.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 /* Compiles the values of --web.cors.origin into one expression. "*" matches every origin, and ""
  * matches none. *ret is NULL if n is 0. */

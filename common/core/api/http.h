@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/arena.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct http_param {
     struct str name, value;

@@ -4,10 +4,10 @@
 
 #include "common/core/config/event_recorder.h"
 #include "common/core/config/inhibit_load.h"
-#include "common/core/config/receivers.h"
-#include "common/core/config/report.h"
 #include "common/core/config/tracing.h"
+#include "common/core/receivers/receivers.h"
 #include "common/core/route/route.h"
+#include "common/core/schema/diagnostics.h"
 
 struct am_config {
     struct str original; /* the text as given */

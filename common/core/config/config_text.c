@@ -1,8 +1,8 @@
 #include "common/core/config/config_text.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/config/schema_text.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/schema/schema_text.h"
 
 /* Older tools than 0.34's, amtool of Debian 12 among them, read this text, too: what they do not
  * know is left out where it says nothing but its default. */

@@ -2,7 +2,7 @@
  * Alertmanager does. */
 #pragma once
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 /* Alertmanager 0.35 introduced both the name of an output and the schema events/v2. So an output
  * with a name gets that schema, and an output without one gets the schema of 0.34. The name is the

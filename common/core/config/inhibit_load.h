@@ -1,8 +1,8 @@
 /* The `inhibit_rules` of a configuration. */
 #pragma once
 
-#include "common/core/config/matchers_load.h"
 #include "common/core/mute/inhibit.h"
+#include "common/core/schema/matchers_load.h"
 
 #define INHIBIT_RULES_MAX 100000
 

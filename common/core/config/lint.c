@@ -4,9 +4,9 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/config/lint_receivers.h"
-#include "common/core/model/label_doubt.h"
-#include "common/core/model/matcher_apart.h"
-#include "common/core/model/matcher_doubt.h"
+#include "common/core/model/label_warnings.h"
+#include "common/core/model/matcher_disjoint.h"
+#include "common/core/model/matcher_warnings.h"
 
 #include <stdlib.h>
 

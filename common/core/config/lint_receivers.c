@@ -1,7 +1,7 @@
 #include "common/core/config/lint_receivers.h"
 
 #include "common/core/integrations/integration.h"
-#include "common/core/integrations/phone.h"
+#include "common/core/integrations/phone_number.h"
 
 #define SHOWN(s) STR_ARG(str_sub((s), 0, 120))
 

@@ -1,7 +1,7 @@
 /* `tracing`: read and checked as Alertmanager does, written back, and without effect. */
 #pragma once
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 struct tracing_config {
     struct str client_type, endpoint;

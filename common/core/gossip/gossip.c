@@ -1,8 +1,8 @@
 #include "common/core/gossip/gossip_state.h"
 
 #include "common/base/utf8.h"
-#include "common/core/gossip/packet.h"
 #include "common/core/gossip/timing.h"
+#include "common/core/gossip/wire/packet.h"
 
 #include <assert.h>
 

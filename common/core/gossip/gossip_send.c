@@ -1,6 +1,6 @@
 #include "common/core/gossip/gossip_state.h"
-#include "common/core/gossip/packet.h"
 #include "common/core/gossip/timing.h"
+#include "common/core/gossip/wire/packet.h"
 
 #include <assert.h>
 

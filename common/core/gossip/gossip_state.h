@@ -6,9 +6,9 @@
 #include "common/base/queue.h"
 #include "common/base/rand.h"
 #include "common/core/gossip/broadcasts.h"
-#include "common/core/gossip/conn_message.h"
 #include "common/core/gossip/gossip.h"
-#include "common/core/gossip/wire.h"
+#include "common/core/gossip/wire/conn_message.h"
+#include "common/core/gossip/wire/messages.h"
 
 #define ACCUSERS_MAX 16
 #define RELAYS_MAX 256

@@ -5,7 +5,7 @@
 #include "common/core/group/groups_internal.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 #include <errno.h>
 

@@ -9,7 +9,7 @@
 
 #include "common/base/queue.h"
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/route/route.h"
 
 struct group;

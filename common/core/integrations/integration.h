@@ -7,11 +7,11 @@
  */
 #pragma once
 
-#include "common/core/config/am_global.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/integrations/secret_files.h"
 #include "common/core/model/labels.h"
 #include "common/core/model/user.h"
+#include "common/core/schema/am_global.h"
 #include "common/core/template/template.h"
 
 /* One alert as messages show it. */

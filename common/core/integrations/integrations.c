@@ -1,7 +1,7 @@
 #include "common/base/ascii.h"
 #include "common/base/rand.h"
-#include "common/core/integrations/secrets.h"
-#include "common/core/integrations/services.h"
+#include "common/core/integrations/secret_redaction.h"
+#include "common/core/integrations/service_limits.h"
 
 #include <errno.h>
 

@@ -3,8 +3,8 @@
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
-#include "common/core/template/cut.h"
 #include "common/core/template/data.h"
+#include "common/core/template/truncate.h"
 #include "common/core/template/unicode.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 /* What the integrations share: texts rendered from a notice, cut to a service's limits, written as
- * JSON, and the usual reading of an answer. Texts are cut by common/core/template/cut.h. */
+ * JSON, and the usual reading of an answer. Texts are cut by common/core/template/truncate.h. */
 #pragma once
 
 #include "common/base/json/json.h"

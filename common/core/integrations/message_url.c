@@ -3,7 +3,7 @@
 #include "common/base/ascii.h"
 #include "common/base/buf.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/query.h"
+#include "common/core/integrations/form_encoding.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 #include "common/core/integrations/notice.h"
 
-#include "common/core/config/receivers.h"
-#include "common/core/template/cut.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/template/truncate.h"
 
 #include <assert.h>
 

@@ -7,7 +7,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/now.h"
-#include "common/core/config/schema.h"
+#include "common/core/schema/schema.h"
 
 #define INTERVALS_MAX 10000       /* named ones; entries of one; ranges of one field */
 #define INTERVAL_LOCATION_MAX 255 /* bytes */

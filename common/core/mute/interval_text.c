@@ -1,6 +1,6 @@
 #include "common/core/mute/interval_text.h"
 
-#include "common/core/config/schema_text.h"
+#include "common/core/schema/schema_text.h"
 
 const char *const interval_weekdays[7] = {"sunday",   "monday", "tuesday", "wednesday",
                                           "thursday", "friday", "saturday"};

@@ -2,9 +2,9 @@
 
 #include "common/base/map.h"
 #include "common/base/vec.h"
-#include "common/core/model/literals.h"
+#include "common/core/model/regex_prefixes.h"
 #include "common/core/mute/match_buckets.h"
-#include "common/core/mute/triples.h"
+#include "common/core/mute/trigram_filter.h"
 
 #include <assert.h>
 

@@ -1,8 +1,8 @@
 #include "common/core/notify/attempt.h"
 
 #include "common/core/metrics/metrics.h"
-#include "common/core/notify/mail_again.h"
-#include "common/core/notify/retry.h"
+#include "common/core/notify/backoff.h"
+#include "common/core/notify/mail_retry.h"
 
 #include <assert.h>
 #include <errno.h>

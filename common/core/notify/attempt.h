@@ -16,9 +16,9 @@
 #pragma once
 
 #include "common/base/rand.h"
-#include "common/core/config/receivers.h"
-#include "common/core/notify/outages.h"
-#include "common/core/notify/slots.h"
+#include "common/core/notify/receiver_outages.h"
+#include "common/core/notify/send_slots.h"
+#include "common/core/receivers/receivers.h"
 
 struct mail_again;
 struct metrics;

@@ -4,9 +4,9 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/config/receivers.h"
 #include "common/core/integrations/integration.h"
-#include "common/core/notify/owed_ends.h"
+#include "common/core/notify/pending_resolved.h"
+#include "common/core/receivers/receivers.h"
 
 #include <assert.h>
 #include <errno.h>

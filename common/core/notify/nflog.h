@@ -6,7 +6,7 @@
 #pragma once
 
 #include "common/base/now.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
 struct nflog_entry {       /* lent by the log until its next change */

@@ -12,11 +12,11 @@
  * same. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 #include "common/core/group/groups.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/nflog.h"
-#include "common/core/notify/turns.h"
+#include "common/core/notify/peer_turns.h"
 
 struct notifier;
 struct metrics;

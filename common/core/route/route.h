@@ -3,9 +3,9 @@
  * configuration, except for regexes and automata, which route_clear frees. */
 #pragma once
 
-#include "common/core/config/matchers_load.h"
-#include "common/core/config/receivers.h"
 #include "common/core/mute/interval.h"
+#include "common/core/receivers/receivers.h"
+#include "common/core/schema/matchers_load.h"
 
 #define ROUTES_MAX 100000
 #define ROUTE_DEPTH_MAX 30

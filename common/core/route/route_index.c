@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
-#include "common/core/model/literals.h"
+#include "common/core/model/regex_prefixes.h"
 #include "common/core/route/route.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* Sets of templates, and texts parsed against them. */
 #include "common/base/hash.h"
 #include "common/base/vec.h"
-#include "common/core/template/defaults.h"
+#include "common/core/template/defaults/defaults.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/html.h"
 

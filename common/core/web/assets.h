@@ -2,7 +2,7 @@
  * they show is in them, so the global tier wants no login for them. */
 #pragma once
 
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
 
 struct web_asset;
 

@@ -1,5 +1,5 @@
 /* Labels are filed once somebody asks by them, in slices, while alerts come and go. */
-#include "common/core/alerts/alert_lookup.h"
+#include "common/core/alerts/indexed_labels.h"
 
 #include "common/base/rand.h"
 #include "tests/lib/test.h"

@@ -1,7 +1,7 @@
-#include "common/core/gossip/nflog_record.h"
-#include "common/core/gossip/parts.h"
-#include "common/core/gossip/pb_time.h"
-#include "common/core/gossip/silence_record.h"
+#include "common/core/gossip/wire/nflog_record.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/protobuf_time.h"
+#include "common/core/gossip/wire/silence_record.h"
 #include "tests/lib/test.h"
 
 #define T0 INT64_C(1800000000000)

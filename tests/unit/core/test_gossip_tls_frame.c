@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/tls_frame.h"
+#include "common/core/gossip/wire/tls_frame.h"
 
 #include <errno.h>
 

@@ -3,9 +3,9 @@
 
 #include "common/base/err.h"
 #include "common/base/rand.h"
-#include "common/core/gossip/conn_message.h"
-#include "common/core/gossip/lzw.h"
-#include "common/core/gossip/packet.h"
+#include "common/core/gossip/wire/conn_message.h"
+#include "common/core/gossip/wire/lzw.h"
+#include "common/core/gossip/wire/packet.h"
 #include "tests/lib/lzw_compress.h"
 
 #include <stdlib.h>

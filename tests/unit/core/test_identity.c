@@ -1,4 +1,4 @@
-#include "common/core/model/identity.h"
+#include "common/core/model/cert_identity.h"
 
 #include "tests/lib/test.h"
 

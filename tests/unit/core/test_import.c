@@ -1,4 +1,4 @@
-#include "common/core/gossip/import.h"
+#include "common/core/gossip/snapshot_import.h"
 #include "tests/lib/test.h"
 
 static struct arena *arena;

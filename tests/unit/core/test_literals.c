@@ -1,6 +1,6 @@
 #include "common/base/buf.h"
 #include "common/base/text/regex.h"
-#include "common/core/model/literals.h"
+#include "common/core/model/regex_prefixes.h"
 #include "tests/lib/test.h"
 
 /* want: the literals joined by spaces, prefixes with a * behind; "" when nothing is known. */

@@ -1,7 +1,7 @@
 /* Mail for recipients who were refused for now: who gets it again, when, and until when. */
-#include "common/core/notify/mail_again.h"
+#include "common/core/notify/mail_retry.h"
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

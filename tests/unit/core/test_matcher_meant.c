@@ -1,8 +1,8 @@
 /* What is proposed for matchers that are hardly meant as they are written. */
 #include "tests/lib/test.h"
 
-#include "common/core/model/matcher_doubt.h"
-#include "common/core/model/matcher_meant.h"
+#include "common/core/model/matcher_suggest.h"
+#include "common/core/model/matcher_warnings.h"
 
 static const struct {
     const char *written, *want; /* NULL: it is not clear */

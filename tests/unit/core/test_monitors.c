@@ -1,5 +1,5 @@
 /* Who has to be heard of, in virtual time. */
-#include "common/core/monitors.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
 #include "tests/lib/test.h"
 
 #define EVERY MS_PER_MIN

@@ -2,8 +2,8 @@
 #include "common/base/heap.h"
 #include "common/core/api/http.h"
 #include "common/core/integrations/message.h"
+#include "common/core/notify/backoff.h"
 #include "common/core/notify/nflog.h"
-#include "common/core/notify/retry.h"
 #include "tests/lib/test.h"
 
 static void a_notification_needs_a_reason(void **state)

@@ -1,5 +1,5 @@
-#include "common/core/gossip/pb.h"
-#include "common/core/gossip/pb_time.h"
+#include "common/core/gossip/wire/protobuf.h"
+#include "common/core/gossip/wire/protobuf_time.h"
 #include "tests/lib/test.h"
 
 #define BYTES(literal) ((struct str){.p = "" literal, .n = sizeof(literal) - 1})

@@ -1,8 +1,8 @@
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
-#include "common/core/config/scalar.h"
-#include "common/core/config/schema.h"
+#include "common/core/schema/scalar.h"
+#include "common/core/schema/schema.h"
 
 struct thing {
     struct str name, secret, url, secret_url;

@@ -1,4 +1,4 @@
-#include "common/core/notify/slots.h"
+#include "common/core/notify/send_slots.h"
 #include "tests/lib/test.h"
 
 struct fixture {

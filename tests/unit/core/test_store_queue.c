@@ -1,4 +1,4 @@
-#include "common/core/store_queue.h"
+#include "common/core/engine/store_queue.h"
 #include "tests/lib/test.h"
 
 static void success_speaks_for_all_before_it(void **state)

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/core/template/cut.h"
+#include "common/core/template/truncate.h"
 
 #define DOTS "\xe2\x80\xa6"
 #define AE "\xc3\xa4"

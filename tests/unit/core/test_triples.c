@@ -1,7 +1,7 @@
 #include "common/base/buf.h"
 #include "common/base/rand.h"
 #include "common/base/text/regex.h"
-#include "common/core/mute/triples.h"
+#include "common/core/mute/trigram_filter.h"
 #include "tests/lib/test.h"
 
 static bool passes(struct str pattern, struct str text)

@@ -1,5 +1,5 @@
 /* Whose turn it is, of peers that are alive, suspected, dead, failing or of another make. */
-#include "common/core/notify/turns.h"
+#include "common/core/notify/peer_turns.h"
 #include "tests/lib/test.h"
 
 #define T (15 * MS_PER_S)

@@ -4,8 +4,8 @@
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/nflog_record.h"
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/nflog_record.h"
+#include "common/core/gossip/wire/parts.h"
 
 #define CONFIG_TO(hooks, group_interval) \
     "route:\n" \

@@ -1,7 +1,7 @@
 /* Edges in a cluster, in virtual time: who is there, who is missing, and what strangers say. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 
 /* ---- membership ---- */
 

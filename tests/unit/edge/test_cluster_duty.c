@@ -4,7 +4,7 @@
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 
 #define AM \
     "route: {receiver: team}\n" \

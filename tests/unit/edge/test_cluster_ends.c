@@ -3,7 +3,7 @@
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/notify/turns.h"
+#include "common/core/notify/peer_turns.h"
 
 #define STEP_MS 20
 #define WAIT_MS MS_PER_S /* CONFIG's group_wait */

@@ -1,9 +1,9 @@
 /* Edges in a cluster, in virtual time: a silence of one mutes on all. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/core/gossip/import.h"
-#include "common/core/gossip/parts.h"
-#include "common/core/gossip/silence_record.h"
+#include "common/core/gossip/snapshot_import.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/silence_record.h"
 #include "edge/core/edge_internal.h"
 
 #define SILENCE(comment) \

@@ -2,8 +2,8 @@
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/parts.h"
-#include "common/core/notify/turns.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/notify/peer_turns.h"
 #include "edge/core/edge_sources.h"
 #include "edge/core/uplink.h"
 

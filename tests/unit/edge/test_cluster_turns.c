@@ -1,7 +1,7 @@
 /* Edges in a cluster, in virtual time: all know an alert, and one of them notifies. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/core/notify/turns.h"
+#include "common/core/notify/peer_turns.h"
 
 static void post_groups_everywhere(struct cluster_net *net, size_t n, int groups)
 {

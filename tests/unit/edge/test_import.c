@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/vec.h"
-#include "common/core/gossip/import.h"
+#include "common/core/gossip/snapshot_import.h"
 #include "edge/core/edge_rows.h"
 
 #define CONFIG \

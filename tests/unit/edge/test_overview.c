@@ -1,5 +1,5 @@
 /* GET /api/tocsin/v1/alerts and …/labels: what the web page asks an edge for. */
-#include "common/core/api/overview.h"
+#include "common/core/api/overview/overview.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

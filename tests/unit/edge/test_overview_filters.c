@@ -3,7 +3,7 @@
  * many. */
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
-#include "common/core/api/overview.h"
+#include "common/core/api/overview/overview.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

@@ -2,7 +2,7 @@
  * it, and an ack holds whichever of them took it. */
 #include "tests/unit/global/cluster_pair.h"
 
-#include "common/core/gossip/parts.h"
+#include "common/core/gossip/wire/parts.h"
 #include "global/core/cluster_message.h"
 
 #define SOON_MS 20

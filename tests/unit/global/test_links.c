@@ -1,7 +1,7 @@
 /* The links in pages: who gets a key, and what it opens. */
 #include "tests/unit/global/incident_world.h"
 
-#include "common/core/model/act_link.h"
+#include "common/core/model/ack_link_key.h"
 
 #define CONFIG(users, web_url) \
     "receivers:\n" \

@@ -1,7 +1,7 @@
 /* What a person's silence says at the edges, by random trees of teams and random matchers: nothing
  * that another team owns, and all that is theirs. */
 #include "common/base/rand.h"
-#include "common/core/mute/silence_plain.h"
+#include "common/core/mute/org_silence_copy.h"
 #include "global/core/authority.h"
 #include "global/core/silence_scope.h"
 #include "tests/lib/test.h"

@@ -1,5 +1,5 @@
 /* Lists of mail addresses as Go's net/mail reads them. */
-#include "common/core/integrations/address.h"
+#include "common/core/integrations/mail_address.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* What every kind of receiver has: send_resolved, and http_config for each of its requests. */
 #include "tests/lib/sending.h"
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 #define ROLE \
     "<AccessKeyId>A</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t" \

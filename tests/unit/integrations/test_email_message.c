@@ -1,5 +1,5 @@
 /* The bytes of a mail: encoded words, quoted-printable, parts. */
-#include "common/core/integrations/email_message.h"
+#include "common/core/integrations/services/email_message.h"
 
 #include "tests/lib/test.h"
 

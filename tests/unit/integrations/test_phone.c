@@ -1,4 +1,4 @@
-#include "common/core/integrations/phone.h"
+#include "common/core/integrations/phone_number.h"
 #include "tests/lib/test.h"
 
 static void numbers_are_as_services_want_them(void **state)

@@ -1,5 +1,5 @@
 /* Forms and queries, escaped as Go escapes them. */
-#include "common/core/integrations/query.h"
+#include "common/core/integrations/form_encoding.h"
 
 #include "tests/lib/test.h"
 

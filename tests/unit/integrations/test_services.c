@@ -1,6 +1,6 @@
 /* What services take: messages that are too large, refusals that pass, and how long to wait. */
 #include "common/base/rand.h"
-#include "common/core/integrations/services.h"
+#include "common/core/integrations/service_limits.h"
 #include "tests/lib/sending.h"
 
 #define ALERTS 500

@@ -1,5 +1,5 @@
 /* Signatures of AWS's published examples: its test suite and the worked example of its manual. */
-#include "common/core/integrations/sigv4.h"
+#include "common/core/integrations/services/sigv4.h"
 
 #include "tests/lib/test.h"
 

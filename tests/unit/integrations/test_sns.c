@@ -1,7 +1,7 @@
 /* SNS: what is published, by whose keys it is signed, and what answers mean. */
 #include "tests/lib/sending.h"
 
-#include "common/core/integrations/aws.h"
+#include "common/core/integrations/services/aws_credentials.h"
 
 #define TOPIC "topic_arn: 'arn:aws:sns:eu-west-1:123456789012:alerts'"
 #define CREDENTIALS "access_key: AKIDEXAMPLE, secret_key: secret/key+"

@@ -1,6 +1,6 @@
 #include "common/base/ascii.h"
 #include "common/base/hash.h"
-#include "common/core/integrations/twilio.h"
+#include "common/core/integrations/services/twilio.h"
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* Webex: markdown to a room, at most 7439 bytes of it. */
 #include "tests/lib/sending.h"
 
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 
 #include <errno.h>
 

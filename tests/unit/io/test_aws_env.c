@@ -2,8 +2,8 @@
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
-#include "common/core/config/receivers.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/receivers/receivers.h"
 #include "common/io/aws_env.h"
 #include "common/io/files.h"
 

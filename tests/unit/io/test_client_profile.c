@@ -1,5 +1,5 @@
 /* What an http_config does to a request, against servers on loopback. */
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/files.h"
 #include "common/io/networks.h"
 #include "tests/lib/asker.h"

@@ -1,5 +1,5 @@
 /* What a tls_config does to a request, against servers on loopback. */
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/client_transport.h"
 #include "tests/lib/asker.h"
 #include "tests/lib/certs.h"

@@ -1,5 +1,5 @@
 /* Connections that servers close while nobody uses them. */
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/client_socket.h"
 #include "tests/lib/asker.h"
 #include "tests/lib/certs.h"

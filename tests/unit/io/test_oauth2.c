@@ -1,7 +1,7 @@
 /* Tokens, against an authorization server and a receiver on loopback. */
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml.h"
-#include "common/core/config/http_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/files.h"
 #include "common/io/form.h"
 #include "common/io/networks.h"

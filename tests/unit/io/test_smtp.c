@@ -1,6 +1,6 @@
 /* Mail, against a server on loopback that says what it is told to. */
-#include "common/core/config/http_config.h"
-#include "common/core/engine.h"
+#include "common/core/engine/engine.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/networks.h"
 #include "common/io/smtp.h"
 #include "common/io/smtp_auth.h"

@@ -1,0 +1,106 @@
+#include "common/core/api/alert_truncate.h"
+
+#include "common/base/hash.h"
+#include "common/base/utf8.h"
+
+#define MARK_BYTES 64 /* what stands for the rest of a value, at most */
+
+static size_t text_bytes(struct labels l)
+{
+    size_t n = 0;
+
+    LABELS_EACH (&l, it)
+        n += it->name.n + it->value.n;
+    return n;
+}
+
+/* The greatest length to which longer values can be cut so that all fit into `room`. */
+static size_t level(struct labels l, size_t room)
+{
+    size_t longer = l.n, left = room, at = 0;
+
+    for (size_t next = room / l.n; next > at;) {
+        at = next;
+        longer = 0;
+        left = room;
+        LABELS_EACH (&l, it) {
+            if (it->value.n > at)
+                longer++;
+            else
+                left -= it->value.n;
+        }
+        next = longer > 0 ? left / longer : at;
+    }
+    return at;
+}
+
+static struct str shortened(struct str value, size_t bytes, bool identity, struct arena *a)
+{
+    struct str head = str_sub(value, 0, utf8_cut(value, bytes - MARK_BYTES));
+
+    if (identity)
+        return arena_fmt(a, STR_FMT "… (%zu bytes, %016lx)", STR_ARG(head), value.n,
+                         xxh64(value.p, value.n, 0));
+    return arena_fmt(a, STR_FMT "… (cut: %zu bytes)", STR_ARG(head), value.n);
+}
+
+/* Into at most `max` bytes; false when the names leave no room. */
+static bool fit(struct labels *l, size_t max, bool identity, struct arena *a)
+{
+    size_t names = 0, at;
+    struct label *v;
+
+    LABELS_EACH (l, it)
+        names += it->name.n;
+    if (names >= max)
+        return false;
+    at = level(*l, max - names);
+    if (at < MARK_BYTES)
+        return false;
+    v = ARENA_ARRAY(a, struct label, l->n);
+    for (size_t i = 0; i < l->n; i++) {
+        v[i] = l->v[i];
+        if (v[i].value.n > at)
+            v[i].value = shortened(v[i].value, at, identity, a);
+    }
+    l->v = v;
+    return true;
+}
+
+static void tell(struct alert_input *in, struct labels whole, struct arena *a)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, in->annotations.n + 1);
+    struct buf names CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < whole.n; i++) {
+        if (whole.v[i].value.n != in->labels.v[i].value.n)
+            buf_add_fmt(&names, "%slabel " STR_FMT, names.n > 0 ? ", " : "",
+                        STR_ARG(whole.v[i].name));
+    }
+    if (in->annotations.n > 0)
+        memcpy(v, in->annotations.v, in->annotations.n * sizeof(*v));
+    v[in->annotations.n] =
+        (struct label){.name = STR(API_CUT_ANNOTATION), .value = arena_str(a, buf_str(&names))};
+    in->annotations = (struct labels){.v = v, .n = labels_sort_all(v, in->annotations.n + 1)};
+}
+
+bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut)
+{
+    struct labels whole = in->labels;
+
+    if (text_bytes(in->labels) > API_LABELS_BYTES_MAX) {
+        if (!fit(&in->labels, API_LABELS_BYTES_MAX, true, a))
+            return false;
+        tell(in, whole, a);
+        *ret_cut = true;
+    }
+    if (text_bytes(in->annotations) + in->generator_url.n <= API_ANNOTATIONS_BYTES_MAX)
+        return true;
+    *ret_cut = true;
+    if (in->generator_url.n > API_LABELS_BYTES_MAX) /* a part of it leads nowhere */
+        in->generator_url = STR_EMPTY;
+    if (text_bytes(in->annotations) + in->generator_url.n > API_ANNOTATIONS_BYTES_MAX &&
+        !fit(&in->annotations, API_ANNOTATIONS_BYTES_MAX - in->generator_url.n, false, a))
+        in->annotations = (struct labels){0}; /* thousands of names */
+    return true;
+}

@@ -1,0 +1,41 @@
+#include "common/core/api/etag.h"
+
+#include "common/base/hash.h"
+
+struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t version,
+                    struct now now, struct arena *a)
+{
+    uint64_t h = hash_mix(version, (uint64_t)(now.mono_ms / POLL_OLD_MS));
+
+    /* Answers may name who asks. */
+    return arena_fmt(a, "\"" STR_FMT "-%016lx\"", STR_ARG(boot),
+                     xxh64(r->who.user.p, r->who.user.n, h));
+}
+
+bool poll_answered(const struct engine_request *r, struct str tag, struct out *out)
+{
+    if (!str_eq(r->if_none_match, tag))
+        return false;
+    out_reply(out, &(struct engine_reply){
+                       .request_id = r->id,
+                       .status = 304,
+                       .headers = {{"Cache-Control", STR("no-store")}, {"ETag", tag}}});
+    return true;
+}
+
+void poll_mark(const struct engine_request *r, struct str tag, struct out *out)
+{
+    const struct engine_reply *v;
+    size_t n = out_take_replies(out, r->id, &v);
+
+    for (size_t i = 0; i < n; i++) {
+        struct engine_reply reply = v[i];
+        size_t k = 0;
+
+        while (k < ENGINE_REPLY_HEADERS_MAX && reply.headers[k].name != NULL)
+            k++;
+        if (reply.request_id == r->id && reply.status == 200 && k < ENGINE_REPLY_HEADERS_MAX)
+            reply.headers[k] = (struct engine_header){"ETag", tag};
+        out_reply(out, &reply);
+    }
+}

@@ -1,0 +1,91 @@
+#include "common/core/api/misnamed_fields.h"
+
+#include "common/base/ascii.h"
+#include "common/base/text/typo.h"
+
+#include <errno.h>
+
+#define NAME_BYTES_MAX 32 /* longer names cannot resemble a known field */
+
+static struct str normalize(struct str name, char ret[NAME_BYTES_MAX])
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < name.n && n < NAME_BYTES_MAX; i++) {
+        if (name.p[i] != '_' && name.p[i] != '-' && name.p[i] != ' ')
+            ret[n++] = ascii_lower(name.p[i]);
+    }
+    return (struct str){.p = ret, .n = n};
+}
+
+static bool resembles(struct str key, const struct restricting_field *f, bool allow_typo)
+{
+    char key_bytes[NAME_BYTES_MAX], name_bytes[NAME_BYTES_MAX];
+    struct str name = normalize(str_from(f->name), name_bytes);
+    struct str synonyms = str_from(f->synonyms), synonym;
+
+    key = normalize(key, key_bytes);
+    if (str_eq(key, name) || (allow_typo && word_is_near(key, name)))
+        return true;
+    while (str_split(&synonyms, ' ', &synonym)) {
+        if (str_eq(key, normalize(synonym, name_bytes)))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the value says the same as leaving the field out. */
+static bool is_default(struct json_object *value, const struct restricting_field *f)
+{
+    switch (json_object_get_type(value)) {
+    case json_type_null:
+        return true;
+    case json_type_boolean:
+        return (json_object_get_boolean(value) != 0) == f->true_by_default;
+    case json_type_string:
+        return json_str(value).n == 0;
+    default:
+        return false;
+    }
+}
+
+static int check_field(struct json_object *body, const struct restricting_field *f, struct err *err)
+{
+    struct json_object *given = NULL;
+
+    (void)json_object_object_get_ex(body, f->name, &given);
+    if (!is_default(given, f))
+        return 0;
+    json_object_object_foreach(body, key, value)
+    {
+        if (!is_default(value, f) &&
+            resembles(str_from(key), f, json_object_is_type(value, f->type) != 0))
+            return err_set(err, -EINVAL, "unknown field \"%.40s\": did you mean \"%s\"?", key,
+                           f->name);
+    }
+    return 0;
+}
+
+int misnamed_check(struct json_object *body, const struct restricting_field *fields, size_t n,
+                   struct err *err)
+{
+    for (size_t i = 0; body != NULL && i < n; i++) {
+        if (check_field(body, &fields[i], err) < 0)
+            return -EINVAL;
+    }
+    return 0;
+}
+
+int misnamed_check_query(const struct http_params *query, const struct restricting_field *fields,
+                         size_t n, struct err *err)
+{
+    for (size_t k = 0; k < query->n; k++) {
+        for (size_t i = 0; i < n; i++) {
+            if (resembles(query->v[k].name, &fields[i], false))
+                return err_set(err, -EINVAL,
+                               "\"%s\" has no effect in the URL: put it in the request body",
+                               fields[i].name);
+        }
+    }
+    return 0;
+}

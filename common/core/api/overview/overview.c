@@ -1,0 +1,322 @@
+/* Questions, who waits for an answer, and walks in turn. */
+#include "common/core/api/overview/overview_internal.h"
+
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics.h"
+
+struct waiting {
+    uint64_t request_id;
+    struct overview *on;
+    bool misses; /* the walk under way, which began before what it may have seen elsewhere */
+};
+
+struct overviews {
+    struct overview_source source;
+    TAILQ_HEAD(, overview) kept;
+    TAILQ_HEAD(, overview) work;
+    size_t kept_n;
+    bool stopped;
+    struct {
+        struct waiting *v;
+        size_t n, cap;
+    } waiting;
+    uint64_t walks, answers, unchanged, refused;
+};
+
+struct overviews *overviews_new(const struct overview_source *source)
+{
+    struct overviews *o = xcalloc(1, sizeof(*o));
+
+    o->source = *source;
+    TAILQ_INIT(&o->kept);
+    TAILQ_INIT(&o->work);
+    return o;
+}
+
+void overviews_metrics(const struct overviews *o, struct metrics *m)
+{
+    metrics_family(m, "tocsin_web_lists_total", "counter",
+                   "Lists of alerts that web pages asked for, by what they were answered.");
+    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("list")}, 1,
+                o->answers);
+    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("unchanged")}, 1,
+                o->unchanged);
+    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("refused")}, 1,
+                o->refused);
+    metrics_counter(m, "tocsin_web_walks_total", "Times that all alerts were looked at for them.",
+                    o->walks);
+}
+
+/* No answer comes of it, or it has been made. */
+static void stop_walk(struct overviews *o, struct overview *v)
+{
+    if (v->state == OVERVIEW_IDLE)
+        return;
+    if (v->state == OVERVIEW_WALKING)
+        o->source.end(o->source.arg, v->walk);
+    TAILQ_REMOVE(&o->work, v, work);
+    overview_tally_clear(&v->tally);
+    v->state = OVERVIEW_IDLE;
+}
+
+static void drop(struct overviews *o, struct overview *v)
+{
+    stop_walk(o, v);
+    TAILQ_REMOVE(&o->kept, v, link);
+    o->kept_n--;
+    api_filter_clear(&v->query.filter);
+    buf_clear(&v->key);
+    buf_clear(&v->body);
+    free(v);
+}
+
+void overviews_free(struct overviews *o)
+{
+    struct overview *v;
+
+    if (o == NULL)
+        return;
+    while ((v = TAILQ_FIRST(&o->kept)) != NULL)
+        drop(o, v);
+    VEC_CLEAR(&o->waiting);
+    free(o);
+}
+
+/* ---- answers ---- */
+
+static struct str tag_of(struct str boot, uint64_t version, struct arena *a)
+{
+    return arena_fmt(a, "\"" STR_FMT "-%016lx\"", STR_ARG(boot), version);
+}
+
+static void reply(struct overviews *o, uint64_t request_id, struct str tag, struct str body,
+                  struct out *out)
+{
+    o->answers += body.n > 0;
+    o->unchanged += body.n == 0;
+    out_reply(out,
+              &(struct engine_reply){.request_id = request_id,
+                                     .status = body.n > 0 ? 200 : 304,
+                                     .content_type = body.n > 0 ? "application/json" : NULL,
+                                     .headers = {{"Cache-Control", STR("no-store")}, {"ETag", tag}},
+                                     .body = arena_str(out_arena(out), body)});
+}
+
+static void reply_kept(struct overviews *o, const struct engine_request *r,
+                       const struct overview *v, struct str boot, struct out *out)
+{
+    struct str tag = tag_of(boot, v->version, out_arena(out));
+
+    reply(o, r->id, tag, str_eq(tag, r->if_none_match) ? STR_EMPTY : buf_str(&v->body), out);
+}
+
+/* ---- requests ---- */
+
+static struct overview *find(const struct overviews *o, struct str key)
+{
+    struct overview *v;
+
+    TAILQ_FOREACH (v, &o->kept, link) {
+        if (str_eq(buf_str(&v->key), key))
+            return v;
+    }
+    return NULL;
+}
+
+/* NULL when all that are kept are being worked on. */
+static struct overview *make(struct overviews *o, struct str key)
+{
+    struct overview *v = TAILQ_FIRST(&o->kept);
+
+    while (o->kept_n >= OVERVIEW_KEPT_MAX && v != NULL && v->state != OVERVIEW_IDLE)
+        v = TAILQ_NEXT(v, link);
+    if (o->kept_n >= OVERVIEW_KEPT_MAX && v == NULL)
+        return NULL;
+    if (o->kept_n >= OVERVIEW_KEPT_MAX)
+        drop(o, v);
+    v = xcalloc(1, sizeof(*v));
+    buf_init(&v->key, 0);
+    buf_init(&v->body, 0);
+    buf_add_str(&v->key, key);
+    TAILQ_INSERT_TAIL(&o->kept, v, link);
+    o->kept_n++;
+    return v;
+}
+
+static void refuse(struct overviews *o, uint64_t request_id, int status, struct str why,
+                   struct out *out)
+{
+    o->refused++;
+    if (status == 503 && (o->refused & (o->refused - 1)) == 0) /* 1, 2, 4, 8 …: it may go on */
+        OUT_LOG(out, LOG_WARN, "web", "a page was refused its list of alerts: too many ask",
+                KV("refused", o->refused));
+    out_reply_error(out, request_id, status, STR_FMT, STR_ARG(why));
+}
+
+/* What is to be answered, newly parsed if nobody has asked it lately; NULL: refused. */
+static struct overview *asked(struct overviews *o, const struct engine_request *r, bool completes,
+                              enum matcher_mode mode, struct out *out)
+{
+    struct str key =
+        arena_fmt(out_arena(out), "%s" STR_FMT, completes ? "?" : "", STR_ARG(r->query));
+    struct overview *v = find(o, key);
+    struct str error;
+
+    if (v != NULL) {
+        TAILQ_REMOVE(&o->kept, v, link);
+        TAILQ_INSERT_TAIL(&o->kept, v, link);
+        return v;
+    }
+    if (o->waiting.n >= OVERVIEW_WAITING_MAX || (v = make(o, key)) == NULL) {
+        refuse(o, r->id, 503, STR("too many pages ask at the same time"), out);
+        return NULL;
+    }
+    if (overview_query_parse(&v->query, r->query, completes, mode, &error) < 0) {
+        refuse(o, r->id, 400, error, out);
+        drop(o, v);
+        return NULL;
+    }
+    if (v->query.by_n == 0 && o->source.by.n > 0) {
+        v->query.by = &o->source.by;
+        v->query.by_n = 1;
+    }
+    return v;
+}
+
+void overviews_request(struct overviews *o, const struct engine_request *r, bool completes,
+                       enum matcher_mode mode, struct str boot, struct now now, struct out *out)
+{
+    uint64_t version = o->source.version(o->source.arg);
+    struct str tag = tag_of(boot, version, out_arena(out));
+    bool polls = r->if_none_match.n > 0;
+    struct overview *v;
+
+    if (str_eq(r->if_none_match, tag)) {
+        reply(o, r->id, tag, STR_EMPTY, out);
+        return;
+    }
+    v = asked(o, r, completes, mode, out);
+    if (v == NULL)
+        return;
+    if (v->answered && (v->version == version || (polls && now.mono_ms < v->polls_until_mono_ms))) {
+        reply_kept(o, r, v, boot, out);
+        return;
+    }
+    if (o->stopped) {
+        refuse(o, r->id, 503, STR("stopping"), out);
+        return;
+    }
+    *VEC_PUSH(&o->waiting) = (struct waiting){.request_id = r->id,
+                                              .on = v,
+                                              .misses = !polls && v->state == OVERVIEW_WALKING &&
+                                                        v->walk_version != version};
+    if (v->state != OVERVIEW_IDLE)
+        return;
+    v->state = OVERVIEW_QUEUED;
+    TAILQ_INSERT_TAIL(&o->work, v, work);
+}
+
+static bool is_awaited(const struct overviews *o, const struct overview *v)
+{
+    for (size_t i = 0; i < o->waiting.n; i++) {
+        if (o->waiting.v[i].on == v)
+            return true;
+    }
+    return false;
+}
+
+void overviews_gone(struct overviews *o, uint64_t request_id)
+{
+    for (size_t i = 0; i < o->waiting.n; i++) {
+        struct overview *v = o->waiting.v[i].on;
+
+        if (o->waiting.v[i].request_id != request_id)
+            continue;
+        VEC_REMOVE(&o->waiting, i);
+        if (!is_awaited(o, v))
+            stop_walk(o, v);
+        return;
+    }
+}
+
+void overviews_stop(struct overviews *o, struct out *out)
+{
+    struct overview *v;
+
+    o->stopped = true;
+    for (size_t i = 0; i < o->waiting.n; i++)
+        refuse(o, o->waiting.v[i].request_id, 503, STR("stopping"), out);
+    o->waiting.n = 0;
+    while ((v = TAILQ_FIRST(&o->work)) != NULL)
+        stop_walk(o, v);
+}
+
+/* ---- walks ---- */
+
+static void tell(struct overviews *o, const struct overview *v, struct str boot, struct out *out)
+{
+    struct str tag = tag_of(boot, v->version, out_arena(out));
+    size_t left = 0;
+
+    for (size_t i = 0; i < o->waiting.n; i++) {
+        struct waiting w = o->waiting.v[i];
+
+        if (w.on == v && !w.misses) {
+            reply(o, w.request_id, tag, buf_str(&v->body), out);
+            continue;
+        }
+        w.misses = w.misses && w.on != v; /* the next walk is begun now */
+        o->waiting.v[left++] = w;
+    }
+    o->waiting.n = left;
+}
+
+static void finish(struct overviews *o, struct overview *v, struct str boot, struct now now,
+                   struct out *out)
+{
+    buf_reset(&v->body);
+    overview_answer(v, &o->source, now, &v->body);
+    v->answered = true;
+    v->version = v->walk_version;
+    v->polls_until_mono_ms =
+        now.mono_ms + (int64_t)(v->walk_cost * OVERVIEW_REST / (API_SLICE_COST_MAX / 2));
+    stop_walk(o, v);
+    tell(o, v, boot, out);
+    if (!is_awaited(o, v))
+        return;
+    v->state = OVERVIEW_QUEUED;
+    TAILQ_INSERT_TAIL(&o->work, v, work);
+}
+
+/* The others' turn; not more than a few hold memory at the same time. */
+static void pass_on(struct overviews *o, struct overview *v)
+{
+    struct overview *last = v;
+
+    for (size_t n = 1; n < OVERVIEW_WALKS_MAX && TAILQ_NEXT(last, work) != NULL; n++)
+        last = TAILQ_NEXT(last, work);
+    if (last == v)
+        return;
+    TAILQ_REMOVE(&o->work, v, work);
+    TAILQ_INSERT_AFTER(&o->work, last, v, work);
+}
+
+int64_t overviews_run(struct overviews *o, struct str boot, struct now now, struct out *out)
+{
+    struct overview *v = TAILQ_FIRST(&o->work);
+
+    if (v == NULL)
+        return TIME_NEVER;
+    if (v->state == OVERVIEW_QUEUED) {
+        v->state = OVERVIEW_WALKING;
+        v->walk = o->source.begin(o->source.arg, &v->query);
+        v->walk_version = o->source.version(o->source.arg);
+        v->walk_cost = 0;
+        o->walks++;
+    }
+    if (o->source.look(o->source.arg, v->walk, &v->query, &v->tally, now, &v->walk_cost))
+        finish(o, v, boot, now, out);
+    else
+        pass_on(o, v);
+    return TAILQ_EMPTY(&o->work) ? TIME_NEVER : now.mono_ms;
+}

@@ -1,0 +1,137 @@
+/* What an answer says, within its bounds. */
+#include "common/core/api/overview/overview_internal.h"
+
+#include "common/base/json/json.h"
+#include "common/base/utf8.h"
+
+void overview_open_by(struct json_writer *w, const struct overview_query *q, struct labels l)
+{
+    json_open_object(w);
+    json_key_object(w, "labels");
+    for (size_t i = 0; i < q->by_n; i++) {
+        struct str value = labels_get(l, q->by[i]);
+
+        if (value.n == 0)
+            continue;
+        json_key_str(w, q->by[i]);
+        json_add_str(w, value);
+    }
+    json_close_object(w);
+}
+
+void overview_add_text(struct json_writer *w, struct str text, size_t max)
+{
+    struct buf cut CLEARED = BUF_EMPTY;
+
+    if (text.n > max) {
+        buf_add_str(&cut, str_sub(text, 0, utf8_cut(text, max)));
+        buf_add_str(&cut, STR("…"));
+        text = buf_str(&cut);
+    }
+    json_add_str(w, text);
+}
+
+void overview_put_annotations(struct json_writer *w, struct labels annotations)
+{
+    size_t left = OVERVIEW_TEXTS_MAX;
+
+    json_key_object(w, "annotations");
+    LABELS_EACH (&annotations, it) {
+        size_t n = it->name.n + (it->value.n < OVERVIEW_TEXT_MAX ? it->value.n : OVERVIEW_TEXT_MAX);
+
+        if (n > left)
+            continue;
+        left -= n;
+        json_key_str(w, it->name);
+        overview_add_text(w, it->value, OVERVIEW_TEXT_MAX);
+    }
+    json_close_object(w);
+}
+
+void overview_add_silence(struct json_writer *w, const struct silence *s)
+{
+    json_open_object(w);
+    json_put_str(w, "id", s->id);
+    json_key(w, "created_by");
+    overview_add_text(w, s->created_by, OVERVIEW_COMPLETION_BYTES);
+    json_key(w, "comment");
+    overview_add_text(w, s->comment, OVERVIEW_COMPLETION_BYTES);
+    json_put_time(w, "ends_at", s->ends_wall_ms);
+    json_close_object(w);
+}
+
+struct room {
+    size_t each;   /* alerts of a group */
+    size_t alerts; /* left in all */
+    size_t until;  /* bytes, at this group's end */
+};
+
+static void add_group(struct overview *o, const struct overview_source *s, struct overview_group *g,
+                      struct room *room, struct now now, struct json_writer *w)
+{
+    if (!s->open_group(s->arg, &o->query, g, w))
+        return;
+    json_put_u64(w, "alerts", g->alerts);
+    json_put_u64(w, "active", g->active);
+    json_put_str(w, "severity", str_from(overview_severity(&g->best)));
+    json_key_array(w, "shown");
+    overview_sort(&g->picks);
+    for (size_t k = 0; k < g->picks.n && k < room->each; k++) {
+        if (room->alerts == 0 || w->out->n >= room->until)
+            break;
+        room->alerts -= s->write_alert(s->arg, g->picks.v[k].ref, now, w);
+    }
+    json_close_array(w);
+    json_close_object(w);
+}
+
+static void add_groups(struct overview *o, const struct overview_source *s, struct now now,
+                       struct json_writer *w)
+{
+    struct overview_picks best = overview_best(&o->tally, o->query.groups);
+    struct room room = {.each = overview_each(&o->query, best.n), .alerts = OVERVIEW_ALERTS_MAX};
+
+    json_put_u64(w, "alerts", o->tally.alerts);
+    json_put_u64(w, "active", o->tally.active);
+    json_put_u64(w, "matching_groups", o->tally.n);
+    json_key_array(w, "groups");
+    for (size_t i = 0; i < best.n && w->out->n < OVERVIEW_BYTES_MAX; i++) {
+        /* None takes more than its part of the room, so that long texts of one hide no other. */
+        room.until = w->out->n + (OVERVIEW_BYTES_MAX - w->out->n) / (best.n - i);
+        add_group(o, s, &o->tally.v[best.v[i].ref.v[1]], &room, now, w);
+    }
+    json_close_array(w);
+}
+
+static void add_completions(struct overview *o, struct json_writer *w)
+{
+    struct overview_picks best = overview_best(&o->tally, OVERVIEW_COMPLETIONS_MAX);
+
+    json_key_array(w, o->query.name.n > 0 ? "values" : "names");
+    for (size_t i = 0; i < best.n; i++) {
+        const struct overview_group *g = &o->tally.v[best.v[i].ref.v[1]];
+
+        if (g->best.ref.v[0] == OVERVIEW_UNFIT) /* it does not contain what was asked for */
+            break;
+        json_open_object(w);
+        json_put_str(w, "text", g->text);
+        json_put_u64(w, "alerts", g->alerts);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void overview_answer(struct overview *o, const struct overview_source *s, struct now now,
+                     struct buf *b)
+{
+    struct json_writer w;
+
+    json_writer_init(&w, b);
+    json_open_object(&w);
+    json_put_u64(&w, "v", 1);
+    if (o->query.completes)
+        add_completions(o, &w);
+    else
+        add_groups(o, s, now, &w);
+    json_close_object(&w);
+}

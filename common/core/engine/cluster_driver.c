@@ -1,0 +1,336 @@
+#include "common/core/engine/cluster_driver.h"
+
+#include "common/base/hash.h"
+#include "common/core/api/api_v2.h"
+#include "common/core/gossip/gossip_metrics.h"
+#include "common/core/gossip/wire/parts.h"
+
+#define SEED_SALT UINT64_C(0x676f73736970) /* an engine has other generators from its seed */
+
+/* ---- events ---- */
+
+static void log_peer(const struct gossip_event *ev, enum log_level level, const char *msg,
+                     struct out *out)
+{
+    OUT_LOG(out, level, "cluster", msg, KV("peer", ev->peer.name),
+            KV("address", gossip_address_text(&ev->address, out_arena(out))),
+            KV("state", gossip_state_text(ev->peer.state)), KV("tocsin", (bool)ev->peer.ours));
+}
+
+static void log_address(const struct gossip_event *ev, enum log_level level, const char *msg,
+                        struct out *out)
+{
+    OUT_LOG(out, level, "cluster", msg,
+            KV("address", gossip_address_text(&ev->address, out_arena(out))), KV("err", ev->text));
+}
+
+/* A peer that is not there is tried again for ever: the first failure in a row is told. */
+static void on_join(struct cluster *m, const struct gossip_event *ev, struct out *out)
+{
+    if (ev->kind == GOSSIP_JOIN_UNSEEN) {
+        log_address(ev, LOG_WARN, "a peer knows our name at another address, will join it again",
+                    out);
+        return;
+    }
+    if (ev->kind == GOSSIP_JOIN_OK) {
+        m->join_failed_logged = false;
+        OUT_LOG(out, LOG_INFO, "cluster", "joined",
+                KV("address", gossip_address_text(&ev->address, out_arena(out))));
+        return;
+    }
+    log_address(ev, m->join_failed_logged ? LOG_DEBUG : LOG_WARN,
+                "a peer could not be joined, will try again", out);
+    m->join_failed_logged = true;
+}
+
+static void on_conflict(const struct gossip_event *ev, struct out *out)
+{
+    if (ev->peer.self)
+        log_peer(ev, LOG_ERROR, "another member uses our name: set --cluster.peer-name", out);
+    else
+        log_peer(ev, LOG_WARN, "two members use one name", out);
+}
+
+static void on_only_tcp(struct cluster *m, const struct gossip_event *ev, struct out *out)
+{
+    uint64_t n = ++m->only_tcp;
+
+    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may go on for long */
+        log_peer(ev, LOG_WARN, "a member answers over TCP, but not over UDP", out);
+}
+
+static void on_event(struct cluster *m, const struct gossip_event *ev, struct out *out)
+{
+    switch (ev->kind) {
+    case GOSSIP_JOINED:
+        log_peer(ev, LOG_INFO, "a member has joined", out);
+        break;
+    case GOSSIP_GONE:
+        if (!ev->peer.self)
+            log_peer(ev, ev->peer.state == GOSSIP_LEFT ? LOG_INFO : LOG_WARN, "a member is gone",
+                     out);
+        break;
+    case GOSSIP_SUSPECTED:
+        log_peer(ev, LOG_INFO, "a member is suspected", out);
+        break;
+    case GOSSIP_REFUTED:
+        log_peer(ev, LOG_INFO, "a member that was suspected is alive", out);
+        break;
+    case GOSSIP_UPDATED:
+        log_peer(ev, LOG_INFO, "a member has changed", out);
+        break;
+    case GOSSIP_CONFLICT:
+        on_conflict(ev, out);
+        break;
+    case GOSSIP_ACCUSED:
+        OUT_LOG(out, LOG_WARN, "cluster", "we were taken for dead and have refuted it",
+                KV("claim", ev->text));
+        break;
+    case GOSSIP_JOIN_OK:
+    case GOSSIP_JOIN_UNSEEN:
+    case GOSSIP_JOIN_FAILED:
+        on_join(m, ev, out);
+        break;
+    case GOSSIP_UNDELIVERED:
+        log_address(ev, LOG_DEBUG, "a message did not reach a member", out);
+        break;
+    case GOSSIP_LEFT_DONE:
+        m->left = true;
+        break;
+    case GOSSIP_STOOD_STILL:
+        m->settled_logged = discovery_ready(m->discovery);
+        break;
+    case GOSSIP_ONLY_TCP:
+        on_only_tcp(m, ev, out);
+        break;
+    case GOSSIP_REFUSED:
+        log_address(ev, LOG_WARN, "something from a peer was not taken", out);
+        break;
+    case GOSSIP_MESSAGE:
+    case GOSSIP_STATE:
+        break;
+    }
+}
+
+bool cluster_next_event(struct cluster *m, struct gossip_event *ret, struct out *out)
+{
+    if (m->seen == m->out.events_n)
+        return false;
+    *ret = m->out.events[m->seen++];
+    discovery_event(m->discovery, m->now, ret);
+    on_event(m, ret, out);
+    return true;
+}
+
+/* ---- steps ---- */
+
+void cluster_begin(struct cluster *m, struct now now, struct out *out)
+{
+    m->now = now;
+    m->step = (struct engine_cluster){0};
+    m->seen = 0;
+    gossip_output_init(&m->out, out_arena(out));
+}
+
+void cluster_input(struct cluster *m, const struct engine_cluster_input *in)
+{
+    switch (in->what) {
+    case CLUSTER_PACKET:
+        gossip_packet(m->gossip, m->now, &in->address, in->bytes, &m->out);
+        break;
+    case CLUSTER_ACCEPTED:
+        m->step.accepted.number = in->number;
+        m->step.accepted.conn_id = gossip_accept(m->gossip, m->now, &in->address);
+        break;
+    case CLUSTER_OPENED:
+        gossip_conn_opened(m->gossip, m->now, in->conn_id, &m->out);
+        break;
+    case CLUSTER_BYTES:
+        gossip_conn_bytes(m->gossip, m->now, in->conn_id, in->bytes, &m->out);
+        break;
+    case CLUSTER_CLOSED:
+        gossip_conn_closed(m->gossip, m->now, in->conn_id, in->bytes, &m->out);
+        break;
+    case CLUSTER_RESOLVED:
+        discovery_resolved(m->discovery, m->now, m->gossip, in->addresses, in->addresses_n,
+                           &m->out);
+        break;
+    }
+}
+
+void cluster_run(struct cluster *m)
+{
+    if (m->now.mono_ms >= gossip_next_ms(m->gossip))
+        gossip_tick(m->gossip, m->now, &m->out);
+    if (!m->leaving && m->now.mono_ms >= discovery_next_ms(m->discovery) &&
+        discovery_tick(m->discovery, m->now, m->gossip, &m->out))
+        m->step.resolve = true;
+}
+
+bool cluster_has_settled(struct cluster *m)
+{
+    if (m->settled_logged || !discovery_ready(m->discovery))
+        return false;
+    m->settled_logged = true;
+    return true;
+}
+
+void cluster_leave(struct cluster *m)
+{
+    if (m->leaving)
+        return;
+    m->leaving = true;
+    gossip_leave(m->gossip, m->now, &m->out);
+}
+
+int64_t cluster_end(struct cluster *m, struct out *out)
+{
+    int64_t wake = gossip_next_ms(m->gossip);
+
+    m->step.packets = m->out.packets;
+    m->step.packets_n = m->out.packets_n;
+    m->step.conns = m->out.ops;
+    m->step.conns_n = m->out.ops_n;
+    m->step.left = m->left;
+    out_cluster(out, &m->step);
+    return m->leaving ? wake : min_i64(wake, discovery_next_ms(m->discovery));
+}
+
+/* ---- to peers of ours ---- */
+
+bool cluster_send_all(struct cluster *m, struct str key, struct str data)
+{
+    struct buf part CLEARED = BUF_EMPTY;
+    bool said;
+
+    part_add(&part, key, data);
+    said = part.n <= GOSSIP_ALONE_MAX && gossip_send_all(m->gossip, buf_str(&part), &m->out);
+    if (!said)
+        said =
+            gossip_broadcast(m->gossip, m->now, GOSSIP_TO_OURS, STR_EMPTY, buf_str(&part), &m->out);
+    return said;
+}
+
+bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str data)
+{
+    struct buf part CLEARED = BUF_EMPTY;
+
+    part_add(&part, key, data);
+    return gossip_send(m->gossip, m->now, peer, buf_str(&part), &m->out);
+}
+
+/* ---- questions ---- */
+
+bool cluster_settled(const struct cluster *m)
+{
+    return m->gossip == NULL || discovery_ready(m->discovery);
+}
+
+bool cluster_found_nobody(const struct cluster *m)
+{
+    return m->gossip != NULL && discovery_found_nobody(m->discovery);
+}
+
+/* What stands in a peer's meta behind GOSSIP_OURS, on the host where its gossip is. */
+static struct str url_of(const struct gossip_peer *p, struct str address, struct arena *a)
+{
+    struct str web = str_sub(p->meta, sizeof(GOSSIP_OURS), p->meta.n);
+    struct str scheme = str_sub(web, 0, str_find_char(web, ':'));
+    struct str rest = str_sub(web, scheme.n + 1, web.n);
+    struct str port = str_sub(rest, 0, str_find_char(rest, '/'));
+    uint64_t n = 0;
+
+    while (address.n > 0 && address.p[--address.n] != ':') {
+    }
+    if (!p->ours || (!str_eq_c(scheme, "http") && !str_eq_c(scheme, "https")) ||
+        !str_to_u64(port, &n) || n == 0 || n > UINT16_MAX)
+        return STR_EMPTY;
+    return arena_fmt(a, STR_FMT "://" STR_FMT ":" STR_FMT, STR_ARG(scheme), STR_ARG(address),
+                     STR_ARG(rest));
+}
+
+void cluster_status(const struct cluster *m, struct arena *a, struct api_status *ret)
+{
+    const struct gossip_peer **v;
+    struct api_peer *peers;
+
+    if (m->gossip == NULL)
+        return;
+    ret->cluster_name = gossip_self(m->gossip)->name;
+    ret->settled = cluster_settled(m);
+    ret->peers_n = gossip_peers(m->gossip, false, a, &v);
+    peers = ARENA_ARRAY(a, struct api_peer, ret->peers_n);
+    for (size_t i = 0; i < ret->peers_n; i++) {
+        struct str address = gossip_address_text(&v[i]->address, a);
+
+        peers[i] = (struct api_peer){
+            .name = v[i]->name, .address = address, .url = url_of(v[i], address, a)};
+        if (str_eq(v[i]->name, ret->cluster_name)) /* whoever asks has it */
+            peers[i].url = STR_EMPTY;
+    }
+    ret->peers = peers;
+}
+
+void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct arena *a)
+{
+    bool enabled = m->gossip != NULL;
+
+    metrics_gauge(metrics, "alertmanager_cluster_enabled", "Whether clustering is on.", enabled);
+    if (!enabled)
+        return;
+    gossip_metrics(metrics, m->gossip, m->discovery, a);
+    metrics_gauge(metrics, "tocsin_gossip_settled", "Whether the cluster has settled.",
+                  cluster_settled(m));
+}
+
+/* ---- life ---- */
+
+/* As Alertmanager: more peers are told at once, and more often, in a large cluster. */
+static unsigned fan_out(size_t peers)
+{
+    return peers / 2 > 3 ? (unsigned)(peers / 2) : 3;
+}
+
+/* A peer that knows of no peers, expects none and had none has nobody to wait for. */
+static struct discovery_options peers_options_of(const struct cluster_options *o)
+{
+    return (struct discovery_options){
+        .reconnect_interval_ms = o->reconnect_interval_ms,
+        .reconnect_timeout_ms = o->reconnect_timeout_ms,
+        .settle_interval_ms = 10 * o->timing.gossip_interval_ms,
+        .settle_timeout_ms = o->settle_timeout_ms <= 0 ? -1 : o->settle_timeout_ms,
+        .asks = o->peers_n > 0,
+        .alone = o->peers_n == 0 && o->expected <= 1 && !o->had_others};
+}
+
+bool cluster_start(struct cluster *m, const struct cluster_options *options, struct now now,
+                   struct out *out)
+{
+    struct str web = options->web;
+    struct gossip_options o = {.name = options->name,
+                               .address = options->at,
+                               .meta = arena_fmt(out_arena(out), GOSSIP_OURS "%s" STR_FMT,
+                                                 web.n > 0 ? " " : "", STR_ARG(web)),
+                               .label = options->label,
+                               .seed = hash_mix(options->seed, SEED_SALT),
+                               .timing = options->timing,
+                               .local_state = options->local_state,
+                               .arg = options->arg};
+    struct err err;
+
+    o.timing.user_mult = o.timing.gossip_nodes = fan_out(options->peers_n);
+    if (gossip_options_check(&o, &err) < 0) {
+        OUT_LOG(out, LOG_ERROR, "cluster", "no cluster", KV("err", (const char *)err.text));
+        return false;
+    }
+    m->gossip = gossip_new(&o, now);
+    m->discovery = discovery_new(peers_options_of(options), now);
+    discovery_expect(m->discovery, options->expected);
+    return true;
+}
+
+void cluster_clear(struct cluster *m)
+{
+    gossip_free(m->gossip);
+    discovery_free(m->discovery);
+}

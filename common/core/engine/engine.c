@@ -1,0 +1,224 @@
+#include "common/core/engine/engine.h"
+
+#include "common/base/json/json.h"
+#include "common/base/vec.h"
+
+#include <assert.h>
+
+/* The vectors of one step lie in the arena: they grow by doubling and leave the old copy to the
+ * arena's reset. */
+struct out {
+    struct engine *engine;
+    struct arena *arena;
+    struct engine_output o;
+    uint64_t row_bytes;
+    size_t soon_n; /* rows that need not be written at once */
+    size_t replies_cap, sends_cap, rows_cap, logs_cap, ledger_cap, events_cap;
+};
+
+static void *slot(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
+{
+    void *grown;
+
+    if (n < *cap)
+        return v;
+    *cap = *cap == 0 ? 8 : *cap * 2;
+    grown = arena_alloc_array(a, *cap, size);
+    if (n > 0)
+        memcpy(grown, v, n * size);
+    return grown;
+}
+
+/* What the output shows as const is ours to write as long as the step lasts. */
+static void *writable(const void *p)
+{
+    union {
+        const void *shown;
+        void *ours;
+    } u = {p};
+
+    return u.ours;
+}
+
+/* A zeroed new element of one of the output's vectors. */
+#define APPEND(out, type, field) \
+    (((out)->o.field = slot((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
+                            &(out)->field##_cap, sizeof(type))), \
+     (type *)writable(&(out)->o.field[(out)->o.field##_n++]))
+
+struct engine_output engine_step(struct engine *e, const struct engine_input *in,
+                                 struct arena *arena)
+{
+    struct out out = {.engine = e, .arena = arena};
+
+    out.o.wake_mono_ms = e->ops->step(e, in, &out);
+    if (out.o.rows_n > 0) {
+        out.o.txn = e->next_txn++;
+        if (out.soon_n == out.o.rows_n)
+            out.o.rows_wait_ms = ENGINE_SOON_MS;
+    }
+    return out.o;
+}
+
+void engine_free(struct engine *e)
+{
+    if (e != NULL)
+        e->ops->free(e);
+}
+
+uint64_t engine_digest(const struct engine *e)
+{
+    return e->ops->digest(e);
+}
+
+struct arena *out_arena(struct out *out)
+{
+    return out->arena;
+}
+
+void out_reply(struct out *out, const struct engine_reply *reply)
+{
+    *APPEND(out, struct engine_reply, replies) = *reply;
+}
+
+/* A cache on the way would give one person's answer to others: it knows nothing of a link's key. */
+void out_reply_json(struct out *out, uint64_t request_id, int status, struct str body)
+{
+    out_reply(out, &(struct engine_reply){.request_id = request_id,
+                                          .status = status,
+                                          .content_type = "application/json",
+                                          .headers = {{"Cache-Control", STR("no-store")}},
+                                          .body = body});
+}
+
+void out_reply_error(struct out *out, uint64_t request_id, int status, const char *fmt, ...)
+{
+    char text[1024];
+    struct buf b;
+    struct json_writer w;
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    json_begin(&w, &b);
+    json_put_str(&w, "error", str_from(text));
+    out_reply_json(out, request_id, status, arena_str(out->arena, json_end(&w)));
+    buf_clear(&b);
+}
+
+size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_reply **ret)
+{
+    struct engine_reply *taken = ARENA_ARRAY(out->arena, struct engine_reply, out->o.replies_n + 1);
+    struct engine_reply *v = writable(out->o.replies);
+    size_t n = 0, left = 0;
+
+    for (size_t i = 0; i < out->o.replies_n; i++) {
+        if (v[i].request_id >= first_id)
+            taken[n++] = v[i];
+        else
+            v[left++] = v[i];
+    }
+    out->o.replies_n = left;
+    *ret = taken;
+    return n;
+}
+
+uint64_t out_next_send_id(struct out *out)
+{
+    return ++out->engine->next_send_id;
+}
+
+uint64_t out_send(struct out *out, const struct engine_send *send)
+{
+    struct engine_send *s = APPEND(out, struct engine_send, sends);
+
+    *s = *send;
+    if (s->id == 0)
+        s->id = out_next_send_id(out);
+    return s->id;
+}
+
+void out_put(struct out *out, uint32_t kind, struct str key, struct str value)
+{
+    *APPEND(out, struct row_op, rows) = (struct row_op){
+        .kind = kind, .key = arena_str(out->arena, key), .value = arena_str(out->arena, value)};
+    out->row_bytes += sizeof(struct row_op) + key.n + value.n;
+}
+
+void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value)
+{
+    out_put(out, kind, key, value);
+    out->soon_n++;
+}
+
+void out_let_rows_wait(struct out *out, int64_t ms)
+{
+    out->o.rows_wait_ms = ms;
+}
+
+void out_delete(struct out *out, uint32_t kind, struct str key)
+{
+    *APPEND(out, struct row_op, rows) =
+        (struct row_op){.kind = kind, .key = arena_str(out->arena, key), .remove = true};
+    out->row_bytes += sizeof(struct row_op) + key.n;
+}
+
+uint64_t out_txn(const struct out *out)
+{
+    return out->engine->next_txn;
+}
+
+bool out_has_rows(const struct out *out)
+{
+    return out->o.rows_n > 0;
+}
+
+uint64_t out_row_bytes(const struct out *out)
+{
+    return out->o.rows_n > 0 ? ENGINE_TXN_BYTES + out->row_bytes : 0;
+}
+
+void out_log(struct out *out, enum log_level level, const char *component, const char *msg,
+             const struct kv *kv, size_t kv_n)
+{
+    struct kv *copy = ARENA_ARRAY(out->arena, struct kv, kv_n);
+
+    for (size_t i = 0; i < kv_n; i++) {
+        copy[i] = kv[i];
+        if (kv[i].kind == KV_STR)
+            copy[i].s = arena_str(out->arena, kv[i].s);
+    }
+    *APPEND(out, struct log_record, logs) = (struct log_record){
+        .level = level, .component = component, .msg = msg, .kv = copy, .kv_n = kv_n};
+}
+
+void out_ledger(struct out *out, const struct ledger_row *row)
+{
+    struct ledger_row *r = APPEND(out, struct ledger_row, ledger);
+    struct str *texts[] = {&r->site,   &r->stream, &r->node,  &r->incident,
+                           &r->target, &r->reason, &r->cause, &r->what};
+
+    assert(row->verdict < LEDGER_VERDICTS);
+    *r = *row;
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+        if (texts[i]->n > 0)
+            *texts[i] = arena_str(out->arena, *texts[i]);
+    }
+}
+
+void out_add_event(struct out *out, const char *type, bool v2, struct str json)
+{
+    *APPEND(out, struct engine_event, events) =
+        (struct engine_event){.type = type, .v2 = v2, .json = arena_str(out->arena, json)};
+}
+
+void out_stay(struct out *out)
+{
+    out->o.stays = true;
+}
+
+void out_cluster(struct out *out, const struct engine_cluster *cluster)
+{
+    out->o.cluster = *cluster;
+}

@@ -1,0 +1,64 @@
+#include "common/core/integrations/secret_redaction.h"
+
+#include "common/core/schema/schema_walk.h"
+
+struct collector {
+    struct redactor *redactor;
+    const struct secret_files *files;
+    bool parts, secret_url;
+};
+
+static void on_text(const struct config_field *f, struct str text, void *arg)
+{
+    struct collector *c = arg;
+    bool is_url = false;
+    struct err err;
+
+    switch (f->kind) {
+    case CONFIG_FILE:
+        if (secret_files_get(c->files, text, &text, &err) < 0)
+            return;
+        text = str_trim(text);
+        is_url = str_contains(str_from(f->name), STR("url"));
+        break;
+    case CONFIG_SECRET_URL:
+    case CONFIG_TEMPLATE_URL:
+        is_url = true;
+        break;
+    case CONFIG_SECRET:
+    case CONFIG_SECRET_LIST:
+    case CONFIG_SECRETS_MAP:
+        break;
+    default:
+        return;
+    }
+    c->secret_url |= is_url;
+    redactor_add(c->redactor, text);
+    if (c->parts && (is_url || str_contains(text, STR("{{"))))
+        redactor_add_parts(c->redactor, text);
+}
+
+bool secrets_collect(struct redactor *r, const struct integration *in, const void *config,
+                     const struct secret_files *files, bool parts)
+{
+    struct collector c = {.redactor = r, .files = files, .parts = parts};
+
+    config_each_text(&in->section, config, NULL, on_text, &c);
+    return c.secret_url;
+}
+
+struct str secrets_redact(const struct integration *in, const struct integration_call *c,
+                          struct str text)
+{
+    struct redactor r = {0};
+
+    if (text.n == 0)
+        return text;
+    r.arena = arena_new(KIB(1));
+    (void)secrets_collect(&r, in, c->config, c->env->files, true);
+    if (c->env->memory != NULL) /* an access token that the service has issued */
+        redactor_add(&r, str_from(c->env->memory->text));
+    text = redactor_apply(&r, str_sub(text, 0, SECRETS_TEXT_BYTES_MAX), c->arena);
+    arena_free(r.arena);
+    return text;
+}

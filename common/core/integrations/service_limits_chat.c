@@ -1,0 +1,108 @@
+#include "common/core/integrations/service_limits.h"
+
+/* Teams counts a card as it stores it, with what it adds, and every quotation mark and backslash
+ * once more: 28,897 of its 28,672 bytes were a request of 24,453. A connector has refused 20,850.
+ */
+#define TEAMS_BODY_BYTES 20000
+
+const struct service services_chat[] = {
+    {.name = "discord",
+     .documents =
+         {"https://discord.com/developers/docs/resources/message#embed-object-embed-limits",
+          "https://docs.discord.com/developers/topics/rate-limits",
+          "https://github.com/discord/discord-api-docs/blob/main/docs/change-log/"
+          "2020-09-24-api-and-gateway-v8.md"},
+     .texts = {{"content", 2000, SERVICE_RUNES},
+               {"title", 256, SERVICE_RUNES},
+               {"message", 4096, SERVICE_RUNES, .lists = true}},
+     .answers = {{400, "BASE_TYPE_MAX_LENGTH", SERVICE_TOO_LARGE},
+                 {400, "MAX_EMBED_SIZE_EXCEEDED", SERVICE_TOO_LARGE}},
+     /* Before version 8, which a URL without a version is, both this and Retry-After may be in
+      * milliseconds, and whole; seconds have a fraction. */
+     .wait = {.member = "retry_after", .unit_ms = MS_PER_S, .whole_ms_above = 60}},
+
+    {.name = "mattermost",
+     .documents = {"https://developers.mattermost.com/integrate/webhooks/incoming",
+                   "https://github.com/mattermost/mattermost/blob/master/server/public/model/"
+                   "incoming_webhook.go"},
+     .texts = {{"text", 16383, SERVICE_RUNES, .lists = true}, {"attachments", .lists = true}},
+     /* It reads as much as its settings say, 300,000 bytes at first, and cannot parse that. */
+     .answers = {{400, "incoming_hook.parse_data", SERVICE_TOO_LARGE},
+                 {400, "split_props_length", SERVICE_TOO_LARGE}}},
+
+    {.name = "msteams",
+     .documents = {"https://learn.microsoft.com/microsoftteams/platform/webhooks-and-connectors/"
+                   "how-to/add-incoming-webhook",
+                   "https://github.com/atc0005/go-teams-notify/issues/59"},
+     .texts = {{"text", .lists = true}},
+     .body_bytes_max = TEAMS_BODY_BYTES,
+     .answers = {{200, "HTTP error 413", SERVICE_TOO_LARGE}}},
+
+    {.name = "msteamsv2",
+     .documents = {"https://learn.microsoft.com/connectors/teams/",
+                   "https://github.com/MicrosoftDocs/msteams-docs/issues/11274"},
+     .texts = {{"text", .lists = true}},
+     .body_bytes_max = TEAMS_BODY_BYTES,
+     .answers = {{200, "HTTP error 413", SERVICE_TOO_LARGE}}},
+
+    {.name = "request", .documents = {"https://developer.mozilla.org/docs/Web/HTTP/Status/413"}},
+
+    {.name = "rocketchat",
+     .documents = {"https://github.com/RocketChat/Rocket.Chat/blob/develop/apps/meteor/app/api/"
+                   "server/ApiClass.ts"},
+     .texts = {{"title", 1024, SERVICE_RUNES},
+               {"text", .lists = true},
+               {"message_text", 5000, SERVICE_RUNES}},
+     /* How long a text may be is a setting of the server's. */
+     .answers = {{0, "error-message-size-exceeded", SERVICE_TOO_LARGE},
+                 {0, "error-too-many-requests", SERVICE_PASSING}},
+     .wait = {.after = "You must wait ", .unit_ms = MS_PER_S}},
+
+    {.name = "slack",
+     .documents = {"https://docs.slack.dev/reference/methods/chat.postMessage",
+                   "https://github.com/slack-ruby/slack-api-ref/blob/master/methods/chat/"
+                   "chat.postMessage.json",
+                   "https://docs.slack.dev/apis/web-api/rate-limits",
+                   "https://github.com/integrations/slack/issues/812"},
+     /* An attachment's text is cut without a word. */
+     .texts = {{"title", 1024, SERVICE_RUNES},
+               {"text", 8000, SERVICE_RUNES, .lists = true},
+               {"message_text", 40000, SERVICE_RUNES, .lists = true}},
+     /* A bot is refused by 200 and JSON, a webhook by another status and the word alone. */
+     .answers = {{0, "msg_too_long", SERVICE_TOO_LARGE},
+                 {0, "attachment_payload_limit_exceeded", SERVICE_TOO_LARGE},
+                 {0, "message_limit_exceeded", SERVICE_PASSING},
+                 {0, "external_channel_migrating", SERVICE_PASSING},
+                 {200, "\"internal_error\"", SERVICE_PASSING},
+                 {200, "\"fatal_error\"", SERVICE_PASSING},
+                 {200, "\"service_unavailable\"", SERVICE_PASSING},
+                 {200, "\"request_timeout\"", SERVICE_PASSING},
+                 {200, "\"ratelimited\"", SERVICE_PASSING},
+                 {200, "\"rate_limited\"", SERVICE_PASSING},
+                 {200, "\"team_added_to_org\"", SERVICE_PASSING},
+                 {200, "\"org_login_required\"", SERVICE_PASSING}}},
+
+    {.name = "telegram",
+     .documents = {"https://core.telegram.org/bots/api/methods/sendmessage.md",
+                   "https://docs.aiogram.dev/en/v3.29.0/api/types/response_parameters.html",
+                   "https://github.com/tdlib/telegram-bot-api/blob/master/telegram-bot-api/"
+                   "Client.cpp"},
+     .texts = {{"message", 4096, SERVICE_UTF16, .lists = true},
+               {"message as HTML", 4096, SERVICE_HTML, .lists = true}},
+     /* Of a text with its markup, links among it, which the 4096 are counted without. */
+     .body_bytes_max = 32768,
+     .answers = {{400, "message is too long", SERVICE_TOO_LARGE},
+                 {400, "text is too long", SERVICE_TOO_LARGE}},
+     .wait = {.member = "parameters/retry_after", .unit_ms = MS_PER_S}},
+
+    {.name = "webex",
+     .documents = {"https://developer-portal-k.wbx2.com/docs/api/v1/messages/create-a-message",
+                   "https://developer.webex.com/docs/basics"},
+     .texts = {{"message", 7439, SERVICE_BYTES, .lists = true}},
+     .answers = {{423, NULL, SERVICE_PASSING}}}, /* "temporarily unavailable" */
+
+    /* Whoever answers may have limits, and says so by 413. */
+    {.name = "webhook", .documents = {"https://developer.mozilla.org/docs/Web/HTTP/Status/413"}},
+
+    {.name = NULL},
+};

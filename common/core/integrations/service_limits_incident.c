@@ -1,0 +1,167 @@
+#include "common/core/integrations/service_limits.h"
+
+/* Whatever says no word of the service's becomes the one that is nearest to it. What nobody knows
+ * becomes one that is heard: a message for a person may be too loud, but not too soft. */
+
+static const struct service_word opsgenie_words[] = {
+    {"priority", "P1", "P1"},
+    {"priority", "P2", "P2"},
+    {"priority", "P3", "P3"},
+    {"priority", "P4", "P4"},
+    {"priority", "P5", "P5"},
+    {"priority", "1", "P1"},
+    {"priority", "2", "P2"},
+    {"priority", "3", "P3"},
+    {"priority", "4", "P4"},
+    {"priority", "5", "P5"},
+    {"priority", "critical", "P1"},
+    {"priority", "page", "P1"},
+    {"priority", "emergency", "P1"},
+    {"priority", "high", "P2"},
+    {"priority", "error", "P2"},
+    {"priority", "low", "P4"},
+    {"priority", "info", "P5"},
+    {"priority", NULL, ""}, /* none: P3 */
+    {"responder type", "team", "team"},
+    {"responder type", "user", "user"},
+    {"responder type", "escalation", "escalation"},
+    {"responder type", "schedule", "schedule"},
+    {"responder type", "teams", "teams"}, /* ours: several between commas */
+    {"responder type", NULL, ""},         /* a user if it has a user's name, a team otherwise */
+    {NULL},
+};
+
+static const struct service_word pagerduty_words[] = {
+    {"severity", "critical", "critical"},
+    {"severity", "error", "error"},
+    {"severity", "warning", "warning"},
+    {"severity", "info", "info"},
+    {"severity", "page", "critical"},
+    {"severity", "crit", "critical"},
+    {"severity", "fatal", "critical"},
+    {"severity", "emergency", "critical"},
+    {"severity", "disaster", "critical"},
+    {"severity", "warn", "warning"},
+    {"severity", "information", "info"},
+    {"severity", "informational", "info"},
+    {"severity", "notice", "info"},
+    {"severity", "none", "info"},
+    {"severity", NULL, "error"}, /* what an entry without a severity has */
+    {NULL},
+};
+
+static const struct service_word pushover_words[] = {
+    {"priority", "-2", "-2"},
+    {"priority", "-1", "-1"},
+    {"priority", "0", "0"},
+    {"priority", "1", "1"},
+    {"priority", "2", "2"},
+    {"priority", "lowest", "-2"},
+    {"priority", "low", "-1"},
+    {"priority", "info", "-1"},
+    {"priority", "normal", "0"},
+    {"priority", "", "0"},
+    {"priority", "warning", "0"},
+    {"priority", "high", "1"},
+    {"priority", "emergency", "2"},
+    {"priority", "critical", "2"},
+    {"priority", "page", "2"},
+    {"priority", NULL, "1"},
+    {NULL},
+};
+
+const struct service services_incident[] = {
+    {.name = "email",
+     .documents = {"https://www.rfc-editor.org/rfc/rfc5321#section-4.2",
+                   "https://www.rfc-editor.org/rfc/rfc3463#section-3"},
+     /* Codes are SMTP's. 552 is a full mailbox, too. */
+     .answers = {{0, "5.2.2", SERVICE_PASSING},
+                 {0, "5.2.3", SERVICE_TOO_LARGE},
+                 {0, "5.3.4", SERVICE_TOO_LARGE},
+                 {552, NULL, SERVICE_TOO_LARGE}}},
+
+    {.name = "incidentio", .body_bytes_max = 524288}, /* as Alertmanager has it */
+
+    {.name = "jira",
+     .documents = {"https://jira.atlassian.com/browse/JRACLOUD-69262",
+                   "https://developer.atlassian.com/cloud/jira/platform/"
+                   "build-an-app-that-respects-rate-limits/",
+                   "https://github.com/prometheus-community/jiralert/issues/108"},
+     /* In Java's characters. */
+     .texts = {{"summary", 255, SERVICE_UTF16},
+               {"description", 32767, SERVICE_UTF16, .lists = true},
+               {"label", 255, SERVICE_UTF16}},
+     .answers = {{400, "exceeds the allowed limit", SERVICE_TOO_LARGE},
+                 {400, "CONTENT_LIMIT_EXCEEDED", SERVICE_TOO_LARGE}}},
+
+    {.name = "opsgenie",
+     .documents = {"https://docs.opsgenie.com/docs/alerts-and-alert-fields",
+                   "https://github.com/prometheus/alertmanager/issues/2088"},
+     /* In Java's characters, too. */
+     .texts = {{"message", 130, SERVICE_UTF16},
+               {"description", 15000, SERVICE_UTF16, .lists = true},
+               {"source", 100, SERVICE_UTF16},
+               {"entity", 512, SERVICE_UTF16},
+               {"note", 25000, SERVICE_UTF16, .lists = true},
+               {"tag", 50, SERVICE_UTF16},
+               {"action", 50, SERVICE_UTF16}},
+     .words = opsgenie_words},
+
+    {.name = "pagerduty",
+     .documents = {"https://github.com/PagerDuty/developer-docs/blob/main/docs/events-API-v2/"
+                   "01-Overview.md",
+                   "https://github.com/PagerDuty/developer-docs/blob/main/docs/events-API-v2/"
+                   "02-Trigger-Events.md"},
+     .texts = {{"description", 1024, SERVICE_RUNES}},
+     .body_bytes_max = 512000,
+     .words = pagerduty_words},
+
+    {.name = "pushover",
+     .documents = {"https://pushover.net/api"},
+     .texts = {{"title", 250, SERVICE_RUNES},
+               {"message", 1024, SERVICE_RUNES, .lists = true},
+               {"url", 512, SERVICE_RUNES},
+               {"url_title", 100, SERVICE_RUNES}},
+     /* Of a month's messages none is left; a 429 without JSON is of what stands before the API. */
+     .answers = {{429, "\"errors\"", SERVICE_FINAL}},
+     .wait = {.least_ms = 5 * MS_PER_S},
+     .words = pushover_words},
+
+    /* Attributes count into the size of a message. */
+    {.name = "sns",
+     .documents = {"https://docs.aws.amazon.com/sdk-for-python/v1/reference/clients/sns/structures/"
+                   "MessageAttributeValue/"},
+     .texts = {{"subject", 99, SERVICE_RUNES}, {"message", .lists = true}},
+     .answers = {{400, "Message too long", SERVICE_TOO_LARGE}}}, /* a topic may take less */
+
+    /* A letter beyond GSM-7 may count as more than one. What a call is to do has 4000 characters,
+     * in which one of its text may take five. */
+    {.name = "twilio",
+     .documents = {"https://www.twilio.com/docs/messaging/api/message-resource",
+                   "https://www.twilio.com/docs/api/errors/21617",
+                   "https://www.twilio.com/docs/api/errors/32018",
+                   "https://www.twilio.com/docs/api/errors/20429",
+                   "https://www.twilio.com/docs/api/errors"},
+     .texts = {{"text", 1600, SERVICE_UTF16},
+               {"text before its last line", 1600 - 450, SERVICE_UTF16},
+               {"speech", 600, SERVICE_RUNES}},
+     .answers = {{0, "21617", SERVICE_TOO_LARGE},
+                 {0, "21658", SERVICE_TOO_LARGE},
+                 {0, "32018", SERVICE_TOO_LARGE},
+                 {0, "10004", SERVICE_PASSING},   /* too many calls at a time */
+                 {0, "21611", SERVICE_PASSING},   /* the number's queue of messages is full */
+                 {0, "22005", SERVICE_PASSING}}}, /* … the account's of calls */
+
+    {.name = "victorops",
+     .documents = {"https://help.splunk.com/en/splunk-enterprise/alert-and-respond/splunk-on-call/"
+                   "integrations-with-splunk-on-call/"
+                   "rest-endpoint-integration-for-splunk-on-call"},
+     .texts = {{"state_message", 20480, SERVICE_RUNES, .lists = true}}},
+
+    /* Longer texts are taken, and cut without a word. */
+    {.name = "wechat",
+     .documents = {"https://developer.work.weixin.qq.com/document/path/90455"},
+     .texts = {{"message", 2048, SERVICE_BYTES, .lists = true}}},
+
+    {.name = NULL},
+};

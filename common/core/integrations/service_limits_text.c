@@ -1,0 +1,187 @@
+/* Texts within the limits of their service. */
+#include "common/base/utf8.h"
+#include "common/core/integrations/html_text.h"
+#include "common/core/integrations/service_limits.h"
+#include "common/core/template/truncate.h"
+
+#include <errno.h>
+
+#define WIRE_BYTES_MAX 3 /* of one byte of a text */
+#define SAME_BYTES 8     /* two numbers of alerts may differ by so much */
+#define LIST_TEXTS 4     /* a list that must be short has room for so many texts of an alert */
+
+static const struct service_limit *find_limit(const struct service *s, const char *name)
+{
+    static const struct service_limit none = {.name = ""};
+
+    for (size_t i = 0; i < ARRAY_SIZE(s->texts) && s->texts[i].name != NULL; i++) {
+        if (strcmp(s->texts[i].name, name) == 0)
+            return &s->texts[i];
+    }
+    return &none;
+}
+
+static size_t utf16_size(struct str s)
+{
+    size_t ret = 0;
+    uint32_t rune;
+
+    for (size_t at = 0; at<s.n; ret += rune> 0xFFFF ? 2 : 1)
+        at += utf8_decode(str_sub(s, at, s.n), &rune);
+    return ret;
+}
+
+static size_t runes(struct str s)
+{
+    size_t ret = 0;
+    uint32_t rune;
+
+    for (size_t at = 0; at < s.n; ret++)
+        at += utf8_decode(str_sub(s, at, s.n), &rune);
+    return ret;
+}
+
+/* Each invalid byte is U+FFFD on the wire. */
+static size_t wire_bytes(struct str s)
+{
+    size_t ret = s.n, valid;
+
+    while ((valid = utf8_valid_run(s)) < s.n) {
+        ret += 2;
+        s = str_sub(s, valid + 1, s.n);
+    }
+    return ret;
+}
+
+static struct str repaired(struct str s, struct arena *a)
+{
+    struct str ret = s;
+    struct buf b;
+
+    if (!utf8_valid(s)) {
+        buf_init(&b, 0);
+        utf8_add_repaired(&b, s);
+        ret = buf_take(&b, a);
+    }
+    return ret;
+}
+
+static size_t size_of(struct str s, enum service_unit unit)
+{
+    switch (unit) {
+    case SERVICE_RUNES:
+        return runes(s);
+    case SERVICE_UTF16:
+        return utf16_size(s);
+    case SERVICE_HTML:
+        return html_text_size(s);
+    case SERVICE_BYTES:
+        break;
+    }
+    return wire_bytes(s);
+}
+
+/* As many code points as have room with all that is beyond U+FFFF counted twice. */
+static struct str cut_utf16(struct str s, size_t max, struct arena *a)
+{
+    size_t at = 0, n = 0, units = 1; /* the "…" */
+    uint32_t rune;
+
+    while (at < s.n) {
+        at += utf8_decode(str_sub(s, at, s.n), &rune);
+        units += rune > 0xFFFF ? 2 : 1;
+        if (units > max)
+            break;
+        n++;
+    }
+    return cut_runes(s, n + 1, a, NULL);
+}
+
+static struct str cut(struct str s, size_t max, enum service_unit unit, struct arena *a)
+{
+    switch (unit) {
+    case SERVICE_RUNES:
+        return cut_runes(s, max, a, NULL);
+    case SERVICE_UTF16:
+        return cut_utf16(s, max, a);
+    case SERVICE_HTML:
+        return html_text_cut(s, max, a);
+    case SERVICE_BYTES:
+        break;
+    }
+    return cut_bytes(repaired(s, a), max, a, NULL);
+}
+
+/* "" when the list has all alerts, or there is none. */
+static struct str missing(const struct message *m, const struct service_limit *l, struct str text)
+{
+    size_t n = m->call->notice->truncated_alerts;
+
+    if (!l->lists || n == 0 || text.n == 0 || m->call->counted)
+        return STR_EMPTY;
+    return arena_fmt(m->call->arena, "\n\n… and %zu more alert%s", n, n > 1 ? "s" : "");
+}
+
+static struct str without_end(struct str s)
+{
+    while (s.n > 0 && (s.p[s.n - 1] == '\n' || s.p[s.n - 1] == ' '))
+        s.n--;
+    return s;
+}
+
+/* Texts may hold a NUL. */
+static struct str joined(struct str a, struct str b, struct arena *arena)
+{
+    char *p;
+
+    if (b.n == 0)
+        return a;
+    p = arena_alloc(arena, a.n + b.n + 1);
+    memcpy(p, a.p, a.n);
+    memcpy(p + a.n, b.p, b.n);
+    return (struct str){.p = p, .n = a.n + b.n};
+}
+
+static size_t max_of(const struct integration_call *c, const struct service_limit *l)
+{
+    size_t max = l->max > 0 ? l->max : SIZE_MAX;
+    size_t brief = l->lists && c->text_max > 0 ? c->text_max * LIST_TEXTS : SIZE_MAX;
+
+    return brief < max ? brief : max;
+}
+
+bool service_needs_fewer_alerts(struct integration_call *c, struct str text)
+{
+    bool listed = !c->unlisted;
+
+    if (c->notice->alerts_n == 1 && c->overlong > 0)
+        c->unlisted = text.n + SAME_BYTES >= c->overlong;
+    c->overlong = text.n;
+    return listed && (c->notice->alerts_n > 1 || c->unlisted);
+}
+
+struct str service_fit(struct message *m, const char *name, struct str text)
+{
+    struct integration_call *c = m->call;
+    const struct service_limit *l = find_limit(c->service, name);
+    struct str end = missing(m, l, text);
+    size_t max = max_of(c, l), taken = size_of(end, l->unit);
+
+    if (end.n > 0)
+        text = without_end(text);
+    if (text.n * WIRE_BYTES_MAX <= max - taken || size_of(text, l->unit) <= max - taken)
+        return joined(text, end, c->arena);
+    if (l->lists && m->failed == 0 && service_needs_fewer_alerts(c, text)) {
+        m->failed = err_set(&m->err, -E2BIG, "%s is longer than %zu", name, max);
+        return text;
+    }
+    c->cut = true;
+    return joined(cut(text, max - taken, l->unit, c->arena), end, c->arena);
+}
+
+struct str service_text(struct message *m, const char *name, struct str text)
+{
+    const struct service_limit *l = find_limit(m->call->service, name);
+
+    return service_fit(m, name, l->lists ? message_text(m, text) : message_headline(m, text));
+}

@@ -1,0 +1,246 @@
+#include "common/core/integrations/services/aws_credentials.h"
+
+#include "common/base/ascii.h"
+#include "common/base/buf.h"
+#include "common/base/text/time_text.h"
+
+#include <errno.h>
+
+/* ---- the shared files ---- */
+
+/* Whether "[name]" opens the profile. */
+static bool is_section_of(struct str line, const char *prefix, struct str profile)
+{
+    struct str name = str_trim(str_sub(line, 1, str_find_char(line, ']')));
+
+    if (str_starts(name, str_from(prefix)) && prefix[0] != '\0')
+        name = str_trim(str_sub(name, strlen(prefix), name.n));
+    else if (prefix[0] != '\0' && !str_eq_c(name, "default"))
+        return false;
+    return str_eq(name, profile);
+}
+
+/* A comment behind a value has a blank before it. */
+static struct str without_comment(struct str line)
+{
+    for (size_t i = 1; i < line.n; i++) {
+        if ((line.p[i] == '#' || line.p[i] == ';') &&
+            (line.p[i - 1] == ' ' || line.p[i - 1] == '\t'))
+            return str_sub(line, 0, i - 1);
+    }
+    return line;
+}
+
+static struct str unquoted(struct str s)
+{
+    bool quoted = s.n >= 2 && (s.p[0] == '"' || s.p[0] == '\'') && s.p[s.n - 1] == s.p[0];
+
+    return quoted ? str_sub(s, 1, s.n - 1) : s;
+}
+
+/* "key = value" or "key: value", as Amazon's SDKs read it. */
+static bool is_value_of(struct str line, const char *key, struct str *ret)
+{
+    size_t eq = str_find_char(line, '='), colon = str_find_char(line, ':');
+    size_t end = eq < colon ? eq : colon;
+
+    if (end == line.n || line.p[0] == '#' || line.p[0] == ';' ||
+        !str_eq_nocase(str_trim(str_sub(line, 0, end)), str_from(key)))
+        return false;
+    *ret = unquoted(str_trim(without_comment(str_sub(line, end + 1, line.n))));
+    return true;
+}
+
+struct str aws_profile_value(struct str file, const char *prefix, struct str profile,
+                             const char *key)
+{
+    struct str line, found = STR_EMPTY;
+    bool inside = false;
+
+    while (file.n > 0 && str_split(&file, '\n', &line)) {
+        if (str_starts(line, STR("[")))
+            inside = is_section_of(line, prefix, profile);
+        else if (inside)
+            (void)is_value_of(line, key, &found);
+    }
+    return found;
+}
+
+static struct str value_of(const struct aws_environment *e, struct str profile, const char *key)
+{
+    struct str v = aws_profile_value(e->credentials, "", profile, key);
+
+    return v.n > 0 ? v : aws_profile_value(e->config, "profile ", profile, key);
+}
+
+/* What a profile can have instead of keys, and what is not done here. */
+static const char *unsupported(const struct aws_environment *e, struct str profile)
+{
+    static const char *const keys[] = {"role_arn", "credential_process", "sso_session",
+                                       "sso_start_url", "web_identity_token_file"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        if (value_of(e, profile, keys[i]).n > 0)
+            return keys[i];
+    }
+    return NULL;
+}
+
+static struct str profile_of(const struct aws_environment *e, struct str configured)
+{
+    if (configured.n > 0)
+        return configured;
+    return e->profile.n > 0 ? e->profile : STR("default");
+}
+
+static const struct aws_environment nothing;
+
+int aws_find_keys(const struct aws_environment *e, struct str profile, struct aws_keys *ret,
+                  struct err *err)
+{
+    struct aws_keys keys;
+    const char *other;
+
+    e = e != NULL ? e : &nothing;
+    if (profile.n == 0 && e->keys.access_key.n > 0 && e->keys.secret_key.n > 0) {
+        *ret = e->keys;
+        return 0;
+    }
+    profile = profile_of(e, profile);
+    keys = (struct aws_keys){value_of(e, profile, "aws_access_key_id"),
+                             value_of(e, profile, "aws_secret_access_key"),
+                             value_of(e, profile, "aws_session_token")};
+    if (keys.access_key.n > 0 && keys.secret_key.n > 0) {
+        *ret = keys;
+        return 0;
+    }
+    other = unsupported(e, profile);
+    if (other != NULL)
+        return err_set(err, -ENOTSUP,
+                       "profile \"" STR_FMT "\" has %s, which is not supported here: only keys are",
+                       STR_ARG(str_sub(profile, 0, 100)), other);
+    return err_set(err, -ENOENT,
+                   "no AWS credentials: none in sigv4, in AWS_ACCESS_KEY_ID and "
+                   "AWS_SECRET_ACCESS_KEY, or in profile \"" STR_FMT
+                   "\" of the shared files; those of EC2, ECS and EKS are not looked up",
+                   STR_ARG(str_sub(profile, 0, 100)));
+}
+
+/* ---- regions ---- */
+
+/* It becomes a part of a host's name. */
+static bool is_region(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        char c = s.p[i];
+
+        if (!(c >= 'a' && c <= 'z') && !ascii_is_digit(c) && c != '-')
+            return false;
+    }
+    return s.n > 0 && s.n <= 40;
+}
+
+int aws_find_region(const struct aws_environment *e, struct str configured, struct str profile,
+                    struct str *ret, struct err *err)
+{
+    struct str region = configured;
+
+    e = e != NULL ? e : &nothing;
+    if (region.n == 0)
+        region = e->region;
+    if (region.n == 0)
+        region = value_of(e, profile_of(e, profile), "region");
+    if (region.n == 0)
+        return err_set(err, -EINVAL,
+                       "region not configured in sns.sigv4.region or in default credentials chain");
+    if (!is_region(region))
+        return err_set(err, -EINVAL, "\"" STR_FMT "\" is no AWS region",
+                       STR_ARG(str_sub(region, 0, 60)));
+    *ret = region;
+    return 0;
+}
+
+struct str aws_endpoint(struct arena *a, const char *service, struct str region)
+{
+    static const struct {
+        struct str prefix;
+        const char *domain;
+    } partitions[] = {
+        {STR_INIT("cn-"), "amazonaws.com.cn"},    {STR_INIT("us-iso-"), "c2s.ic.gov"},
+        {STR_INIT("us-isob-"), "sc2s.sgov.gov"},  {STR_INIT("us-isof-"), "csp.hci.ic.gov"},
+        {STR_INIT("eu-isoe-"), "cloud.adc-e.uk"}, {STR_INIT("eusc-"), "amazonaws.eu"},
+    };
+    const char *domain = "amazonaws.com";
+
+    for (size_t i = 0; i < ARRAY_SIZE(partitions); i++) {
+        if (str_starts(region, partitions[i].prefix))
+            domain = partitions[i].domain;
+    }
+    return arena_fmt(a, "https://%s." STR_FMT ".%s", service, STR_ARG(region), domain);
+}
+
+/* ---- answers ---- */
+
+static size_t find(struct str s, struct str what)
+{
+    const char *p = s.n >= what.n ? memmem(s.p, s.n, what.p, what.n) : NULL;
+
+    return p != NULL ? (size_t)(p - s.p) : s.n;
+}
+
+static struct str resolve_entities(struct arena *a, struct str s)
+{
+    static const struct {
+        struct str entity;
+        char c;
+    } entities[] = {{STR_INIT("&lt;"), '<'},
+                    {STR_INIT("&gt;"), '>'},
+                    {STR_INIT("&quot;"), '"'},
+                    {STR_INIT("&apos;"), '\''},
+                    {STR_INIT("&amp;"), '&'}};
+    struct buf b = BUF_EMPTY;
+
+    while (s.n > 0) {
+        size_t taken = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(entities) && taken == 0; i++) {
+            if (str_starts(s, entities[i].entity)) {
+                buf_add_char(&b, entities[i].c);
+                taken = entities[i].entity.n;
+            }
+        }
+        if (taken == 0) {
+            buf_add_char(&b, s.p[0]);
+            taken = 1;
+        }
+        s = str_sub(s, taken, s.n);
+    }
+    return buf_take(&b, a);
+}
+
+struct str aws_xml_text(struct arena *a, struct str body, const char *tag)
+{
+    struct str open = arena_fmt(a, "<%s>", tag), close = arena_fmt(a, "</%s>", tag);
+    size_t at = find(body, open), end;
+
+    if (at == body.n)
+        return STR_EMPTY;
+    body = str_sub(body, at + open.n, body.n);
+    end = find(body, close);
+    return end == body.n ? STR_EMPTY : resolve_entities(a, str_trim(str_sub(body, 0, end)));
+}
+
+bool aws_server_time(struct str message, int64_t *ret_wall_ms)
+{
+    struct str t = str_sub(message, str_find_char(message, '(') + 1, message.n);
+    char text[32];
+    struct err err;
+
+    if ((!str_starts(message, STR("Signature expired")) &&
+         !str_starts(message, STR("Signature not yet current"))) ||
+        t.n < strlen("20260101T000000Z") || t.p[8] != 'T' || t.p[15] != 'Z')
+        return false;
+    (void)snprintf(text, sizeof(text), "%.4s-%.2s-%.2sT%.2s:%.2s:%.2sZ", t.p, t.p + 4, t.p + 6,
+                   t.p + 9, t.p + 11, t.p + 13);
+    return time_parse(str_from(text), ret_wall_ms, &err) == 0;
+}

@@ -1,0 +1,124 @@
+#include "common/base/utf8.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/chat.h"
+#include "common/core/schema/scalar.h"
+
+/* A message of an incoming webhook with one embed. */
+
+#define USERNAME_RUNES_MAX 80
+
+struct discord_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str webhook_url, webhook_url_file, content, title, message, username;
+    struct str avatar_url;
+};
+
+#define KEYS_OF struct discord_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    WEBHOOK_URL,
+    KEY(content, TEMPLATE, "Above the embed."),
+    KEY(title, TEMPLATE, "Of the embed.", .fallback = TEMPLATE_CALL("discord.default.title")),
+    KEY(message, TEMPLATE, "The embed's description.",
+        .fallback = TEMPLATE_CALL("discord.default.message")),
+    KEY(username, STR, "Shown as the author."),
+    KEY(avatar_url, STR, "The author's picture."),
+};
+
+/* Discord refuses a whole message for a picture that is none. */
+static bool is_avatar(struct str url)
+{
+    struct err err = {0};
+
+    return config_check_url(url, &err) == 0;
+}
+
+static bool contains_nocase(struct str s, struct str part)
+{
+    for (size_t i = 0; i + part.n <= s.n; i++) {
+        if (str_eq_nocase(str_sub(s, i, i + part.n), part))
+            return true;
+    }
+    return false;
+}
+
+/* The same for a name that it does not allow; without one it is the webhook's own. */
+static bool is_username(struct str name)
+{
+    size_t runes = 0;
+    uint32_t rune;
+
+    for (size_t at = 0; at < name.n; runes++)
+        at += utf8_decode(str_sub(name, at, name.n), &rune);
+    return runes <= USERNAME_RUNES_MAX && message_trim(name).n > 0 &&
+           !contains_nocase(name, STR("discord")) && !contains_nocase(name, STR("clyde"));
+}
+
+static void put_message(struct json_writer *w, const void *config, enum chat_state state)
+{
+    static const int colors[] = {
+        [CHAT_FIRING] = 0x992D22, [CHAT_SEEN_TO] = 0xE0A100, [CHAT_OVER] = 0x2ECC71};
+    const struct discord_config *c = config;
+
+    json_open_object(w);
+    json_put_str(w, "content", c->content);
+    json_key_array(w, "embeds");
+    JSON_OBJECT(w, KV("title", c->title), KV("description", c->message),
+                KV("color", colors[state]));
+    json_close_array(w);
+    if (is_username(c->username))
+        json_put_str(w, "username", c->username);
+    if (is_avatar(c->avatar_url))
+        json_put_str(w, "avatar_url", c->avatar_url);
+    json_close_object(w);
+}
+
+/* Unless it is asked to wait Discord says 204 to a message that it does not keep, too. */
+static struct str waiting(struct str url, struct arena *a)
+{
+    static const char *const hosts[] = {"discord.com", "discordapp.com"};
+    struct str host = url_authority(url), query = str_sub(url, str_find_char(url, '?'), url.n);
+
+    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
+        size_t n = strlen(hosts[i]);
+
+        if (host.n >= n && str_eq_nocase(str_sub(host, host.n - n, host.n), str_from(hosts[i])) &&
+            !str_contains(query, STR("wait=")))
+            return url_with_parameter(a, url, "wait", STR("true"));
+    }
+    return url;
+}
+
+static int discord_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct discord_config c = *(const struct discord_config *)call->config;
+    struct message m;
+    int r;
+
+    message_init(&m, call);
+    c.title = service_text(&m, "title", c.title);
+    c.message = service_text(&m, "message", c.message);
+    c.content = service_text(&m, "content", c.content);
+    if (message_trim(c.title).n + message_trim(c.message).n + message_trim(c.content).n == 0)
+        c.title = required_text(&m, "title", c.title); /* an empty message is refused */
+    r = chat_post(&m,
+                  &(struct chat_post){.url = c.webhook_url,
+                                      .file = c.webhook_url_file,
+                                      .http = c.http_config,
+                                      .put = put_message,
+                                      .config = &c},
+                  ret, err);
+    if (r == 0)
+        ret->url = waiting(ret->url, call->arena);
+    return r;
+}
+
+const struct integration integration_discord = {
+    .name = "discord",
+    .section = {"discord_configs", KEYS(fields)},
+    .build = discord_build,
+    .judge = chat_judge,
+};

@@ -1,0 +1,329 @@
+#include "common/core/integrations/services/email.h"
+
+#include "common/base/hash.h"
+#include "common/core/integrations/mail_address.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/services/email_message.h"
+#include "common/core/integrations/services/email_response.h"
+#include "common/core/template/gotime.h"
+
+#include <stdlib.h>
+
+/* RFC 5321 §4.5.3.2 grants a server minutes for every step. A mail that is not handed over yet can
+ * be sent again at once; behind its end a second attempt may double it. */
+#define STEP_MS (30 * MS_PER_S)
+#define END_MS (10 * MS_PER_MIN)
+#define WHOLE_MS (15 * MS_PER_MIN)
+
+/* A mail. All of it is rendered before anything is sent, unlike Alertmanager's, which delivers an
+ * empty or half a mail when a template fails. */
+
+/* ---- the envelope ---- */
+
+/* Addresses as a template leaves them, which may have written one a line. */
+static struct str one_line(struct message *m, struct str text)
+{
+    struct str s = message_text(m, text);
+    char *p = arena_alloc(m->call->arena, s.n + 1);
+
+    for (size_t i = 0; i < s.n; i++)
+        p[i] = (char)(s.p[i] == '\r' || s.p[i] == '\n' ? ' ' : s.p[i]);
+    return str_trim((struct str){p, s.n});
+}
+
+static int envelope(struct message *m, const struct email_config *c, struct engine_mail *ret,
+                    struct err *err)
+{
+    struct arena *a = m->call->arena;
+    struct str from, to;
+    const struct str *list;
+    size_t n;
+
+    from = one_line(m, c->from);
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "execute 'from' template");
+    to = one_line(m, c->to);
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "execute 'to' template");
+    if (address_list_parse(a, from, &list, &n, err) < 0)
+        return err_wrap(err, "parse 'from' addresses");
+    if (n != 1)
+        return err_set(err, -EINVAL, "must be exactly one 'from' address (got: %zu)", n);
+    ret->from = list[0];
+    if (address_list_parse(a, to, &ret->to, &ret->to_n, err) < 0)
+        return err_wrap(err, "parse 'to' addresses");
+    return ret->to_n > 0 ? 0 : err_set(err, -EINVAL, "there is no 'to' address");
+}
+
+/* A file's last newline is an editor's; Alertmanager takes it for a part of the secret. */
+static int read_secret(const struct integration_call *call, const struct email_config *c,
+                       struct str *ret, struct err *err)
+{
+    struct str content;
+    int r;
+
+    *ret = c->auth_secret;
+    if (c->auth_secret_file.n == 0)
+        return 0;
+    r = secret_files_get(call->env->files, c->auth_secret_file, &content, err);
+    if (r < 0)
+        return r;
+    if (str_ends(content, STR("\n")))
+        content.n--;
+    if (str_ends(content, STR("\r")))
+        content.n--;
+    *ret = content;
+    return 0;
+}
+
+static int credentials(const struct integration_call *call, const struct email_config *c,
+                       struct engine_mail *ret, struct err *err)
+{
+    int r;
+
+    if (c->auth_username.n == 0)
+        return 0;
+    ret->username = c->auth_username;
+    ret->identity = c->auth_identity;
+    r = message_secret(call, c->auth_password, c->auth_password_file, &ret->password, err);
+    if (r == 0)
+        r = read_secret(call, c, &ret->secret, err);
+    return r;
+}
+
+/* host:port, [v6]:port or :port, checked when it was loaded. */
+static void smarthost(const struct email_config *c, struct engine_mail *ret)
+{
+    size_t colon = c->smarthost.n;
+
+    while (colon > 0 && c->smarthost.p[colon - 1] != ':')
+        colon--;
+    ret->port = str_sub(c->smarthost, colon, c->smarthost.n);
+    ret->host = str_sub(c->smarthost, 0, colon > 0 ? colon - 1 : 0);
+    if (str_starts(ret->host, STR("[")) && str_ends(ret->host, STR("]")))
+        ret->host = str_sub(ret->host, 1, ret->host.n - 1);
+    if (ret->host.n == 0)
+        ret->host = STR("localhost");
+    ret->implicit_tls = c->force_implicit_tls == CONFIG_YES ||
+                        (c->force_implicit_tls == CONFIG_UNSET && str_eq_c(ret->port, "465"));
+    ret->require_tls = c->require_tls == CONFIG_YES;
+    ret->tls = c->tls;
+    ret->hello = c->hello.n > 0 ? c->hello : STR("localhost");
+    ret->step_ms = STEP_MS;
+    ret->end_ms = END_MS;
+}
+
+/* ---- headers ---- */
+
+static bool has_header(const struct email_config *c, const char *name)
+{
+    LABELS_EACH (&c->headers, it) {
+        if (str_eq_c(it->name, name))
+            return true;
+    }
+    return false;
+}
+
+/* The mail has its own of these, and two would leave its reading to chance. */
+static bool is_own(struct str name)
+{
+    return str_eq_c(name, "Content-Type") || str_eq_c(name, "Content-Transfer-Encoding") ||
+           str_eq_c(name, "Mime-Version");
+}
+
+static int cmp_name(const void *a, const void *b)
+{
+    const struct label *x = a, *y = b;
+
+    return str_cmp(x->name, y->name);
+}
+
+/* The configured ones and those that are there without them, in the order of their names. A page
+ * says that no person has sent it (RFC 3834), so that programs which answer for people on holiday
+ * leave it alone. */
+static struct labels all_headers(const struct email_config *c, bool page, struct arena *a)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, c->headers.n + 4);
+    size_t n = 0;
+
+    LABELS_EACH (&c->headers, it) {
+        if (!is_own(it->name))
+            v[n++] = *it;
+    }
+    if (!has_header(c, "Subject"))
+        v[n++] = (struct label){STR("Subject"), STR("{{ template \"email.default.subject\" . }}")};
+    if (!has_header(c, "To"))
+        v[n++] = (struct label){STR("To"), c->to};
+    if (!has_header(c, "From"))
+        v[n++] = (struct label){STR("From"), c->from};
+    if (page && !has_header(c, "Auto-Submitted"))
+        v[n++] = (struct label){STR("Auto-Submitted"), STR("auto-generated")};
+    qsort(v, n, sizeof(*v), cmp_name);
+    return (struct labels){.v = v, .n = n};
+}
+
+static int add_headers(struct message *m, const struct email_config *c, struct buf *b,
+                       struct err *err)
+{
+    struct labels l = all_headers(c, m->call->notice->page != NULL, m->call->arena);
+
+    LABELS_EACH (&l, it) {
+        bool addresses = email_is_address_header(it->name);
+        struct str value;
+
+        if (!email_header_name(it->name))
+            return err_set(err, -EINVAL, "\"" STR_FMT "\" is no name of a header",
+                           STR_ARG(str_sub(it->name, 0, 128)));
+        value = addresses ? one_line(m, it->value) : message_text(m, it->value);
+        if (message_check(m, err) < 0)
+            return err_wrap(err, "execute \"" STR_FMT "\" header template",
+                            STR_ARG(str_sub(it->name, 0, 128)));
+        if (addresses)
+            email_add_address_header(b, it->name, value, m->call->arena);
+        else
+            email_add_header(b, it->name, value);
+    }
+    return 0;
+}
+
+/* A page has the same one over every retry and on every node, so that a mail server can tell a
+ * repetition; other mails each have their own. */
+static void add_message_id(const struct integration_call *call, struct buf *b)
+{
+    const struct integration_env *e = call->env;
+    struct str host = e->host.n > 0 ? e->host : STR("localhost.localdomain");
+    char digest[2 * SHA256_BYTES + 1];
+
+    if (call->notice->page != NULL) {
+        sha256_hex(call->notice->page->dedup_key.p, call->notice->page->dedup_key.n, digest);
+        buf_add_fmt(b, "Message-Id: <page-%.32s@tocsin>\r\n", digest);
+        return;
+    }
+    buf_add_fmt(b, "Message-Id: <%lld000000.%llu@" STR_FMT ">\r\n", (long long)e->now.wall_ms,
+                e->rand != NULL ? (unsigned long long)rand_u64(e->rand) : 0ULL, STR_ARG(host));
+}
+
+static struct go_time local_time(const struct integration_env *e)
+{
+    struct go_time t = go_time_from_ms(e->now.wall_ms);
+    int offset_s = 0;
+    struct str zone;
+
+    t.nsec = 0;
+    if (e->zones.at != NULL && e->zones.at(STR("Local"), t.sec, &offset_s, &zone, e->zones.arg))
+        t.offset_s = offset_s;
+    return t;
+}
+
+static void add_threading(const struct integration_call *call, const struct email_config *c,
+                          struct go_time now, struct buf *b)
+{
+    struct str hash = str_sub(message_group_hash(call), 0, 16);
+    struct buf day CLEARED = BUF_EMPTY;
+
+    if (!c->threading.enabled)
+        return;
+    if (str_eq_c(c->threading.thread_by_date, "daily"))
+        go_time_format(&day, STR("2006-01-02"), now);
+    buf_add_fmt(b,
+                "References: <alert-" STR_FMT "-%s@alertmanager>\r\n"
+                "In-Reply-To: <alert-" STR_FMT "-%s@alertmanager>\r\n",
+                STR_ARG(hash), day.p, STR_ARG(hash), day.p);
+}
+
+/* ---- the whole ---- */
+
+static int add_body(struct message *m, const struct email_config *c, const char *boundary,
+                    struct buf *b, struct err *err)
+{
+    /* For watches, and for what a lock screen shows. */
+    struct str template = page_text(m, c->text, "", TEMPLATE_CALL("__tocsin_text_link")),
+               text = message_text(m, template), html;
+
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "execute text template");
+    html = message_html(m, c->html);
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "execute html template");
+    email_add_parts(b, boundary, template.n > 0 ? &text : NULL, c->html.n > 0 ? &html : NULL);
+    return 0;
+}
+
+static int write_mail(struct message *m, const struct email_config *c, struct buf *b,
+                      struct err *err)
+{
+    struct go_time now = local_time(m->call->env);
+    char boundary[EMAIL_BOUNDARY_BYTES + 1];
+
+    if (add_headers(m, c, b, err) < 0)
+        return err->code;
+    if (!has_header(c, "Message-Id"))
+        add_message_id(m->call, b);
+    add_threading(m->call, c, now, b);
+    if (!has_header(c, "Date")) {
+        buf_add_str(b, STR("Date: "));
+        go_time_format(b, STR("Mon, 02 Jan 2006 15:04:05 -0700"), now);
+        buf_add_str(b, STR("\r\n"));
+    }
+    email_boundary(m->call->env->rand, boundary);
+    buf_add_fmt(b,
+                "Content-Type: multipart/alternative;  boundary=%s\r\n"
+                "MIME-Version: 1.0\r\n\r\n",
+                boundary);
+    return add_body(m, c, boundary, b, err);
+}
+
+int email_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct email_config *c = call->config;
+    struct engine_mail *mail = ARENA_NEW(call->arena, struct engine_mail);
+    struct engine_send *sent;
+    struct message m;
+    struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    int r;
+
+    message_init(&m, call);
+    smarthost(c, mail);
+    if (envelope(&m, c, mail, err) < 0 || credentials(call, c, mail, err) < 0)
+        return err->code;
+    r = write_mail(&m, c, &b, err);
+    if (r == 0 && b.overflow)
+        r = err_set(err, -E2BIG, "the mail is larger than %zu bytes", MESSAGE_BYTES_MAX);
+    if (r == 0)
+        *ret = (struct engine_send){.method = "MAIL",
+                                    .mail = mail,
+                                    .body = arena_str(call->arena, buf_str(&b)),
+                                    .timeout_ms = WHOLE_MS};
+    sent = ARENA_NEW(call->arena, struct engine_send);
+    *sent = *ret;
+    call->flow = sent;
+    return r;
+}
+
+/* ---- the answer ---- */
+
+/* Whatever else a server refuses, for now or for good, is tried again until the flush's deadline,
+ * as Alertmanager does: it does not look at the code either. Whoever is paged has other ways, which
+ * need not wait for what is refused for good. */
+struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
+                             struct engine_send *next)
+{
+    const struct engine_send *sent = c->flow;
+    struct email_answer answer = email_answer_read(d, sent->mail->to_n, c->arena);
+    const struct engine_mail *rest = email_put_off(sent->mail, &answer, c->arena);
+    bool nobody = (answer.refused_n == sent->mail->to_n && rest == NULL) ||
+                  (c->notice->page != NULL && d->status >= 500);
+
+    if (d->status >= 200 && d->status < 300) {
+        if (rest != NULL) {
+            *next = *sent;
+            next->mail = rest;
+        }
+        return (struct judgement){.verdict = VERDICT_SENT,
+                                  .partly = email_refused(sent->mail, &answer, c->arena)};
+    }
+    return message_refused(c->arena, nobody ? VERDICT_GIVE_UP : VERDICT_RETRY,
+                           nobody ? "clientError" : "other", "the mail server answers %d%s" STR_FMT,
+                           d->status, answer.text.n > 0 ? ": " : "",
+                           STR_ARG(str_sub(answer.text, 0, 500)));
+}

@@ -1,0 +1,27 @@
+/* The entry of an email receiver, and the table that reads it. */
+#pragma once
+
+#include "common/core/integrations/integration.h"
+#include "common/core/schema/http_config.h"
+
+struct email_threading {
+    bool enabled;
+    struct str thread_by_date;
+};
+
+struct email_config {
+    bool send_resolved;
+    struct str to, from, hello, smarthost, auth_username, auth_password;
+    struct str auth_password_file, auth_secret, auth_secret_file, auth_identity;
+    struct labels headers;
+    struct str html, text;
+    enum config_maybe require_tls;
+    const struct tls_config *tls;
+    enum config_maybe force_implicit_tls;
+    struct email_threading threading;
+};
+
+/* struct integration's. */
+int email_build(struct integration_call *call, struct engine_send *ret, struct err *err);
+struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
+                             struct engine_send *next);

@@ -1,0 +1,271 @@
+#include "common/core/integrations/services/email_message.h"
+
+#include "common/base/utf8.h"
+#include "common/core/integrations/mail_address.h"
+
+#define LINE_CHARS_MAX 76 /* of quoted-printable, with the "=" of a soft break */
+#define WORD_CHARS_MAX 63 /* 75 without =?utf-8?q? and ?= */
+#define HEADER_NAME_MAX 200
+#define TEXT_LINE_MAX 998 /* of a mail, without CR LF (RFC 5322 §2.1.1) */
+
+static const char hex[] = "0123456789ABCDEF";
+
+static void add_encoded(struct buf *b, unsigned char c)
+{
+    const char text[] = {'=', hex[c >> 4], hex[c & 15]};
+
+    buf_add(b, text, sizeof(text));
+}
+
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t';
+}
+
+/* ---- headers ---- */
+
+static bool is_plain(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((s.p[i] < ' ' || s.p[i] > '~') && s.p[i] != '\t')
+            return false;
+    }
+    return true;
+}
+
+/* Within a phrase there is less that may stand as it is (RFC 2047 §5 (3)). */
+static bool is_literal_in_word(char c, bool phrase)
+{
+    if (phrase && strchr("\"(),.:;<>@[\\]#$%&'^`{|}~", c) != NULL)
+        return false;
+    return c >= ' ' && c <= '~' && c != '=' && c != '?' && c != '_';
+}
+
+static void add_words(struct buf *b, struct str value, const char *between, bool phrase)
+{
+    static const struct str open = STR_INIT("=?utf-8?q?"), close = STR_INIT("?=");
+    size_t length = 0;
+
+    buf_add_str(b, open);
+    for (size_t i = 0, n; i < value.n; i += n) {
+        bool literal = is_literal_in_word(value.p[i], phrase);
+        uint32_t rune;
+        size_t width;
+
+        n = literal ? 1 : utf8_decode(str_sub(value, i, value.n), &rune);
+        width = literal ? 1 : 3 * n;
+        if (length + width > WORD_CHARS_MAX) {
+            buf_add_str(b, close);
+            buf_add_str(b, str_from(between));
+            buf_add_str(b, open);
+            length = 0;
+        }
+        length += width;
+        if (literal)
+            buf_add_str(b, value.p[i] == ' ' ? STR("_") : str_sub(value, i, i + 1));
+        for (size_t j = i; !literal && j < i + n; j++)
+            add_encoded(b, (unsigned char)value.p[j]);
+    }
+    buf_add_str(b, close);
+}
+
+void email_add_q_words(struct buf *b, struct str value)
+{
+    if (is_plain(value))
+        buf_add_str(b, value);
+    else
+        add_words(b, value, " ", false);
+}
+
+bool email_header_name(struct str name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        if (name.p[i] <= ' ' || name.p[i] > '~' || name.p[i] == ':')
+            return false;
+    }
+    return name.n > 0 && name.n <= HEADER_NAME_MAX;
+}
+
+static void cut_back(struct buf *b, size_t n)
+{
+    b->n = n;
+    b->p[n] = '\0';
+}
+
+/* Folds plain text at its last blank before each limit; false when there is none. */
+static bool add_folded(struct buf *b, size_t line, struct str value)
+{
+    while (line + value.n > TEXT_LINE_MAX) {
+        size_t cut = TEXT_LINE_MAX - line;
+
+        while (cut > 0 && (!is_blank(value.p[cut]) || is_blank(value.p[cut - 1])))
+            cut--;
+        if (cut == 0)
+            return false;
+        buf_add_str(b, str_sub(value, 0, cut));
+        buf_add_str(b, STR("\r\n"));
+        value = str_sub(value, cut, value.n);
+        line = 0;
+    }
+    buf_add_str(b, value);
+    return true;
+}
+
+/* Servers refuse lines beyond the limit. Alertmanager never folds; what it folds to is the same
+ * value to who reads it. */
+static void add_long_value(struct buf *b, size_t line, struct str value)
+{
+    size_t before = b->n;
+
+    if (is_plain(value) && add_folded(b, line, value))
+        return;
+    cut_back(b, before);
+    add_words(b, value, "\r\n ", false);
+}
+
+void email_add_header(struct buf *b, struct str name, struct str value)
+{
+    size_t line = name.n + 2, before;
+
+    buf_add_str(b, name);
+    buf_add_str(b, STR(": "));
+    before = b->n;
+    email_add_q_words(b, value);
+    if (line + b->n - before > TEXT_LINE_MAX) {
+        cut_back(b, before);
+        add_long_value(b, line, value);
+    }
+    buf_add_str(b, STR("\r\n"));
+}
+
+/* ---- addresses ---- */
+
+bool email_is_address_header(struct str name)
+{
+    static const char *const names[] = {"From", "Sender", "Reply-To", "To", "Cc", "Bcc"};
+    struct str rest = str_starts(name, STR("Resent-")) ? str_sub(name, 7, name.n) : name;
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (str_eq_c(rest, names[i]))
+            return true;
+    }
+    return str_eq_c(name, "Disposition-Notification-To") || str_eq_c(name, "Errors-To") ||
+           str_eq_c(name, "Return-Receipt-To") || str_eq_c(name, "Mail-Followup-To");
+}
+
+static void add_quoted(struct buf *b, struct str s)
+{
+    buf_add_char(b, '"');
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '"' || s.p[i] == '\\')
+            buf_add_char(b, '\\');
+        buf_add_char(b, s.p[i]);
+    }
+    buf_add_char(b, '"');
+}
+
+static void add_address(struct buf *b, const struct address *a)
+{
+    if (a->name.n == 0) {
+        buf_add_str(b, a->spec);
+        return;
+    }
+    if (!is_plain(a->name))
+        add_words(b, a->name, " ", true);
+    else if (str_starts(a->name, STR("=?"))) /* encoded by who wrote it */
+        buf_add_str(b, a->name);
+    else
+        add_quoted(b, a->name);
+    buf_add_fmt(b, " <" STR_FMT ">", STR_ARG(a->spec));
+}
+
+void email_add_address_header(struct buf *b, struct str name, struct str value, struct arena *a)
+{
+    const struct address *v = NULL;
+    struct buf list CLEARED = BUF_EMPTY;
+    size_t n = 0, before;
+
+    if (is_plain(value) || address_list_read(a, value, &v, &n, NULL) < 0 || n == 0) {
+        email_add_header(b, name, value);
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        buf_add_str(&list, i > 0 ? STR(", ") : STR_EMPTY);
+        add_address(&list, &v[i]);
+    }
+    before = b->n;
+    buf_add_str(b, name);
+    buf_add_str(b, STR(": "));
+    if (add_folded(b, name.n + 2, buf_str(&list))) {
+        buf_add_str(b, STR("\r\n"));
+    } else {
+        cut_back(b, before);
+        email_add_header(b, name, value);
+    }
+}
+
+/* ---- bodies ---- */
+
+static bool is_line_end(struct str s, size_t at)
+{
+    return at >= s.n || s.p[at] == '\r' || s.p[at] == '\n';
+}
+
+void email_add_quoted_printable(struct buf *b, struct str body)
+{
+    size_t column = 0;
+
+    for (size_t i = 0; i < body.n; i++) {
+        char c = body.p[i];
+        bool literal;
+
+        if (c == '\r' || c == '\n') {
+            if (c == '\r' && i + 1 < body.n && body.p[i + 1] == '\n')
+                i++;
+            buf_add_str(b, STR("\r\n"));
+            column = 0;
+            continue;
+        }
+        /* White space at a line's end may get lost on the way. */
+        literal = is_blank(c) ? !is_line_end(body, i + 1) : (c >= '!' && c <= '~' && c != '=');
+        if (column + (literal ? 1 : 3) > LINE_CHARS_MAX - 1) {
+            buf_add_str(b, STR("=\r\n"));
+            column = 0;
+        }
+        column += literal ? 1 : 3;
+        if (literal)
+            buf_add_char(b, c);
+        else
+            add_encoded(b, (unsigned char)c);
+    }
+}
+
+void email_boundary(struct rand *r, char ret[EMAIL_BOUNDARY_BYTES + 1])
+{
+    for (size_t i = 0; i < EMAIL_BOUNDARY_BYTES; i += 15)
+        (void)snprintf(ret + i, 16, "%015llx",
+                       r != NULL ? (unsigned long long)(rand_u64(r) >> 4) : 0ULL);
+}
+
+static void add_part(struct buf *b, const char *boundary, const char *type, const struct str *body,
+                     bool *first)
+{
+    if (body == NULL)
+        return;
+    buf_add_fmt(b,
+                "%s--%s\r\nContent-Transfer-Encoding: quoted-printable\r\n"
+                "Content-Type: %s; charset=UTF-8\r\n\r\n",
+                *first ? "" : "\r\n", boundary, type);
+    email_add_quoted_printable(b, *body);
+    *first = false;
+}
+
+void email_add_parts(struct buf *b, const char *boundary, const struct str *text,
+                     const struct str *html)
+{
+    bool first = true;
+
+    add_part(b, boundary, "text/plain", text, &first);
+    add_part(b, boundary, "text/html", html, &first);
+    buf_add_fmt(b, "\r\n--%s--\r\n", boundary);
+}

@@ -1,0 +1,79 @@
+#include "common/core/integrations/services/email_response.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/integrations/message.h"
+
+/* False when it is none, or of nobody. */
+static bool read_refusal(struct json_object *o, size_t to_n, struct arena *a,
+                         struct email_refusal *ret)
+{
+    struct str text = STR_EMPTY;
+    uint64_t to = to_n;
+    int64_t code = 0;
+
+    if (JSON_GET(o, NULL, INTO("to", &to), INTO("code", &code), INTO("text", &text)) < 0 ||
+        to >= to_n || code < 400 || code > 599)
+        return false;
+    *ret = (struct email_refusal){.to = to, .code = (int)code, .text = arena_str(a, text)};
+    return true;
+}
+
+struct email_answer email_answer_read(const struct engine_delivery *d, size_t to_n, struct arena *a)
+{
+    struct email_answer ret = {.text = str_trim(d->body)};
+    struct json_object *o = NULL, *list = NULL;
+    struct email_refusal *v;
+    size_t n;
+
+    if (d->content_type.n == 0 || !message_answer(d, true, &o))
+        return ret;
+    if (json_get_array(o, "refused", &list, NULL) == 0 && list != NULL) {
+        n = json_object_array_length(list);
+        v = ARENA_ARRAY(a, struct email_refusal, n);
+        for (size_t i = 0; i < n; i++)
+            ret.refused_n +=
+                read_refusal(json_object_array_get_idx(list, i), to_n, a, &v[ret.refused_n]);
+        ret.refused = v;
+    }
+    if (!message_answer_text(o, "answer", &ret.text))
+        ret.text = STR_EMPTY;
+    ret.text = arena_str(a, str_trim(ret.text));
+    json_object_put(o);
+    return ret;
+}
+
+static bool passes(const struct email_refusal *r)
+{
+    return r->code < 500;
+}
+
+const struct engine_mail *email_put_off(const struct engine_mail *m,
+                                        const struct email_answer *answer, struct arena *a)
+{
+    struct engine_mail *ret = ARENA_NEW(a, struct engine_mail);
+    struct str *to = ARENA_ARRAY(a, struct str, answer->refused_n);
+
+    *ret = *m;
+    ret->to = to;
+    ret->to_n = 0;
+    for (size_t i = 0; i < answer->refused_n; i++) {
+        if (passes(&answer->refused[i]))
+            to[ret->to_n++] = m->to[answer->refused[i].to];
+    }
+    return ret->to_n > 0 ? ret : NULL;
+}
+
+struct str email_refused(const struct engine_mail *m, const struct email_answer *answer,
+                         struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    for (size_t i = 0; i < answer->refused_n; i++) {
+        const struct email_refusal *r = &answer->refused[i];
+
+        if (!passes(r))
+            buf_add_fmt(&b, "%s" STR_FMT ": %d " STR_FMT, b.n > 0 ? "; " : "",
+                        STR_ARG(m->to[r->to]), r->code, STR_ARG(r->text));
+    }
+    return buf_take(&b, a);
+}

@@ -1,0 +1,159 @@
+#include "common/core/integrations/message.h"
+#include "common/core/schema/am_global.h"
+#include "common/core/schema/http_config.h"
+
+#include <errno.h>
+
+/* Incident.io's alert events: the webhook's object under a version of its own. */
+
+struct incidentio_config {
+    bool send_resolved;
+    const struct http_config *http_config; /* its own, or NULL */
+    const struct http_config *http;        /* what holds */
+    struct str url, url_file, alert_source_token, alert_source_token_file;
+    int64_t max_alerts, timeout_ms;
+    struct labels metadata;
+};
+
+#define KEYS_OF struct incidentio_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    KEY(http_config, SECTION_REF,
+        "How requests are made; the global one without it. Paths are as written.",
+        .section = &http_config_section, .as_written = true),
+    KEY(url, URL, "Of the alert source.", .always = true),
+    KEY_FILE(url, .either = true, .always = true),
+    KEY(alert_source_token, SECRET, "Its token."),
+    KEY_FILE(alert_source_token),
+    KEY(max_alerts, INT, "At most so many alerts in one message; 0: all.", .always = true),
+    KEY_AT(timeout, timeout_ms, GO_DURATION,
+           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           .always = true),
+    KEY(metadata, MAP, "Sent as `metadata`. The values are templates.",
+        .rendering = CONFIG_AS_TEXT),
+};
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct incidentio_config *c = config;
+    bool token = c->alert_source_token.n > 0 || c->alert_source_token_file.n > 0;
+
+    if (c->http_config != NULL && c->http_config->authorization != NULL && token)
+        return err_set(err, -EINVAL,
+                       "cannot specify alert_source_token or alert_source_token_file when using "
+                       "http_config.authorization");
+    if (c->http_config != NULL && c->http_config->authorization == NULL && !token)
+        return err_set(err, -EINVAL,
+                       "at least one of alert_source_token, alert_source_token_file or "
+                       "http_config.authorization must be configured");
+    return 0;
+}
+
+static int complete(void *config, const struct am_global *g, struct arena *a UNUSED,
+                    struct err *err UNUSED)
+{
+    struct incidentio_config *c = config;
+
+    c->http = c->http_config != NULL ? c->http_config : g->http_config;
+    return 0;
+}
+
+static int build_url(struct integration_call *call, const struct incidentio_config *c,
+                     struct str *ret, struct err *err)
+{
+    if (message_secret(call, c->url, c->url_file, ret, err) < 0)
+        return err_wrap(err, "read url_file");
+    return 0;
+}
+
+/* Adds `metadata` as the last member of the object in b. */
+static int add_metadata(struct integration_call *call, struct labels metadata, struct buf *b,
+                        struct err *err)
+{
+    struct json_writer w = {.out = b};
+    struct message m;
+
+    message_init(&m, call);
+    b->n--;
+    buf_add_str(b, STR(",\"metadata\":"));
+    json_open_object(&w);
+    LABELS_EACH (&metadata, it) {
+        json_key_str(&w, it->name);
+        json_add_str(&w, message_headline(&m, it->value));
+    }
+    json_close_object(&w);
+    buf_add_char(b, '}');
+    return message_check(&m, err) < 0 ? err_wrap(err, "failed to render metadata templates") : 0;
+}
+
+static int build_body(struct integration_call *call, const struct notice *n, struct str *ret,
+                      struct err *err)
+{
+    const struct incidentio_config *c = call->config;
+    struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct json_writer w = {.out = &b};
+    int r = 0;
+
+    message_put_data(&w, n, n->alerts_n, call->env->route_labels, "1");
+    if (c->metadata.n > 0 && !b.overflow)
+        r = add_metadata(call, c->metadata, &b, err);
+    return r < 0 ? r : message_body(&b, call->arena, ret, err);
+}
+
+static int incidentio_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct incidentio_config *c = call->config;
+    struct notice cut = message_cut_alerts(call->notice, c->max_alerts, call->arena);
+    struct str token = STR_EMPTY, url = STR_EMPTY, body = STR_EMPTY;
+    int r = build_body(call, &cut, &body, err);
+
+    if (r == 0)
+        r = build_url(call, c, &url, err);
+    if (r < 0)
+        return r;
+    if (message_secret(call, c->alert_source_token, c->alert_source_token_file, &token, err) < 0)
+        return err_wrap(err, "failed to read alert_source_token_file");
+    *ret = message_post_json(url, body, c->http);
+    ret->timeout_ms = max_i64(c->timeout_ms, 0);
+    if (token.n > 0)
+        message_add_header(ret, "Authorization",
+                           arena_fmt(call->arena, "Bearer " STR_FMT, STR_ARG(token)));
+    return 0;
+}
+
+/* What a JSON answer says went wrong. */
+static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
+{
+    struct str said[3];
+    struct json_object *o = NULL;
+    struct str ret = STR_EMPTY;
+
+    if (!message_answer(d, false, &o))
+        return STR_EMPTY;
+    if (message_answer_text(o, "message", &said[0]) && message_answer_text(o, "error", &said[1]) &&
+        message_answer_texts(o, "errors", ", ", call->arena, &said[2])) {
+        for (size_t i = 0; i < ARRAY_SIZE(said); i++) {
+            if (said[i].n > 0)
+                ret = arena_fmt(call->arena, STR_FMT "%s" STR_FMT, STR_ARG(ret),
+                                ret.n > 0 ? ": " : "", STR_ARG(said[i]));
+        }
+    }
+    json_object_put(o);
+    return ret;
+}
+
+static struct judgement incidentio_judge(struct integration_call *call,
+                                         const struct engine_delivery *d,
+                                         struct engine_send *next UNUSED)
+{
+    return message_judge(call, d, NULL, error_details(call, d));
+}
+
+const struct integration integration_incidentio = {
+    .name = "incidentio",
+    .section = {"incidentio_configs", KEYS(fields), .check = check},
+    .is_itemized = true,
+    .complete = complete,
+    .build = incidentio_build,
+    .judge = incidentio_judge,
+};

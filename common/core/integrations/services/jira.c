@@ -1,0 +1,427 @@
+#include "common/base/utf8.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/integrations/services/jira_issue.h"
+
+#include <errno.h>
+
+/* An issue of Jira to a group, found again by a label of its hash. An attempt is a search, then the
+ * creation or the update of the issue, then, when its status does not fit, a transition, whose id
+ * is looked up by its name. All that templates make is made at the start, so that an attempt says
+ * one thing; a failure in it counts when the text is needed. */
+
+/* ---- the attempt ---- */
+
+enum step { STEP_SEARCH, STEP_WRITE, STEP_FIND_TRANSITION, STEP_TRANSITION };
+
+struct flow {
+    enum step step;
+    bool firing, cloud;
+    bool without_priority; /* the one of the configuration has been refused */
+    struct str project;
+    uint64_t created; /* id of the issue that this group has had created; 0: none */
+    struct jira_issue issue;
+    int issue_failed; /* why there is none: the code and its words */
+    struct err issue_err;
+    /* The issue that was found. */
+    bool found;
+    struct str key;     /* as it goes into paths */
+    struct str raw_key; /* as people know it */
+    bool has_status, done;
+    struct str transition; /* its name */
+};
+
+/* A request to `path` below the API, which is escaped. */
+static struct engine_send request(const struct integration_call *call, const char *method,
+                                  struct str url, struct str body)
+{
+    const struct jira_config *c = call->config;
+    struct engine_send s = message_post_json(url, body, c->http_config);
+
+    s.method = method;
+    message_add_header(&s, "Accept-Language", STR("en"));
+    return s;
+}
+
+static struct str path_to(const struct integration_call *call, struct str path)
+{
+    const struct jira_config *c = call->config;
+
+    return url_join(call->arena, c->api_url, path);
+}
+
+/* ---- the search ---- */
+
+/* JQL's strings are close enough to Go's: quotes and backslashes are escaped by a backslash, and
+ * what JQL has no escape for makes it refuse the query. */
+static void add_jql(struct buf *b, const struct integration_call *call, bool firing,
+                    struct str project)
+{
+    const struct jira_config *c = call->config;
+    int64_t minutes = c->reopen_duration_ms / MS_PER_MIN;
+
+    if (c->wont_fix_resolution.n > 0) {
+        buf_add_str(b, STR("(resolution is EMPTY or resolution != "));
+        go_quote(b, c->wont_fix_resolution);
+        buf_add_str(b, STR(") and "));
+    }
+    if (firing && c->reopen_transition.n > 0 && minutes > 0)
+        buf_add_fmt(b, "(resolutiondate is EMPTY OR resolutiondate >= -%lldm) and ",
+                    (long long)minutes);
+    else
+        buf_add_str(b, STR("statusCategory != Done and "));
+    buf_add_str(b, STR("project="));
+    go_quote(b, project);
+    buf_add_str(b, STR(" and labels="));
+    go_quote(b, jira_alert_label(call));
+    buf_add_str(b, STR(" order by status ASC,resolutiondate DESC"));
+}
+
+/* By its own name, or by that under which tokens with scopes are taken. */
+static bool is_cloud(const struct jira_config *c)
+{
+    struct str host = url_authority(c->api_url), site = STR("atlassian.net");
+
+    host = str_sub(host, 0, str_find_char(host, ':'));
+    return str_eq_c(c->api_type, "cloud") ||
+           (str_eq_c(c->api_type, "auto") &&
+            (str_eq_nocase(host, STR("api.atlassian.com")) ||
+             (host.n >= site.n && str_eq_nocase(str_sub(host, host.n - site.n, host.n), site))));
+}
+
+/* Cloud has its search at another place, and in version 3 of the API only. */
+static struct str search_url(const struct integration_call *call, bool cloud)
+{
+    static const struct str v2 = STR_INIT("/rest/api/2/");
+    struct str url = path_to(call, cloud ? STR("search/jql") : STR("search"));
+
+    for (size_t i = 0; cloud && i + v2.n <= url.n; i++) {
+        if (str_starts(str_sub(url, i, url.n), v2))
+            return arena_fmt(call->arena, STR_FMT "/rest/api/3/" STR_FMT,
+                             STR_ARG(str_sub(url, 0, i)), STR_ARG(str_sub(url, i + v2.n, url.n)));
+    }
+    return url;
+}
+
+#define KEPT_ISSUE "issueId"
+
+/* The cloud finds what is new or changed after a while only, unless the search names it. */
+static void put_reconciled(struct json_writer *w, const struct flow *f)
+{
+    if (!f->cloud || f->created == 0)
+        return;
+    json_key_array(w, "reconcileIssues");
+    json_add_u64(w, f->created);
+    json_close_array(w);
+}
+
+static int search(const struct integration_call *call, const struct flow *f,
+                  struct engine_send *ret, struct err *err)
+{
+    struct str body = STR_EMPTY;
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX), jql;
+    struct json_writer w = {.out = &b};
+    int r;
+
+    buf_init(&jql, MESSAGE_BYTES_MAX);
+    add_jql(&jql, call, f->firing, f->project);
+    json_open_object(&w);
+    json_key_array(&w, "fields");
+    json_add_str(&w, STR("status"));
+    json_close_array(&w);
+    JSON_PUT(&w, KV("jql", buf_str(&jql)), KV("maxResults", 2));
+    put_reconciled(&w, f);
+    json_close_object(&w);
+    r = message_body(&b, call->arena, &body, err);
+    buf_clear(&jql);
+    *ret = request(call, "POST", search_url(call, f->cloud), body);
+    return r;
+}
+
+int jira_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct jira_config *c = call->config;
+    struct flow *f = ARENA_NEW(call->arena, struct flow);
+    struct message m;
+
+    call->flow = f;
+    f->firing = !call->notice->resolved;
+    message_init(&m, call);
+    f->project = message_address(&m, "project", c->project);
+    if (message_check(&m, err) < 0)
+        return err_wrap(err,
+                        "failed to look up existing issues: invalid project template or value");
+    f->issue_failed = jira_make_issue(&m, &f->issue, &f->issue_err);
+    if (f->issue_failed == -E2BIG) { /* to be made of fewer alerts */
+        *err = f->issue_err;
+        return f->issue_failed;
+    }
+    f->cloud = is_cloud(c);
+    if (!str_to_u64(labels_get(call->kept, STR(KEPT_ISSUE)), &f->created))
+        f->created = 0;
+    return search(call, f, ret, err);
+}
+
+/* ---- what follows from answers ---- */
+
+static struct judgement unreadable(struct integration_call *call, const char *of_what)
+{
+    return message_refused(call->arena, VERDICT_GIVE_UP, "other",
+                           "%sthe answer is not the JSON that was expected", of_what);
+}
+
+static bool read_status(struct json_object *fields, struct flow *f)
+{
+    struct json_object *status = fields != NULL ? json_find_nocase(fields, "status") : NULL;
+    struct json_object *category = NULL;
+    struct str key;
+
+    if ((fields != NULL && !json_object_is_type(fields, json_type_object)) ||
+        (status != NULL && !json_object_is_type(status, json_type_object)))
+        return false;
+    if (status != NULL)
+        category = json_find_nocase(status, "statusCategory");
+    if ((category != NULL && !json_object_is_type(category, json_type_object)) ||
+        !message_answer_text(category, "key", &key))
+        return false;
+    f->has_status = status != NULL;
+    f->done = str_eq_c(key, "done");
+    return true;
+}
+
+/* The first issue of the answer. */
+static bool read_issue(struct integration_call *call, struct json_object *answer, struct flow *f)
+{
+    struct json_object *list = answer != NULL ? json_find_nocase(answer, "issues") : NULL, *first;
+    struct str key;
+
+    if (list == NULL)
+        return true;
+    if (!json_object_is_type(list, json_type_array))
+        return false;
+    if (json_object_array_length(list) == 0)
+        return true;
+    first = json_object_array_get_idx(list, 0);
+    if (first == NULL || !json_object_is_type(first, json_type_object) ||
+        !message_answer_text(first, "key", &key) || key.n == 0 ||
+        !read_status(json_find_nocase(first, "fields"), f))
+        return false;
+    f->found = true;
+    f->raw_key = arena_str(call->arena, key);
+    f->key = url_segment(call->arena, f->raw_key);
+    /* Else a path would lead elsewhere. */
+    return !str_eq_c(f->key, ".") && !str_eq_c(f->key, "..");
+}
+
+static struct str issue_path(struct integration_call *call, const struct flow *f, const char *more)
+{
+    return path_to(call, arena_fmt(call->arena, "issue/" STR_FMT "%s", STR_ARG(f->key), more));
+}
+
+static struct str write_words(struct integration_call *call, const struct flow *f)
+{
+    struct buf b = BUF_EMPTY;
+
+    buf_add_fmt(&b, "failed to %s request to ", f->found ? "PUT" : "POST");
+    go_quote(&b, f->found ? arena_fmt(call->arena, "issue/" STR_FMT, STR_ARG(f->raw_key))
+                          : STR("issue"));
+    buf_add_str(&b, STR(": "));
+    return buf_take(&b, call->arena);
+}
+
+static struct judgement next_step(struct flow *f, enum step step)
+{
+    f->step = step;
+    return (struct judgement){.verdict = VERDICT_NEXT};
+}
+
+static struct judgement write_issue(struct integration_call *call, struct flow *f,
+                                    struct engine_send *next)
+{
+    const struct jira_issue_body *b = f->without_priority ? &f->issue.plain : &f->issue.whole;
+
+    *next = f->found ? request(call, "PUT", issue_path(call, f, ""), b->updated)
+                     : request(call, "POST", path_to(call, STR("issue")), b->created);
+    return next_step(f, STEP_WRITE);
+}
+
+static struct judgement after_search(struct integration_call *call, struct flow *f,
+                                     const struct engine_delivery *d, struct engine_send *next)
+{
+    struct json_object *answer = NULL;
+    bool good = message_answer(d, true, &answer) && read_issue(call, answer, f);
+
+    json_object_put(answer);
+    if (!good)
+        return unreadable(call, "failed to look up existing issues: ");
+    if (!f->found && !f->firing)
+        return (struct judgement){.verdict = VERDICT_SENT};
+    if (f->issue_failed < 0) {
+        struct judgement j =
+            message_refused(call->arena, VERDICT_GIVE_UP, "other", "%s", f->issue_err.text);
+
+        return f->issue_failed == -EDOM ? message_wrap(j, call->arena, write_words(call, f)) : j;
+    }
+    return write_issue(call, f, next);
+}
+
+/* A cloud behind a name of its own: the place of its old search answers that it is gone. */
+static bool search_has_moved(const struct integration_call *call, struct flow *f,
+                             const struct engine_delivery *d, struct engine_send *next)
+{
+    const struct jira_config *c = call->config;
+    struct err err;
+
+    if (d->status != 410 || f->cloud || !str_eq_c(c->api_type, "auto"))
+        return false;
+    f->cloud = true;
+    return search(call, f, next, &err) == 0;
+}
+
+/* The issue may be gone by now. */
+static bool search_without_created(struct integration_call *call, struct flow *f,
+                                   const struct engine_delivery *d, struct engine_send *next)
+{
+    struct err err;
+
+    if (d->status != 400 || !f->cloud || f->created == 0)
+        return false;
+    f->created = 0;
+    call->kept = (struct labels){0};
+    return search(call, f, next, &err) == 0;
+}
+
+static void keep_created(struct integration_call *call, const struct engine_delivery *d)
+{
+    struct str id = STR_EMPTY;
+    const struct message_member member = {"id", MESSAGE_TEXT, &id};
+    struct label *v = ARENA_NEW(call->arena, struct label);
+    uint64_t number;
+    struct err err;
+
+    if (message_read_answer(call, d->body, &member, 1, &err) < 0 || !str_to_u64(id, &number))
+        return;
+    *v = (struct label){STR(KEPT_ISSUE), id};
+    call->kept = (struct labels){.v = v, .n = 1};
+}
+
+/* An issue without a priority beats none: which ones there are is the project's affair. */
+static bool refuses_priority(const struct integration_call *call, const struct flow *f,
+                             const struct engine_delivery *d)
+{
+    struct str why = STR_EMPTY;
+    struct err err;
+    const struct message_member member = {"errors/priority", MESSAGE_TEXT, &why};
+
+    return d->status == 400 && !f->without_priority &&
+           message_read_answer(call, d->body, &member, 1, &err) == 0 && why.n > 0;
+}
+
+static struct judgement after_write(struct integration_call *call, struct flow *f,
+                                    struct engine_send *next)
+{
+    const struct jira_config *c = call->config;
+
+    f->transition = f->firing ? c->reopen_transition : c->resolve_transition;
+    if (!f->has_status || f->firing != f->done || f->transition.n == 0)
+        return (struct judgement){.verdict = VERDICT_SENT};
+    *next = request(call, "GET", issue_path(call, f, "/transitions"), STR_EMPTY);
+    return next_step(f, STEP_FIND_TRANSITION);
+}
+
+/* The id of the first transition of that name; "" when there is none. */
+static bool read_transition(struct json_object *answer, const struct flow *f, struct str *ret)
+{
+    struct json_object *list = answer != NULL ? json_find_nocase(answer, "transitions") : NULL;
+    bool found = false;
+
+    if (list != NULL && !json_object_is_type(list, json_type_array))
+        return false;
+    for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+        struct str id, name;
+
+        if ((o != NULL && !json_object_is_type(o, json_type_object)) ||
+            !message_answer_text(o, "id", &id) || !message_answer_text(o, "name", &name))
+            return false;
+        if (!found && str_eq(name, f->transition)) {
+            *ret = id;
+            found = true;
+        }
+    }
+    return true;
+}
+
+static struct str transition_body(struct integration_call *call, struct str id)
+{
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct json_writer w = {.out = &b};
+
+    json_open_object(&w);
+    json_key_object(&w, "transition");
+    json_put_str(&w, "id", id);
+    json_close_object(&w);
+    json_close_object(&w);
+    buf_add_char(&b, '\n');
+    return buf_take(&b, call->arena);
+}
+
+static struct judgement after_transitions(struct integration_call *call, struct flow *f,
+                                          const struct engine_delivery *d, struct engine_send *next)
+{
+    struct json_object *answer = NULL;
+    struct str id = STR_EMPTY;
+    bool good = message_answer(d, true, &answer) && read_transition(answer, f, &id);
+
+    id = arena_str(call->arena, id);
+    json_object_put(answer);
+    if (!good)
+        return unreadable(call, "");
+    if (id.n == 0)
+        return message_refused(call->arena, VERDICT_GIVE_UP, "other",
+                               "can't find transition " STR_FMT " for issue " STR_FMT,
+                               STR_ARG(f->transition), STR_ARG(f->raw_key));
+    *next = request(call, "POST", issue_path(call, f, "/transitions"), transition_body(call, id));
+    return next_step(f, STEP_TRANSITION);
+}
+
+struct judgement jira_judge(struct integration_call *call, const struct engine_delivery *d,
+                            struct engine_send *next)
+{
+    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct flow *f = call->flow;
+    bool good = j.verdict == VERDICT_SENT;
+
+    switch (f->step) {
+    case STEP_SEARCH:
+        if (search_has_moved(call, f, d, next) || search_without_created(call, f, d, next))
+            return next_step(f, STEP_SEARCH);
+        return good ? after_search(call, f, d, next)
+                    : message_wrap(
+                          j, call->arena,
+                          STR("failed to look up existing issues: HTTP request to JIRA API: "));
+    case STEP_WRITE:
+        if (refuses_priority(call, f, d)) {
+            f->without_priority = true;
+            return write_issue(call, f, next);
+        }
+        if (good && !f->found)
+            keep_created(call, d);
+        return good ? after_write(call, f, next)
+                    : message_wrap(j, call->arena, write_words(call, f));
+    case STEP_FIND_TRANSITION:
+        return good ? after_transitions(call, f, d, next) : j;
+    case STEP_TRANSITION:
+        break;
+    }
+    return j;
+}
+
+/* A search changes nothing; all else may have done its work. */
+bool jira_is_final_unanswered(const struct integration_call *call)
+{
+    const struct flow *f = call->flow;
+
+    return f->step != STEP_SEARCH;
+}

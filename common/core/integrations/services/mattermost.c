@@ -1,0 +1,308 @@
+#include "common/core/integrations/service_limits.h"
+#include "common/core/integrations/services/chat.h"
+
+#include <errno.h>
+
+/* A post of an incoming webhook with one attachment made of the entry's own keys, or with those
+ * that it lists: https://developers.mattermost.com/integrate/webhooks/incoming */
+
+struct mattermost_attachment {
+    struct str fallback, color, pretext, text, author_name, author_link, author_icon;
+    struct str title, title_link;
+    struct config_list fields; /* of struct chat_field */
+    struct str thumb_url, footer, footer_icon, image_url;
+};
+
+struct mattermost_props {
+    struct str card;
+};
+
+#define KEYS_OF struct mattermost_props
+static const struct config_field props_fields[] = {
+    KEY(card, TEMPLATE, "Shown beside the channel."),
+};
+
+static const struct config_section props_section = {"props", KEYS(props_fields)};
+
+struct mattermost_priority {
+    struct str priority;
+    bool requested_ack, persistent_notifications;
+};
+
+#undef KEYS_OF
+#define KEYS_OF struct mattermost_priority
+static const struct config_field priority_fields[] = {
+    KEY(priority, TEMPLATE, "urgent, important or standard; anything else is standard."),
+    KEY(requested_ack, BOOL, "Ask for an acknowledgement; not if standard."),
+    KEY(persistent_notifications, BOOL, "Tell again and again; only if urgent."),
+};
+
+static const struct config_section priority_section = {"priority", KEYS(priority_fields)};
+
+struct mattermost_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str webhook_url, webhook_url_file, channel, username;
+    struct mattermost_attachment own;
+    struct str icon_url, icon_emoji;
+    struct config_list attachments; /* of struct mattermost_attachment */
+    struct str type;
+    const struct mattermost_props *props;
+    const struct mattermost_priority *priority;
+};
+
+#undef KEYS_OF
+#define KEYS_OF struct mattermost_attachment
+static const struct config_field attachment_fields[] = {
+    KEY(fallback, TEMPLATE, "Where attachments cannot be shown."),
+    KEY(color, TEMPLATE, "Of the bar beside it."),
+    KEY(pretext, TEMPLATE, "Above it."),
+    KEY(text, TEMPLATE, "What it says."),
+    KEY(author_name, TEMPLATE, "Shown above the title."),
+    KEY(author_link, TEMPLATE, "Where the author leads."),
+    KEY(author_icon, TEMPLATE, "Beside the author."),
+    KEY(title, TEMPLATE, "Of it."),
+    KEY(title_link, TEMPLATE, "Where the title leads."),
+    KEY(fields, SECTIONS, "Small tables.", .section = &mattermost_field_section),
+    KEY(thumb_url, TEMPLATE, "A small picture."),
+    KEY(footer, TEMPLATE, "Below the attachment."),
+    KEY(footer_icon, TEMPLATE, "Beside the footer."),
+    KEY(image_url, TEMPLATE, "A picture."),
+};
+
+static const struct config_section attachment_section = {"attachment", KEYS(attachment_fields)};
+
+#define DEFAULT(name) TEMPLATE_CALL("mattermost.default." name)
+
+#undef KEYS_OF
+#define KEYS_OF struct mattermost_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    KEY(webhook_url, SECRET_URL, "Where messages are posted to.",
+        .global = "mattermost_webhook_url", .global_with = "webhook_url_file"),
+    KEY_FILE(webhook_url, .global = "mattermost_webhook_url_file", .global_with = "webhook_url"),
+    KEY(channel, TEMPLATE, "Instead of the webhook's own."),
+    KEY(username, TEMPLATE, "Shown as the author.", .fallback = DEFAULT("username")),
+    KEY_AT(text, own.text, TEMPLATE, "What is said.", .fallback = DEFAULT("text")),
+    KEY_AT(fallback, own.fallback, TEMPLATE, "Where attachments cannot be shown.",
+           .fallback = DEFAULT("fallback")),
+    KEY_AT(color, own.color, TEMPLATE, "Of the bar beside the message.",
+           .fallback = DEFAULT("color")),
+    KEY_AT(pretext, own.pretext, TEMPLATE, "Above the attachment."),
+    KEY_AT(author_name, own.author_name, TEMPLATE, "Shown above the title."),
+    KEY_AT(author_link, own.author_link, TEMPLATE, "Where the author leads."),
+    KEY_AT(author_icon, own.author_icon, TEMPLATE, "Beside the author."),
+    KEY_AT(title, own.title, TEMPLATE, "Of the attachment.", .fallback = DEFAULT("title")),
+    KEY_AT(title_link, own.title_link, TEMPLATE, "Where the title leads.",
+           .fallback = DEFAULT("titlelink")),
+    KEY_AT(fields, own.fields, SECTIONS, "Small tables.", .section = &mattermost_field_section),
+    KEY_AT(thumb_url, own.thumb_url, TEMPLATE, "A small picture."),
+    KEY_AT(footer, own.footer, TEMPLATE, "Below the attachment."),
+    KEY_AT(footer_icon, own.footer_icon, TEMPLATE, "Beside the footer."),
+    KEY_AT(image_url, own.image_url, TEMPLATE, "A picture."),
+    KEY(icon_url, TEMPLATE, "Beside the author."),
+    KEY(icon_emoji, TEMPLATE, "Beside the author."),
+    KEY(attachments, SECTIONS,
+        "Instead of the one made of the keys above; of those, text then stands above them.",
+        .section = &attachment_section),
+    KEY(type, TEMPLATE, "Of the post."),
+    KEY(props, SECTION_REF, "Properties of the post.", .section = &props_section),
+    KEY(priority, SECTION_REF, "Of the post.", .section = &priority_section),
+};
+
+static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
+                    struct err *err)
+{
+    const struct mattermost_config *c = config;
+
+    if (c->webhook_url.n == 0 && c->webhook_url_file.n == 0)
+        return err_set(err, -EINVAL,
+                       "missing webhook_url or webhook_url_file on mattermost_config");
+    return 0;
+}
+
+/* ---- rendering, into copies ---- */
+
+static void render_attachment(struct message *m, struct mattermost_attachment *t)
+{
+    static const size_t before[] = {offsetof(struct mattermost_attachment, fallback),
+                                    offsetof(struct mattermost_attachment, color),
+                                    offsetof(struct mattermost_attachment, pretext)};
+    static const size_t parts[] = {offsetof(struct mattermost_attachment, author_name),
+                                   offsetof(struct mattermost_attachment, author_link),
+                                   offsetof(struct mattermost_attachment, author_icon),
+                                   offsetof(struct mattermost_attachment, title),
+                                   offsetof(struct mattermost_attachment, title_link),
+                                   offsetof(struct mattermost_attachment, thumb_url),
+                                   offsetof(struct mattermost_attachment, footer),
+                                   offsetof(struct mattermost_attachment, footer_icon),
+                                   offsetof(struct mattermost_attachment, image_url)};
+
+    message_render(m, t, before, ARRAY_SIZE(before));
+    t->text = service_text(m, "attachments", t->text);
+    message_render(m, t, parts, ARRAY_SIZE(parts));
+    t->fields = chat_render_fields(m, t->fields, CONFIG_UNSET);
+}
+
+static struct config_list render_attachments(struct message *m, struct config_list from)
+{
+    struct mattermost_attachment *v =
+        ARENA_ARRAY(m->call->arena, struct mattermost_attachment, from.n);
+
+    for (size_t i = 0; i < from.n; i++) {
+        v[i] = ((const struct mattermost_attachment *)from.v)[i];
+        render_attachment(m, &v[i]);
+    }
+    return (struct config_list){.v = v, .n = from.n};
+}
+
+/* NULL when there is to be none. What goes with another priority only is taken away. */
+static const struct mattermost_priority *render_priority(struct message *m,
+                                                         const struct mattermost_priority *from)
+{
+    static const char *const known[] = {"standard", "important", "urgent"};
+    struct mattermost_priority *p;
+    size_t level = ARRAY_SIZE(known) - 1;
+    struct str text;
+
+    if (from == NULL || from->priority.n == 0)
+        return NULL;
+    text = message_text(m, from->priority);
+    while (level > 0 && !str_eq_nocase(text, str_from(known[level])))
+        level--;
+    p = ARENA_NEW(m->call->arena, struct mattermost_priority);
+    p->priority = str_from(known[level]);
+    p->requested_ack = from->requested_ack && level > 0;
+    p->persistent_notifications = from->persistent_notifications && level == 2;
+    return p;
+}
+
+static void render(struct message *m, struct mattermost_config *c)
+{
+    static const size_t first[] = {
+        offsetof(struct mattermost_config, channel), offsetof(struct mattermost_config, username),
+        offsetof(struct mattermost_config, icon_url),
+        offsetof(struct mattermost_config, icon_emoji), offsetof(struct mattermost_config, type)};
+    struct mattermost_props *props = ARENA_NEW(m->call->arena, struct mattermost_props);
+    struct str text;
+
+    c->own.fields = chat_page_fields(m, c->own.fields, c->own.text, DEFAULT("text"));
+    c->own.text = service_text(m, c->attachments.n > 0 ? "text" : "attachments", c->own.text);
+    message_render(m, c, first, ARRAY_SIZE(first));
+    c->priority = render_priority(m, c->priority);
+    if (c->props != NULL && c->props->card.n > 0)
+        props->card = message_text(m, c->props->card);
+    else
+        props = NULL;
+    c->props = props;
+    if (c->attachments.n > 0) {
+        c->attachments = render_attachments(m, c->attachments);
+        return;
+    }
+    text = c->own.text; /* is rendered already */
+    c->own.text = STR_EMPTY;
+    render_attachment(m, &c->own);
+    c->own.text = text;
+}
+
+/* ---- the request ---- */
+
+static void put_attachment(struct json_writer *w, const struct mattermost_attachment *t)
+{
+    json_open_object(w);
+    message_put_nonempty(w, "fallback", t->fallback);
+    message_put_nonempty(w, "color", t->color);
+    message_put_nonempty(w, "pretext", t->pretext);
+    message_put_nonempty(w, "text", t->text);
+    message_put_nonempty(w, "author_name", t->author_name);
+    message_put_nonempty(w, "author_link", t->author_link);
+    message_put_nonempty(w, "author_icon", t->author_icon);
+    message_put_nonempty(w, "title", t->title);
+    message_put_nonempty(w, "title_link", t->title_link);
+    chat_put_fields(w, t->fields, CHAT_SHORT_LAST);
+    message_put_nonempty(w, "thumb_url", t->thumb_url);
+    message_put_nonempty(w, "footer", t->footer);
+    message_put_nonempty(w, "footer_icon", t->footer_icon);
+    message_put_nonempty(w, "image_url", t->image_url);
+    json_close_object(w);
+}
+
+static void put_attachments(struct json_writer *w, const struct mattermost_config *c)
+{
+    const struct mattermost_attachment *v = c->attachments.n > 0 ? c->attachments.v : &c->own;
+
+    json_key_array(w, "attachments");
+    for (size_t i = 0; i == 0 || i < c->attachments.n; i++)
+        put_attachment(w, &v[i]);
+    json_close_array(w);
+}
+
+static void put_priority(struct json_writer *w, const struct mattermost_priority *p)
+{
+    json_key_object(w, "priority");
+    json_put_str(w, "priority", p->priority);
+    if (p->requested_ack)
+        json_put_bool(w, "requested_ack", true);
+    if (p->persistent_notifications)
+        json_put_bool(w, "persistent_notifications", true);
+    json_close_object(w);
+}
+
+static void put_post(struct json_writer *w, const struct mattermost_config *c)
+{
+    json_open_object(w);
+    if (c->attachments.n > 0)
+        message_put_nonempty(w, "text", c->own.text);
+    message_put_nonempty(w, "channel", c->channel);
+    message_put_nonempty(w, "username", c->username);
+    message_put_nonempty(w, "icon_url", c->icon_url);
+    message_put_nonempty(w, "icon_emoji", c->icon_emoji);
+    put_attachments(w, c);
+    message_put_nonempty(w, "type", c->type);
+    if (c->props != NULL) {
+        json_key_object(w, "props");
+        message_put_nonempty(w, "card", c->props->card);
+        json_close_object(w);
+    }
+    if (c->priority != NULL)
+        put_priority(w, c->priority);
+    json_close_object(w);
+}
+
+static int mattermost_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct mattermost_config c = *(const struct mattermost_config *)call->config;
+    struct message m;
+    struct message_json body;
+    struct str url;
+    int r = chat_webhook_url(call, c.webhook_url, c.webhook_url_file, &url, err);
+
+    if (r < 0)
+        return r;
+    if (url.n == 0)
+        return err_set(err, -EINVAL, "webhook url missing");
+    message_init(&m, call);
+    render(&m, &c);
+    r = message_check(&m, err);
+    if (r < 0)
+        return r;
+    chat_remember_channel(call, c.channel);
+    message_json_init(&body);
+    put_post(&body.w, &c);
+    return message_json_post(&body, call, url, c.http_config, ret, err);
+}
+
+static struct judgement mattermost_judge(struct integration_call *c,
+                                         const struct engine_delivery *d, struct engine_send *next)
+{
+    return chat_in_channel(c, chat_judge(c, d, next));
+}
+
+const struct integration integration_mattermost = {
+    .name = "mattermost",
+    .section = {"mattermost_configs", KEYS(fields)},
+    .complete = complete,
+    .build = mattermost_build,
+    .judge = mattermost_judge,
+};

@@ -1,0 +1,79 @@
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/chat.h"
+
+/* A MessageCard of Microsoft Teams' old connectors. */
+
+struct msteams_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str webhook_url, webhook_url_file, title, summary, text;
+};
+
+#define KEYS_OF struct msteams_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    WEBHOOK_URL,
+    KEY(title, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteams.default.title")),
+    KEY(summary, TEMPLATE, "What notifications show of it.",
+        .fallback = TEMPLATE_CALL("msteams.default.summary")),
+    KEY(text, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteams.default.text")),
+};
+
+static void put_card(struct json_writer *w, const void *config, enum chat_state state)
+{
+    static const char *const colors[] = {
+        [CHAT_FIRING] = "8C1A1A", [CHAT_SEEN_TO] = "E0A100", [CHAT_OVER] = "2DC72D"};
+    const struct msteams_config *c = config;
+
+    JSON_OBJECT(w, KV("@context", STR("http://schema.org/extensions")),
+                KV("type", STR("MessageCard")), KV("title", c->title), KV("summary", c->summary),
+                KV("text", c->text), KV("themeColor", str_from(colors[state])));
+}
+
+static int msteams_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct msteams_config c = *(const struct msteams_config *)call->config;
+    struct message m;
+
+    message_init(&m, call);
+    c.title = service_text(&m, "title", c.title);
+    c.text = service_text(&m, "text", c.text);
+    if (message_trim(c.text).n > 0)
+        c.summary = service_text(&m, "summary", c.summary);
+    else /* a card needs one of the two */
+        c.summary = required_text(&m, "summary", c.summary);
+    return chat_post(&m,
+                     &(struct chat_post){.url = c.webhook_url,
+                                         .file = c.webhook_url_file,
+                                         .http = c.http_config,
+                                         .put = put_card,
+                                         .config = &c},
+                     ret, err);
+}
+
+#define REFUSED "Webhook message delivery failed with error"
+
+/* Of one that broke off, what came may be the beginning of that. */
+struct judgement chat_judge_teams(struct integration_call *c, const struct engine_delivery *d,
+                                  struct engine_send *next)
+{
+    struct judgement j = chat_judge(c, d, next);
+    bool untold = d->outcome != SEND_ANSWERED && str_starts(STR(REFUSED), d->body);
+
+    if (j.verdict != VERDICT_SENT || (!untold && !str_contains(d->body, STR(REFUSED))))
+        return j;
+    j = (struct judgement){.verdict = VERDICT_RETRY, .reason = "serverError"};
+    if (str_contains(d->body, STR("HTTP error 429")))
+        j.reason = "rateLimited";
+    j.error =
+        arena_fmt(c->arena, "error response from Microsoft Teams: " STR_FMT, STR_ARG(d->body));
+    return j;
+}
+
+const struct integration integration_msteams = {
+    .name = "msteams",
+    .section = {"msteams_configs", KEYS(fields)},
+    .build = msteams_build,
+    .judge = chat_judge_teams,
+};

@@ -1,0 +1,400 @@
+#include "common/base/hash.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/opsgenie_fields.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+/* Opsgenie's alerts: one to a group, under the hash of its key, or to a page. Created (again, which
+ * adds to its count), closed, and with update_alerts its texts set anew, which a creation does not.
+ *
+ * An account has one alert under an alias: it notifies of the first creation only, and whoever
+ * acknowledges or closes it does so for all. So when another route or entry has the same key, its
+ * alert has an alias of its own, which is kept until that incident is over: what was opened under
+ * another one is closed whatever the rules are then. */
+
+#define DETAILS_RUNES_MAX 8000 /* of all names and values */
+#define USER_RUNES_MAX 100
+#define TAGS_MAX 20
+#define ACTIONS_MAX 10
+#define RESPONDERS_MAX 50
+#define KEPT_ALIAS "alias"
+
+/* ---- texts ---- */
+
+struct names { /* the rendered ones */
+    struct opsgenie_responder *v;
+    size_t n, cap;
+};
+
+static void add_responder(struct arena *a, struct names *to, struct opsgenie_responder r)
+{
+    if (to->n == to->cap) {
+        size_t cap = to->cap * 2 + 8;
+        struct opsgenie_responder *v = ARENA_ARRAY(a, struct opsgenie_responder, cap);
+
+        if (to->n > 0)
+            memcpy(v, to->v, to->n * sizeof(*v));
+        to->v = v;
+        to->cap = cap;
+    }
+    to->v[to->n++] = r;
+}
+
+/* The pieces between commas that are not empty; the whole is trimmed, they are not. */
+static bool next_piece(struct str *rest, struct str *ret)
+{
+    while (str_split(rest, ',', ret)) {
+        if (ret->n > 0)
+            return true;
+    }
+    return false;
+}
+
+static struct names render_responders(struct message *m, const struct config_list *list)
+{
+    const struct opsgenie_responder *from = list->v;
+    struct names to = {0};
+
+    for (size_t i = 0; i < list->n; i++) {
+        struct opsgenie_responder r = {.id = message_headline(m, from[i].id),
+                                       .name = message_headline(m, from[i].name),
+                                       .username = message_headline(m, from[i].username),
+                                       .type = message_headline(m, from[i].type)};
+        struct str rest = str_trim(r.name), team;
+
+        if (r.id.n + r.name.n + r.username.n == 0) /* nobody, which the service refuses */
+            continue;
+        r.type = service_word(m->call, "responder type", r.type);
+        if (r.type.n == 0)
+            r.type = r.username.n > 0 ? STR("user") : STR("team");
+        if (!str_eq_c(r.type, "teams")) {
+            add_responder(m->call->arena, &to, r);
+            continue;
+        }
+        while (next_piece(&rest, &team)) /* no template any more: it may come from a label */
+            add_responder(m->call->arena, &to,
+                          (struct opsgenie_responder){.name = team, .type = STR("team")});
+    }
+    return to;
+}
+
+static int compare_labels(const void *x, const void *y)
+{
+    const struct label *a = x, *b = y;
+
+    return str_cmp(a->name, b->name);
+}
+
+/* All of them together have a limit: the long ones make room for the others. */
+static void shorten(struct message *m, struct label *v, size_t n)
+{
+    size_t all = 0, most = DETAILS_RUNES_MAX / (n + 1);
+
+    for (size_t i = 0; i < n; i++)
+        all += v[i].name.n + v[i].value.n;
+    for (size_t i = 0; i < n && all > DETAILS_RUNES_MAX; i++) {
+        if (v[i].name.n + v[i].value.n > most)
+            v[i].value = message_runes(m, v[i].value, v[i].name.n < most ? most - v[i].name.n : 0);
+    }
+}
+
+static bool is_among(const struct label *v, size_t n, struct str name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq(v[i].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* The common labels, those of the configuration over them, and a page's own below them, sorted. */
+static struct labels render_details(struct message *m, const struct opsgenie_config *c)
+{
+    struct labels common = m->call->notice->common_labels;
+    struct page_field said[PAGE_FIELDS_MAX];
+    size_t said_n = page_fields(m->call->notice, said), n = 0;
+    struct label *v = ARENA_ARRAY(m->call->arena, struct label, common.n + c->details.n + said_n);
+
+    LABELS_EACH (&c->details, it)
+        v[n++] = (struct label){it->name, message_headline(m, it->value)};
+    LABELS_EACH (&common, it) {
+        if (!is_among(v, c->details.n, it->name))
+            v[n++] = *it;
+    }
+    for (size_t i = 0; i < said_n; i++) {
+        if (!is_among(v, n, str_from(said[i].name)))
+            v[n++] = (struct label){str_from(said[i].name),
+                                    message_headline(m, str_from(said[i].value))};
+    }
+    qsort(v, n, sizeof(*v), compare_labels);
+    shorten(m, v, n);
+    return (struct labels){.v = v, .n = n};
+}
+
+/* What is rendered before anything is written. */
+struct texts {
+    struct labels details;
+    struct str message, description, source, tags, note, priority, entity, actions;
+    struct names responders;
+};
+
+static struct texts render_texts(struct message *m, const struct opsgenie_config *c)
+{
+    struct texts t = {.details = render_details(m, c)};
+
+    if (m->call->notice->resolved || notice_is_ack(m->call->notice)) {
+        t.source = service_text(m, "source", c->source);
+        return t;
+    }
+    t.message = required_text(m, "message", c->message);
+    t.responders = render_responders(m, &c->responders);
+    t.description = service_text(m, "description", c->description);
+    t.source = service_text(m, "source", c->source);
+    t.tags = message_headline(m, c->tags);
+    t.note = service_text(m, "note", c->note);
+    t.priority = page_text(m, c->priority, "", "{{ .Incident.Severity }}");
+    t.priority = service_word(m->call, "priority", str_trim(message_headline(m, t.priority)));
+    t.entity = service_text(m, "entity", c->entity);
+    t.actions = message_headline(m, c->actions);
+    return t;
+}
+
+static int render_key(struct message *m, const struct opsgenie_config *c, struct str *ret,
+                      struct err *err)
+{
+    struct str key = c->api_key;
+
+    if (key.n == 0 && message_secret(m->call, STR_EMPTY, c->api_key_file, &key, err) < 0)
+        return err_wrap(err, "read key_file error");
+    *ret = message_service_key(m, "api_key", key);
+    if (c->api_key.n == 0)
+        *ret = str_trim(*ret);
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "templating error");
+    return 0;
+}
+
+/* The first entry of a receiver has others only where another route has the same key. */
+static bool is_apart(const struct integration_call *call)
+{
+    const struct opsgenie_config *c = call->config;
+    struct str apart = call->notice->apart;
+
+    return apart.n > 0 && (c->shared || str_ends(apart, STR("[0]")));
+}
+
+static struct str alias(struct integration_call *call)
+{
+    const struct notice *n = call->notice;
+    struct str kept = labels_get(call->kept, STR(KEPT_ALIAS)), whole;
+    char hex[2 * SHA256_BYTES + 1];
+    struct label *l;
+
+    if (n->page != NULL)
+        return message_key(call);
+    if (kept.n > 0)
+        return kept;
+    if (!is_apart(call))
+        return message_group_hash(call);
+    whole = arena_fmt(call->arena, STR_FMT "\n" STR_FMT, STR_ARG(n->group_key), STR_ARG(n->apart));
+    sha256_hex(whole.p, whole.n, hex);
+    l = ARENA_NEW(call->arena, struct label);
+    *l = (struct label){STR(KEPT_ALIAS), arena_str(call->arena, str_from(hex))};
+    call->kept = (struct labels){.v = l, .n = 1};
+    return l->value;
+}
+
+/* ---- bodies ---- */
+
+static void put_pieces(struct json_writer *w, struct message *m, const char *key, const char *one,
+                       struct str list, size_t most)
+{
+    struct str rest = str_trim(list), piece;
+    size_t n = 0;
+
+    while (n < most && next_piece(&rest, &piece)) {
+        if (n++ == 0) {
+            json_key(w, key);
+            json_open_array(w);
+        }
+        json_add_str(w, service_fit(m, one, piece));
+    }
+    if (n > 0)
+        json_close_array(w);
+}
+
+static void put_responders(struct json_writer *w, const struct names *responders)
+{
+    if (responders->n == 0)
+        return;
+    json_key(w, "responders");
+    json_open_array(w);
+    for (size_t i = 0; i < responders->n && i < RESPONDERS_MAX; i++) {
+        json_open_object(w);
+        message_put_nonempty(w, "id", responders->v[i].id);
+        message_put_nonempty(w, "name", responders->v[i].name);
+        message_put_nonempty(w, "username", responders->v[i].username);
+        json_put_str(w, "type", responders->v[i].type);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+static void put_creation(struct json_writer *w, struct message *m, const struct texts *t)
+{
+    json_open_object(w);
+    json_put_str(w, "alias", alias(m->call));
+    json_put_str(w, "message", t->message);
+    message_put_nonempty(w, "description", t->description);
+    labels_put_json(w, "details", t->details);
+    json_put_str(w, "source", t->source);
+    put_responders(w, &t->responders);
+    put_pieces(w, m, "tags", "tag", t->tags, TAGS_MAX);
+    message_put_nonempty(w, "note", t->note);
+    message_put_nonempty(w, "priority", t->priority);
+    message_put_nonempty(w, "entity", t->entity);
+    put_pieces(w, m, "actions", "action", t->actions, ACTIONS_MAX);
+    json_close_object(w);
+}
+
+/* ---- requests ---- */
+
+/* What is sent in one attempt, in order: at most a creation and two updates. */
+struct flow {
+    struct engine_send sends[3];
+    size_t n;
+    size_t at; /* the one that is under way */
+};
+
+struct request {
+    const char *method;
+    const char *path; /* behind v2/alerts */
+    bool by_alias;    /* the path has it, and the query says so */
+};
+
+static const struct request creation = {"POST", "", false};
+static const struct request closing = {"POST", "/close", true};
+static const struct request acknowledging = {"POST", "/acknowledge", true};
+static const struct request new_message = {"PUT", "/message", true};
+static const struct request new_description = {"PUT", "/description", true};
+
+static int add_request(struct integration_call *call, struct flow *f, const struct request *what,
+                       struct str key, struct buf *body, struct err *err)
+{
+    const struct opsgenie_config *c = call->config;
+    struct str by = what->by_alias ? alias(call) : STR_EMPTY;
+    struct str path = arena_fmt(call->arena, "v2/alerts%s" STR_FMT "%s", what->by_alias ? "/" : "",
+                                STR_ARG(by), what->path);
+    struct str url = url_append(call->arena, c->api_url, path), text = STR_EMPTY;
+    int r = message_body(body, call->arena, &text, err);
+
+    if (what->by_alias)
+        url = url_with_parameter(call->arena, url, "identifierType", STR("alias"));
+    f->sends[f->n] = message_post_json(url, text, c->http_config);
+    f->sends[f->n].method = what->method;
+    message_add_header(&f->sends[f->n], "Authorization",
+                       arena_fmt(call->arena, "GenieKey " STR_FMT, STR_ARG(key)));
+    f->n++;
+    return r;
+}
+
+/* An object of one text; "" is none when it may be left out. */
+static void put_only(struct json_writer *w, const char *key, struct str v, bool always)
+{
+    json_open_object(w);
+    if (always)
+        json_put_str(w, key, v);
+    else
+        message_put_nonempty(w, key, v);
+    json_close_object(w);
+}
+
+/* Who has acknowledged or closed it, if a person has. */
+static void put_deed(struct json_writer *w, struct message *m, struct str source)
+{
+    const struct notice_page *p = m->call->notice->page;
+
+    json_open_object(w);
+    json_put_str(w, "source", source);
+    if (p != NULL && p->by.n > 0) {
+        json_put_str(w, "user", message_runes(m, p->by, USER_RUNES_MAX));
+        message_put_nonempty(w, "note", service_fit(m, "note", p->comment));
+    }
+    json_close_object(w);
+}
+
+static int add_requests(struct message *m, struct flow *f, const struct texts *t, struct str key,
+                        struct err *err)
+{
+    struct integration_call *call = m->call;
+    const struct opsgenie_config *c = call->config;
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct json_writer w = {.out = &b};
+    int r;
+
+    if (call->notice->resolved || notice_is_ack(call->notice)) {
+        put_deed(&w, m, t->source);
+        return add_request(call, f, call->notice->resolved ? &closing : &acknowledging, key, &b,
+                           err);
+    }
+    put_creation(&w, m, t);
+    r = add_request(call, f, &creation, key, &b, err);
+    if (r < 0 || !c->update_alerts)
+        return r;
+    json_writer_init(&w, &b);
+    put_only(&w, "message", t->message, false);
+    r = add_request(call, f, &new_message, key, &b, err);
+    if (r < 0 || t->description.n == 0) /* which is refused */
+        return r;
+    json_writer_init(&w, &b);
+    put_only(&w, "description", t->description, false);
+    return add_request(call, f, &new_description, key, &b, err);
+}
+
+int opsgenie_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct opsgenie_config *c = call->config;
+    struct flow *f = ARENA_NEW(call->arena, struct flow);
+    struct str key = STR_EMPTY;
+    struct message m;
+    struct texts t;
+    int r;
+
+    message_init(&m, call);
+    t = render_texts(&m, c);
+    r = render_key(&m, c, &key, err);
+    if (r == 0)
+        r = add_requests(&m, f, &t, key, err);
+    call->flow = f;
+    *ret = f->sends[0];
+    return r;
+}
+
+/* The alert has been created, so there is something to be closed: its texts are not worth a
+ * failure. Jira Service Management, which follows Opsgenie, has no requests for them. */
+static struct judgement without_update(const struct integration_call *call, struct judgement j)
+{
+    return (struct judgement){
+        .verdict = VERDICT_SENT,
+        .outdated =
+            arena_fmt(call->arena, "the service takes none of update_alerts' requests: " STR_FMT,
+                      STR_ARG(j.error))};
+}
+
+struct judgement opsgenie_judge(struct integration_call *call, const struct engine_delivery *d,
+                                struct engine_send *next)
+{
+    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct flow *f = call->flow;
+
+    if (j.verdict == VERDICT_GIVE_UP && f->at > 0)
+        return without_update(call, j);
+    if (j.verdict != VERDICT_SENT || f->at + 1 == f->n)
+        return j;
+    *next = f->sends[++f->at];
+    return (struct judgement){.verdict = VERDICT_NEXT};
+}

@@ -1,0 +1,329 @@
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/pagerduty_fields.h"
+
+#include <errno.h>
+
+/* PagerDuty's events. With a service key it is API v1, which has the same struct in Alertmanager
+ * and therefore fields of v2 that say nothing (event_action, payload). */
+
+#define V1_URL "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
+
+static bool is_v1(const struct pagerduty_config *c)
+{
+    return c->service_key.n > 0 || c->service_key_file.n > 0;
+}
+
+/* ---- the event ---- */
+
+/* What is rendered before anything is written: the order decides which failure is told. */
+struct event {
+    const struct pagerduty_config *config;
+    bool v1;
+    bool resolved, acked;
+    struct str summary, key, client, client_url;
+    struct str source, severity, class, component, group; /* v2 */
+    const struct pagerduty_image *images; /* v2; of those of the configuration … */
+    const struct pagerduty_link *links;
+    size_t images_n, links_n; /* … those that are left */
+    struct str details;       /* JSON */
+    struct str dedup_key;
+};
+
+/* The usual details count the group's alerts, not those that have room. */
+static const struct yaml_node *whole_counts(struct message *m, const struct yaml_node *details)
+{
+    static const struct str counts[] = {STR_INIT("{{ .Alerts.Firing | len }}"),
+                                        STR_INIT("{{ .Alerts.Resolved | len }}")};
+    const struct notice *n = m->call->notice;
+    struct arena *a = m->call->arena;
+    struct yaml_node *ret, *left_out;
+
+    if (n->truncated_alerts == 0)
+        return details;
+    ret = ARENA_NEW(a, struct yaml_node);
+    left_out = ARENA_NEW(a, struct yaml_node);
+    *ret = *details;
+    ret->items = ARENA_ARRAY(a, struct yaml_node *, details->n + 1);
+    ret->keys = ARENA_ARRAY(a, struct str, details->n + 1);
+    for (size_t i = 0; i < details->n; i++) {
+        ret->keys[i] = details->keys[i];
+        ret->items[i] = details->items[i];
+        if (!str_eq(details->items[i]->text, counts[0]) &&
+            !str_eq(details->items[i]->text, counts[1]))
+            continue;
+        ret->items[i] = ARENA_NEW(a, struct yaml_node);
+        *ret->items[i] = *details->items[i];
+        ret->items[i]->text = message_headline(m, details->items[i]->text);
+    }
+    *left_out =
+        (struct yaml_node){.kind = YAML_SCALAR, .text = arena_fmt(a, "%zu", n->truncated_alerts)};
+    ret->keys[ret->n] = STR("truncated_alerts");
+    ret->items[ret->n++] = left_out;
+    return ret;
+}
+
+static void add_detail(struct arena *a, struct yaml_node *to, const char *name, const char *text)
+{
+    struct yaml_node *n = ARENA_NEW(a, struct yaml_node);
+
+    *n = (struct yaml_node){.kind = YAML_SCALAR, .quoted = true, .text = str_from(text)};
+    to->keys[to->n] = str_from(name);
+    to->items[to->n++] = n;
+}
+
+/* Those of a page behind the others, unless the configuration has one of the name. */
+static const struct yaml_node *with_page(const struct message *m, const struct yaml_node *details)
+{
+    struct page_field said[PAGE_FIELDS_MAX];
+    size_t n = page_fields(m->call->notice, said);
+    struct arena *a = m->call->arena;
+    struct yaml_node *ret;
+
+    if (n == 0)
+        return details;
+    ret = ARENA_NEW(a, struct yaml_node);
+    *ret = *details;
+    ret->items = ARENA_ARRAY(a, struct yaml_node *, details->n + n);
+    ret->keys = ARENA_ARRAY(a, struct str, details->n + n);
+    for (size_t i = 0; i < details->n; i++) {
+        ret->items[i] = details->items[i];
+        ret->keys[i] = details->keys[i];
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (yaml_find(details, said[i].name) == NULL)
+            add_detail(a, ret, said[i].name, said[i].value);
+    }
+    return ret;
+}
+
+static int render_details(struct integration_call *call, const struct pagerduty_config *c,
+                          struct str *ret, struct err *err)
+{
+    struct message m;
+    struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct json_writer w = {.out = &b};
+    int r;
+
+    message_init(&m, call);
+    r = message_deep(&m, with_page(&m, whole_counts(&m, c->details)), MESSAGE_KEYS_LITERAL, &w,
+                     err);
+    if (r == 0 && b.overflow)
+        r = err_set(err, -E2BIG, "they are larger than %zu bytes", MESSAGE_BYTES_MAX);
+    if (r == -EDOM)
+        r = err_wrap(err, "failed to encode PagerDuty message");
+    else if (r < 0)
+        r = err_wrap(err, "failed to render details");
+    else
+        *ret = arena_str(call->arena, buf_str(&b));
+    return r;
+}
+
+static void render_images(struct message *m, struct event *e)
+{
+    const struct pagerduty_image *from = e->config->images.v;
+    size_t n = e->config->images.n;
+    struct pagerduty_image *to = ARENA_ARRAY(m->call->arena, struct pagerduty_image, n);
+
+    for (size_t i = 0; i < n; i++) {
+        struct pagerduty_image *image = &to[e->images_n];
+
+        image->src = required_https(message_headline(m, from[i].src));
+        image->alt = message_headline(m, from[i].alt);
+        image->href = required_url(message_headline(m, from[i].href));
+        e->images_n += image->src.n > 0;
+    }
+    e->images = to;
+}
+
+static void render_links(struct message *m, struct event *e)
+{
+    const struct pagerduty_link *from = e->config->links.v;
+    size_t n = e->config->links.n;
+    struct pagerduty_link *to = ARENA_ARRAY(m->call->arena, struct pagerduty_link, n);
+
+    for (size_t i = 0; i < n; i++) {
+        struct pagerduty_link *link = &to[e->links_n];
+
+        link->href = required_url(message_headline(m, from[i].href));
+        link->text = message_headline(m, from[i].text);
+        e->links_n += link->href.n > 0;
+    }
+    e->links = to;
+}
+
+static int render_v1(struct message *m, struct event *e, struct err *err)
+{
+    const struct pagerduty_config *c = e->config;
+    struct str key = STR_EMPTY;
+
+    e->summary = required_text(m, "description", c->description);
+    if (message_secret(m->call, c->service_key, c->service_key_file, &key, err) < 0)
+        return err_wrap(err, "failed to read service key from file");
+    e->key = message_service_key(m, "service_key", key);
+    if (!e->resolved) {
+        e->client = message_headline(m, c->client);
+        e->client_url = required_url(message_headline(m, c->client_url));
+    }
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "failed to template PagerDuty v1 message");
+    return e->key.n > 0 ? 0 : err_set(err, -EINVAL, "service key cannot be empty");
+}
+
+static int render_v2(struct message *m, struct event *e, struct err *err)
+{
+    const struct pagerduty_config *c = e->config;
+    struct str key = STR_EMPTY;
+
+    e->summary = required_text(m, "description", c->description);
+    if (message_secret(m->call, c->routing_key, c->routing_key_file, &key, err) < 0)
+        return err_wrap(err, "failed to read routing key from file");
+    e->client = message_headline(m, c->client);
+    e->client_url = required_url(message_headline(m, c->client_url));
+    e->key = message_service_key(m, "routing_key", key);
+    e->source =
+        message_headline(m, page_text(m, c->source, TEMPLATE_CALL("pagerduty.default.client"),
+                                      TEMPLATE_CALL("__tocsin_sites")));
+    if (message_trim(e->source).n == 0)
+        e->source = STR("Alertmanager");
+    e->severity = page_text(m, c->severity, "error", "{{ .Incident.Severity }}");
+    e->severity = service_word(m->call, "severity", str_trim(message_headline(m, e->severity)));
+    e->class = message_headline(m, page_text(m, c->class, "", "{{ .Incident.Title }}"));
+    e->component = message_headline(m, c->component);
+    e->group = message_headline(m, page_text(m, c->group, "", "{{ .Incident.Team }}"));
+    render_images(m, e);
+    render_links(m, e);
+    if (message_check(m, err) < 0)
+        return err_wrap(err, "failed to template PagerDuty v2 message");
+    return e->key.n > 0 ? 0 : err_set(err, -EINVAL, "routing key cannot be empty");
+}
+
+static void put_payload(struct json_writer *w, const struct event *e, struct str details)
+{
+    json_key(w, "payload");
+    if (e->v1) {
+        json_add_null(w);
+        return;
+    }
+    json_open_object(w);
+    JSON_PUT(w, KV("summary", e->summary), KV("source", e->source), KV("severity", e->severity));
+    message_put_nonempty(w, "class", e->class);
+    message_put_nonempty(w, "component", e->component);
+    message_put_nonempty(w, "group", e->group);
+    json_put_raw(w, "custom_details", details);
+    json_close_object(w);
+}
+
+static void put_images(struct json_writer *w, const struct event *e)
+{
+    if (e->images_n == 0)
+        return;
+    json_key_array(w, "images");
+    for (size_t i = 0; i < e->images_n; i++) {
+        JSON_OBJECT(w, KV("src", e->images[i].src), KV("alt", e->images[i].alt),
+                    KV("href", e->images[i].href));
+    }
+    json_close_array(w);
+}
+
+static void put_links(struct json_writer *w, const struct event *e)
+{
+    if (e->links_n == 0)
+        return;
+    json_key_array(w, "links");
+    for (size_t i = 0; i < e->links_n; i++) {
+        JSON_OBJECT(w, KV("href", e->links[i].href), KV("text", e->links[i].text));
+    }
+    json_close_array(w);
+}
+
+static void put_event(struct buf *b, const struct event *e, struct str details)
+{
+    struct str what = e->resolved ? STR("resolve") : e->acked ? STR("acknowledge") : STR("trigger");
+    struct json_writer w = {.out = b};
+
+    json_open_object(&w);
+    JSON_PUT(&w, KV(e->v1 ? "service_key" : "routing_key", e->key),
+             KV(e->v1 ? "incident_key" : "dedup_key", e->dedup_key));
+    if (e->v1) {
+        json_put_str(&w, "event_type", what);
+        message_put_nonempty(&w, "description", e->summary);
+    }
+    json_put_str(&w, "event_action", e->v1 ? STR_EMPTY : what);
+    put_payload(&w, e, details);
+    message_put_nonempty(&w, "client", e->client);
+    message_put_nonempty(&w, "client_url", e->client_url);
+    if (e->v1)
+        json_put_raw(&w, "details", details);
+    put_images(&w, e);
+    put_links(&w, e);
+    json_close_object(&w);
+}
+
+int pagerduty_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    static const struct str too_large =
+        STR_INIT("{\"error\":\"Custom details have been removed because the original event exceeds "
+                 "the maximum size of 512KB\"}");
+    const struct pagerduty_config *c = call->config;
+    struct event e = {.config = c,
+                      .v1 = is_v1(c),
+                      .resolved = call->notice->resolved,
+                      .acked = notice_is_ack(call->notice),
+                      .dedup_key = message_key(call)};
+    struct str body = STR_EMPTY;
+    struct message m;
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    int r = render_details(call, c, &e.details, err);
+
+    if (r == -E2BIG && call->text_max > 0) {
+        call->cut = true;
+        e.details = too_large;
+    } else if (r < 0) {
+        return r;
+    }
+    message_init(&m, call);
+    r = e.v1 ? render_v1(&m, &e, err) : render_v2(&m, &e, err);
+    if (r < 0)
+        return r;
+    put_event(&b, &e, e.details);
+    /* Of a single alert with short texts there is nothing else left to leave out. */
+    if (call->text_max > 0 && b.n + 1 > call->service->body_bytes_max) { /* with the newline */
+        call->cut = true;
+        buf_reset(&b);
+        put_event(&b, &e, too_large);
+    }
+    r = message_body(&b, call->arena, &body, err);
+    *ret = message_post_json(e.v1 ? STR(V1_URL) : c->url, body, c->http_config);
+    ret->timeout_ms = max_i64(c->timeout_ms, 0);
+    return r;
+}
+
+/* ---- the answer ---- */
+
+static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
+{
+    struct json_object *o = NULL;
+    struct str status, message, errors, ret = STR_EMPTY;
+
+    if (d->status != 400 || !message_answer(d, false, &o))
+        return STR_EMPTY;
+    if (message_answer_text(o, "status", &status) && message_answer_text(o, "message", &message) &&
+        message_answer_texts(o, "errors", ",", call->arena, &errors))
+        ret = arena_fmt(call->arena, STR_FMT ": " STR_FMT, STR_ARG(message), STR_ARG(errors));
+    json_object_put(o);
+    return ret;
+}
+
+struct judgement pagerduty_judge(struct integration_call *call, const struct engine_delivery *d,
+                                 struct engine_send *next UNUSED)
+{
+    static const int retry_v1[] = {403, 0};
+    bool v1 = is_v1(call->config);
+    struct judgement j = message_judge(call, d, v1 ? retry_v1 : NULL, error_details(call, d));
+
+    if (v1 && j.verdict != VERDICT_SENT)
+        j.reason = "other"; /* Alertmanager gives none for v1 */
+    return j;
+}

@@ -1,0 +1,235 @@
+#include "common/base/hash.h"
+#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/service_limits.h"
+
+#include <errno.h>
+
+/* Pushover's messages. All is in the query, as Alertmanager has it, and the body is empty, unless
+ * the URL would be longer than what servers take.
+ *
+ * At priority 2 it sounds again and again until its reader stops it there. So what follows a page
+ * first calls that off, by a tag: https://pushover.net/api/receipts#cancel_by_tag */
+
+#define PUSHOVER_URL "https://api.pushover.net/1/"
+#define QUERY_BYTES_MAX 6000
+#define RETRY_MS_MIN (30 * MS_PER_S)
+#define EXPIRE_MS_MAX (3 * MS_PER_H)
+
+struct pushover_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str user_key, user_key_file, token, token_file, title, message, url;
+    struct str url_title, device, sound, priority;
+    int64_t retry_ms, expire_ms, ttl_ms, retrigger_ms;
+    bool html, monospace;
+};
+
+#define KEYS_OF struct pushover_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    KEY(user_key, SECRET, "Who is told.", .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(user_key, .either = true, .rendering = CONFIG_AS_TEXT),
+    KEY(token, SECRET, "Of the application.", .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(token, .either = true, .rendering = CONFIG_AS_TEXT),
+    KEY(title, TEMPLATE, "Of the message.", .fallback = TEMPLATE_CALL("pushover.default.title")),
+    KEY(message, TEMPLATE, "Rendered for HTML where html says so.",
+        .fallback = TEMPLATE_CALL("pushover.default.message")),
+    KEY(url, TEMPLATE, "A link below the message.",
+        .fallback = TEMPLATE_CALL("pushover.default.url")),
+    KEY(url_title, TEMPLATE, "Its text."),
+    KEY(device, TEMPLATE, "Only this one of the user's."),
+    KEY(sound, TEMPLATE, "Name of a sound."),
+    KEY(priority, TEMPLATE, "-2 to 2.",
+        .fallback = "{{ if eq .Status \"firing\" }}2{{ else }}0{{ end }}"),
+    KEY_AT(retry, retry_ms, GO_TEXT, "Ask again this often, at priority 2.", .fallback = "1m"),
+    KEY_AT(expire, expire_ms, GO_TEXT, "And stop after this long.", .fallback = "1h"),
+    KEY_AT(ttl, ttl_ms, GO_TEXT, "Delete the message after this long."),
+    KEY(html, BOOL, "The message is HTML."),
+    KEY(monospace, BOOL, "The message is shown in a monospaced font."),
+    RETRIGGER_AFTER,
+};
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct pushover_config *c = config;
+
+    if (c->html && c->monospace)
+        return err_set(err, -EINVAL, "at most one of monospace & html must be configured");
+    return 0;
+}
+
+struct texts {
+    struct str token, user, title, message, url, url_title, priority, device, sound;
+};
+
+/* Pushover refuses an empty message. */
+static struct str render_message(struct message *m, const struct pushover_config *c)
+{
+    struct str text = c->html ? message_html(m, c->message) : message_text(m, c->message);
+
+    text = service_fit(m, "message", message_trim(text));
+    return text.n > 0 ? text : STR("(no details)");
+}
+
+static int render_texts(struct message *m, const struct pushover_config *c, struct texts *ret,
+                        struct err *err)
+{
+    struct str token = STR_EMPTY, user = STR_EMPTY;
+
+    if (message_secret(m->call, c->token, c->token_file, &token, err) < 0)
+        return err_wrap(err, "read token_file");
+    if (message_secret(m->call, c->user_key, c->user_key_file, &user, err) < 0)
+        return err_wrap(err, "read user_key_file");
+    ret->token = message_address(m, "token", token);
+    ret->user = message_address(m, "user_key", user);
+    ret->title = service_text(m, "title", c->title);
+    ret->message = render_message(m, c);
+    ret->url = service_text(m, "url", c->url);
+    ret->url_title =
+        service_text(m, "url_title", page_text(m, c->url_title, "", "Open the incident"));
+    ret->priority = service_word(m->call, "priority", str_trim(message_headline(m, c->priority)));
+    /* Only a page may repeat until the user responds, because only a page is canceled later. */
+    if (m->call->notice->page != NULL && m->call->notice->page->event == NOTICE_REOPENED &&
+        str_eq_c(ret->priority, "2"))
+        ret->priority = STR("1");
+    ret->device = m->call->notice->page != NULL ? message_address(m, "device", c->device)
+                                                : message_headline(m, c->device);
+    ret->sound = message_headline(m, c->sound);
+    return message_check(m, err);
+}
+
+static void add_seconds(struct buf *b, struct arena *a, const char *name, int64_t ms)
+{
+    query_add(b, name, arena_fmt(a, "%lld", (long long)(ms / MS_PER_S)));
+}
+
+/* All pages of an incident to one person. */
+static struct str tag_of(const struct integration_call *call)
+{
+    const struct notice_page *p = call->notice->page;
+
+    return arena_fmt(call->arena, STR_FMT "-%016llx", STR_ARG(p->incident),
+                     (unsigned long long)xxh64(p->target.p, p->target.n, 0));
+}
+
+static bool is_page(const struct notice *n)
+{
+    return n->page != NULL && n->page->event == NOTICE_PAGE;
+}
+
+/* Sorted by name; empty ones are told, too. */
+static void add_query(struct buf *b, const struct integration_call *call, const struct texts *t)
+{
+    const struct pushover_config *c = call->config;
+    struct arena *a = call->arena;
+
+    query_add(b, "device", t->device);
+    add_seconds(b, a, "expire", min_i64(c->expire_ms, EXPIRE_MS_MAX));
+    if (c->html)
+        query_add(b, "html", STR("1"));
+    query_add(b, "message", t->message);
+    if (c->monospace)
+        query_add(b, "monospace", STR("1"));
+    query_add(b, "priority", t->priority);
+    add_seconds(b, a, "retry", max_i64(c->retry_ms, RETRY_MS_MIN));
+    query_add(b, "sound", t->sound);
+    if (is_page(call->notice))
+        query_add(b, "tags", tag_of(call));
+    query_add(b, "title", t->title);
+    query_add(b, "token", t->token);
+    if (c->ttl_ms >= MS_PER_S)
+        add_seconds(b, a, "ttl", c->ttl_ms);
+    query_add(b, "url", t->url);
+    query_add(b, "url_title", t->url_title);
+    query_add(b, "user", t->user);
+}
+
+struct flow {
+    struct engine_send message;
+    bool calling_off; /* under way; the message is next */
+};
+
+static void call_off_first(struct integration_call *call, struct str token,
+                           struct engine_send *send)
+{
+    struct flow *f = ARENA_NEW(call->arena, struct flow);
+    struct buf form CLEARED = BUF_EMPTY;
+
+    *f = (struct flow){.message = *send, .calling_off = true};
+    call->flow = f;
+    query_add(&form, "token", token);
+    *send = (struct engine_send){
+        .method = "POST",
+        .http = send->http,
+        .url = arena_fmt(call->arena, PUSHOVER_URL "receipts/cancel_by_tag/" STR_FMT ".json",
+                         STR_ARG(tag_of(call))),
+        .content_type = "application/x-www-form-urlencoded",
+        .body = arena_str(call->arena, buf_str(&form))};
+}
+
+static int pushover_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct pushover_config *c = call->config;
+    struct texts t = {0};
+    struct message m;
+    struct buf query CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    int r;
+
+    message_init(&m, call);
+    r = render_texts(&m, c, &t, err);
+    if (r < 0)
+        return r;
+    if (is_page(call->notice) && call->notice->page->repeats_open)
+        return 1; /* the emergency message is still repeating, and Pushover does not deduplicate */
+    if (str_eq_c(t.priority, "2"))
+        call->escalates_ms = min_i64(c->expire_ms, EXPIRE_MS_MAX);
+    add_query(&query, call, &t);
+    *ret = (struct engine_send){.method = "POST", .http = c->http_config};
+    if (query.n <= QUERY_BYTES_MAX) {
+        ret->url =
+            arena_fmt(call->arena, PUSHOVER_URL "messages.json?" STR_FMT, STR_ARG(buf_str(&query)));
+        ret->content_type = "text/plain";
+    } else {
+        ret->url = STR(PUSHOVER_URL "messages.json");
+        ret->content_type = "application/x-www-form-urlencoded";
+        ret->body = arena_str(call->arena, buf_str(&query));
+    }
+    if (call->notice->page != NULL && !is_page(call->notice))
+        call_off_first(call, t.token, ret);
+    if (query.overflow)
+        r = err_set(err, -E2BIG, "the message is larger than %zu bytes", MESSAGE_BYTES_MAX);
+    return r;
+}
+
+static struct judgement pushover_judge(struct integration_call *call,
+                                       const struct engine_delivery *d, struct engine_send *next)
+{
+    int64_t status = 1;
+    const struct message_member member = {"status", MESSAGE_NUMBER, &status};
+    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct flow *f = call->flow;
+    struct err err;
+
+    if (f != NULL && f->calling_off && j.verdict != VERDICT_RETRY) { /* or there is nothing to */
+        f->calling_off = false;
+        *next = f->message;
+        return (struct judgement){.verdict = VERDICT_NEXT};
+    }
+    /* A 200 may be a refusal, too. */
+    if (j.verdict == VERDICT_SENT && message_read_answer(call, d->body, &member, 1, &err) == 0 &&
+        status != 1)
+        return message_refused(call->arena, VERDICT_GIVE_UP, "clientError",
+                               "error response from Pushover: " STR_FMT,
+                               STR_ARG(str_sub(d->body, 0, 900)));
+    return j;
+}
+
+const struct integration integration_pushover = {
+    .name = "pushover",
+    .section = {"pushover_configs", KEYS(fields), .check = check},
+    .build = pushover_build,
+    .judge = pushover_judge,
+};

@@ -1,0 +1,313 @@
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/chat.h"
+
+/* A message of a user, by chat.postMessage of Rocket.Chat's REST API, with one attachment. */
+
+#define KEYS_OF struct chat_field
+static const struct config_field rocketchat_field_fields[] = {
+    KEY_AT(short, is_short, MAYBE, "Beside others."),
+    KEY(title, TEMPLATE, "Of the field."),
+    KEY(value, TEMPLATE, "What it says."),
+};
+
+static const struct config_section rocketchat_field_section = {"field",
+                                                               KEYS(rocketchat_field_fields)};
+
+struct rocketchat_action {
+    struct str type, text, url, imageurl;
+    bool iswebview;
+    struct str webviewheightratio, msg;
+    bool msginchatwindow;
+    struct str msgprocessingtype;
+};
+
+#define USUAL_COLOR "{{ if eq .Status \"firing\" }}red{{ else }}green{{ end }}"
+#define PAGE_COLOR \
+    "{{ if eq .Status \"firing\" }}red{{ else if eq .Status \"resolved\" }}green{{ else }}orange" \
+    "{{ end }}"
+#define WITHOUT_EFFECT "Accepted, without effect."
+
+#undef KEYS_OF
+#define KEYS_OF struct rocketchat_action
+static const struct config_field action_fields[] = {
+    KEY(type, STR, "Accepted; it is always a button."),
+    KEY(text, TEMPLATE, "What it says."),
+    KEY(url, TEMPLATE, "Where it leads."),
+    KEY(imageurl, STR, WITHOUT_EFFECT),
+    KEY(iswebview, BOOL, WITHOUT_EFFECT),
+    KEY(webviewheightratio, STR, WITHOUT_EFFECT),
+    KEY(msg, TEMPLATE, "What is posted."),
+    KEY(msginchatwindow, BOOL, WITHOUT_EFFECT),
+    KEY(msgprocessingtype, STR, WITHOUT_EFFECT),
+};
+
+static const struct config_section action_section = {"action", KEYS(action_fields)};
+
+struct rocketchat_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str api_url, token_id, token_id_file, token, token_file, channel, color;
+    struct str title, title_link, text, message_text;
+    struct config_list fields; /* of struct chat_field */
+    bool short_fields;
+    struct str emoji, icon_url, image_url, thumb_url;
+    bool link_names;
+    struct config_list actions; /* of struct rocketchat_action */
+};
+
+#undef KEYS_OF
+#define KEYS_OF struct rocketchat_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("false"),
+    HTTP_CONFIG,
+    KEY(api_url, URL, "The server.", .global = "rocketchat_api_url"),
+    KEY(token_id, SECRET, "The user's id.", .global = "rocketchat_token_id"),
+    KEY(token_id_file, FILE, "The same from a file; wins.", .apart = true,
+        .global = "rocketchat_token_id_file"),
+    KEY(token, SECRET, "The user's token.", .global = "rocketchat_token"),
+    KEY(token_file, FILE, "The same from a file; wins.", .apart = true,
+        .global = "rocketchat_token_file"),
+    KEY(channel, TEMPLATE, "A channel or a user."),
+    KEY(color, TEMPLATE, "Of the bar beside the message.", .fallback = USUAL_COLOR),
+    KEY(title, TEMPLATE, "Of the attachment.",
+        .fallback = TEMPLATE_CALL("rocketchat.default.title")),
+    KEY(title_link, TEMPLATE, "Where the title leads.",
+        .fallback = TEMPLATE_CALL("rocketchat.default.titlelink")),
+    KEY(text, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("rocketchat.default.text")),
+    KEY(message_text, TEMPLATE,
+        "Text above the attachment. Desktop and push notifications show it."),
+    CHAT_FIELDS(&rocketchat_field_section),
+    KEY(emoji, TEMPLATE, "Beside the author.",
+        .fallback = TEMPLATE_CALL("rocketchat.default.emoji")),
+    KEY(icon_url, TEMPLATE, "Beside the author.",
+        .fallback = TEMPLATE_CALL("rocketchat.default.iconurl")),
+    KEY(image_url, TEMPLATE, "A picture."),
+    KEY(thumb_url, TEMPLATE, "A small picture."),
+    KEY(link_names, BOOL, WITHOUT_EFFECT, .always = true),
+    KEY(actions, SECTIONS, "Buttons.", .section = &action_section),
+};
+
+static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
+                    struct err *err)
+{
+    struct rocketchat_config *c = config;
+
+    if (c->token_id.n == 0 && c->token_id_file.n == 0)
+        return err_set(err, -EINVAL, "no global Rocketchat TokenID set either inline or in a file");
+    if (c->token.n == 0 && c->token_file.n == 0)
+        return err_set(err, -EINVAL, "no global Rocketchat Token set either inline or in a file");
+    if (c->token_id_file.n > 0) /* each comes from global on its own; of two the file wins */
+        c->token_id = STR_EMPTY;
+    if (c->token_file.n > 0)
+        c->token = STR_EMPTY;
+    return 0;
+}
+
+/* ---- the request ---- */
+
+struct flow {
+    struct str channel; /* first, as chat_in_channel has it */
+    bool has_picture, refused_picture;
+};
+
+/* Into a copy, for the list is the configuration's. */
+static struct config_list render_actions(struct message *m, struct config_list actions)
+{
+    static const size_t rendered[] = {offsetof(struct rocketchat_action, text),
+                                      offsetof(struct rocketchat_action, url),
+                                      offsetof(struct rocketchat_action, msg)};
+    struct rocketchat_action *v = ARENA_ARRAY(m->call->arena, struct rocketchat_action, actions.n);
+
+    for (size_t i = 0; i < actions.n; i++) {
+        v[i] = ((const struct rocketchat_action *)actions.v)[i];
+        message_render(m, &v[i], rendered, ARRAY_SIZE(rendered));
+        v[i].url = required_url(v[i].url);
+    }
+    return (struct config_list){.v = v, .n = actions.n};
+}
+
+/* Rocket.Chat refuses a whole message for a field that lacks one of the two, and for a link that is
+ * none. */
+static struct config_list with_both_texts(struct config_list all, struct arena *a)
+{
+    const struct chat_field *from = all.v;
+    struct chat_field *v = ARENA_ARRAY(a, struct chat_field, all.n);
+    size_t n = 0;
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (from[i].title.n > 0 && from[i].value.n > 0)
+            v[n++] = from[i];
+    }
+    return (struct config_list){.v = v, .n = n};
+}
+
+/* Of a picture a path on the server will do, too. */
+static struct str picture(struct str url)
+{
+    return str_starts(url, STR("/")) ? url : required_url(url);
+}
+
+static void render(struct message *m, struct rocketchat_config *c)
+{
+    static const size_t attachment[] = {offsetof(struct rocketchat_config, image_url),
+                                        offsetof(struct rocketchat_config, thumb_url),
+                                        offsetof(struct rocketchat_config, color)};
+    static const size_t rest[] = {offsetof(struct rocketchat_config, channel),
+                                  offsetof(struct rocketchat_config, emoji),
+                                  offsetof(struct rocketchat_config, icon_url)};
+
+    c->fields = chat_page_fields(m, c->fields, c->text, TEMPLATE_CALL("rocketchat.default.text"));
+    c->color = page_text(m, c->color, USUAL_COLOR, PAGE_COLOR);
+    c->title = service_text(m, "title", c->title);
+    c->title_link = required_url(message_text(m, c->title_link));
+    c->text = service_text(m, "text", c->text);
+    message_render(m, c, attachment, ARRAY_SIZE(attachment));
+    c->image_url = required_url(c->image_url);
+    c->thumb_url = required_url(c->thumb_url);
+    c->fields = with_both_texts(
+        chat_render_fields(m, c->fields, c->short_fields ? CONFIG_YES : CONFIG_NO), m->call->arena);
+    c->actions = render_actions(m, c->actions);
+    message_render(m, c, rest, ARRAY_SIZE(rest));
+    c->icon_url = picture(c->icon_url);
+    c->message_text = service_text(m, "message_text", c->message_text);
+}
+
+static void put_actions(struct json_writer *w, struct config_list actions)
+{
+    const struct rocketchat_action *v = actions.v;
+
+    if (actions.n == 0)
+        return;
+    json_key_array(w, "actions");
+    for (size_t i = 0; i < actions.n; i++) {
+        json_open_object(w);
+        json_put_str(w, "type", STR("button"));
+        message_put_nonempty(w, "text", v[i].text);
+        message_put_nonempty(w, "url", v[i].url);
+        json_put_bool(w, "is_webview", false);
+        message_put_nonempty(w, "msg", v[i].msg);
+        json_put_bool(w, "msg_in_chat_window", false);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+static void put_message(struct json_writer *w, const struct rocketchat_config *c)
+{
+    json_open_object(w);
+    message_put_nonempty(w, "channel", c->channel);
+    message_put_nonempty(w, "text", c->message_text);
+    message_put_nonempty(w, "emoji", c->emoji);
+    message_put_nonempty(w, "avatar", c->icon_url);
+    json_key_array(w, "attachments");
+    json_open_object(w);
+    message_put_nonempty(w, "title", c->title);
+    message_put_nonempty(w, "title_link", c->title_link);
+    message_put_nonempty(w, "text", c->text);
+    message_put_nonempty(w, "image_url", c->image_url);
+    message_put_nonempty(w, "thumb_url", c->thumb_url);
+    message_put_nonempty(w, "color", c->color);
+    chat_put_fields(w, c->fields, CHAT_SHORT_FIRST);
+    put_actions(w, c->actions);
+    json_close_object(w);
+    json_close_array(w);
+    json_close_object(w);
+}
+
+static void remember(struct integration_call *call, struct rocketchat_config *c)
+{
+    struct flow *flow = call->flow;
+
+    if (flow == NULL)
+        call->flow = flow = ARENA_NEW(call->arena, struct flow);
+    if (flow->refused_picture)
+        c->icon_url = STR_EMPTY;
+    flow->channel = c->channel;
+    flow->has_picture = c->icon_url.n > 0;
+}
+
+static int rocketchat_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct rocketchat_config c = *(const struct rocketchat_config *)call->config;
+    struct message m;
+    struct message_json body;
+    int r;
+
+    message_init(&m, call);
+    render(&m, &c);
+    r = message_check(&m, err);
+    if (r < 0)
+        return r;
+    if (message_secret(call, c.token, c.token_file, &c.token, err) < 0 ||
+        message_secret(call, c.token_id, c.token_id_file, &c.token_id, err) < 0)
+        return -EAGAIN; /* a file that is being replaced is there again soon */
+    remember(call, &c);
+    message_json_init(&body);
+    put_message(&body.w, &c);
+    r = message_json_post(&body, call,
+                          url_join(call->arena, c.api_url, STR("api/v1/chat.postMessage")),
+                          c.http_config, ret, err);
+    if (r < 0)
+        return r;
+    message_add_header(ret, "X-Auth-Token", c.token);
+    message_add_header(ret, "X-User-Id", c.token_id);
+    return 0;
+}
+
+/* ---- the answer ---- */
+
+static struct judgement read_answer(const struct integration_call *c,
+                                    const struct engine_delivery *d)
+{
+    bool success = false;
+    struct str error = STR_EMPTY;
+    const struct message_member members[] = {{"success", MESSAGE_BOOL, &success},
+                                             {"error", MESSAGE_TEXT, &error}};
+    struct judgement j = {.verdict = VERDICT_GIVE_UP, .reason = "clientError"};
+    struct err err = {0};
+
+    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
+        return chat_unreadable(c, d, &err);
+    if (success)
+        return (struct judgement){.verdict = VERDICT_SENT};
+    j.error = arena_fmt(c->arena, "error response from Rocketchat: " STR_FMT, STR_ARG(error));
+    return j;
+}
+
+/* The message without the picture that its user may not choose. */
+static bool leave_out(struct integration_call *c, const struct engine_delivery *d,
+                      struct engine_send *next)
+{
+    struct flow *flow = c->flow;
+    struct err err = {0};
+
+    if (!flow->has_picture || !str_contains(d->body, STR("Not enough permission")))
+        return false;
+    flow->refused_picture = true;
+    return integration_build(&integration_rocketchat, c, next, &err) == 0;
+}
+
+static struct judgement rocketchat_judge(struct integration_call *c,
+                                         const struct engine_delivery *d, struct engine_send *next)
+{
+    const struct flow *flow = c->flow;
+    struct judgement j = chat_judge(c, d, next);
+
+    if (j.verdict == VERDICT_SENT)
+        j = read_answer(c, d);
+    if (j.verdict == VERDICT_GIVE_UP && leave_out(c, d, next))
+        return (struct judgement){.verdict = VERDICT_NEXT};
+    if (j.verdict == VERDICT_SENT && flow->refused_picture)
+        j.outdated = STR("icon_url needs the permission message-impersonate");
+    return chat_in_channel(c, j);
+}
+
+const struct integration integration_rocketchat = {
+    .name = "rocketchat",
+    .section = {"rocketchat_configs", KEYS(fields)},
+    .complete = complete,
+    .build = rocketchat_build,
+    .judge = rocketchat_judge,
+};

@@ -1,0 +1,365 @@
+#include "common/core/integrations/services/slack.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/required_fields.h"
+
+#include <errno.h>
+
+/* A message with one attachment, to an incoming webhook or by a bot's chat.postMessage; with
+ * update_message by chat.update once it has been posted. With post_updates_to_thread, later
+ * notifications are replies to that message. */
+
+#define SLACK_UPDATE_URL "https://slack.com/api/chat.update"
+
+/* ---- rendering, into copies ---- */
+
+static struct config_list render_actions(struct message *m, struct config_list from)
+{
+    static const size_t parts[] = {
+        offsetof(struct slack_action, type), offsetof(struct slack_action, text),
+        offsetof(struct slack_action, url),  offsetof(struct slack_action, style),
+        offsetof(struct slack_action, name), offsetof(struct slack_action, value)};
+    static const size_t confirm_parts[] = {
+        offsetof(struct slack_confirm, title), offsetof(struct slack_confirm, text),
+        offsetof(struct slack_confirm, ok_text), offsetof(struct slack_confirm, dismiss_text)};
+    struct slack_action *v = ARENA_ARRAY(m->call->arena, struct slack_action, from.n);
+
+    for (size_t i = 0; i < from.n; i++) {
+        struct slack_confirm *confirm;
+
+        v[i] = ((const struct slack_action *)from.v)[i];
+        message_render(m, &v[i], parts, ARRAY_SIZE(parts));
+        if (v[i].confirm == NULL)
+            continue;
+        confirm = ARENA_NEW(m->call->arena, struct slack_confirm);
+        *confirm = *v[i].confirm;
+        message_render(m, confirm, confirm_parts, ARRAY_SIZE(confirm_parts));
+        v[i].confirm = confirm;
+    }
+    return (struct config_list){.v = v, .n = from.n};
+}
+
+#define USUAL_TEXT TEMPLATE_CALL("slack.default.text")
+
+/* A page without buttons has one, which is easier to hit than the title. */
+static struct config_list page_actions(const struct message *m, const struct slack_config *c)
+{
+    const struct notice_page *p = m->call->notice->page;
+    struct slack_action *open;
+
+    if (p == NULL || p->url.n == 0 || c->actions.n > 0 || !str_eq_c(c->text, USUAL_TEXT))
+        return c->actions;
+    open = ARENA_NEW(m->call->arena, struct slack_action);
+    *open = (struct slack_action){
+        .type = STR("button"), .text = STR("Open the incident"), .url = STR("{{ .Incident.URL }}")};
+    return (struct config_list){.v = open, .n = 1};
+}
+
+/* Which Slack refuses, or shows as nothing. */
+static bool is_blank(const struct slack_config *c)
+{
+    return c->fields.n == 0 && message_trim(c->title).n + message_trim(c->text).n +
+                                       message_trim(c->pretext).n +
+                                       message_trim(c->message_text).n ==
+                                   0;
+}
+
+/* What fails stops nothing: as with Alertmanager the message goes out with what was made until
+ * then.
+ */
+static void render(struct message *m, struct slack_config *c)
+{
+    static const size_t attachment[] = {
+        offsetof(struct slack_config, callback_id), offsetof(struct slack_config, image_url),
+        offsetof(struct slack_config, thumb_url), offsetof(struct slack_config, footer),
+        offsetof(struct slack_config, color)};
+    static const size_t message[] = {
+        offsetof(struct slack_config, channel), offsetof(struct slack_config, username),
+        offsetof(struct slack_config, icon_emoji), offsetof(struct slack_config, icon_url)};
+
+    c->fields = chat_page_fields(m, c->fields, c->text, USUAL_TEXT);
+    c->actions = page_actions(m, c);
+    c->title = service_text(m, "title", c->title);
+    c->title_link = message_text(m, c->title_link);
+    c->pretext = message_text(m, c->pretext);
+    c->text = service_text(m, "text", c->text);
+    c->fallback = service_text(m, "fallback", c->fallback);
+    message_render(m, c, attachment, ARRAY_SIZE(attachment));
+    c->fields = chat_render_fields(m, c->fields, c->short_fields ? CONFIG_YES : CONFIG_NO);
+    c->actions = render_actions(m, c->actions);
+    message_render(m, c, message, ARRAY_SIZE(message));
+    c->message_text = service_text(m, "message_text", c->message_text);
+    if (is_blank(c))
+        c->title = required_text(m, "title", c->title);
+}
+
+/* ---- the request ---- */
+
+static void put_actions(struct json_writer *w, struct config_list actions)
+{
+    const struct slack_action *v = actions.v;
+
+    if (actions.n == 0)
+        return;
+    json_key_array(w, "actions");
+    for (size_t i = 0; i < actions.n; i++) {
+        json_open_object(w);
+        message_put_nonempty(w, "type", v[i].type);
+        message_put_nonempty(w, "text", v[i].text);
+        message_put_nonempty(w, "url", v[i].url);
+        message_put_nonempty(w, "style", v[i].style);
+        message_put_nonempty(w, "name", v[i].name);
+        message_put_nonempty(w, "value", v[i].value);
+        if (v[i].confirm != NULL) {
+            json_key_object(w, "confirm");
+            message_put_nonempty(w, "text", v[i].confirm->text);
+            message_put_nonempty(w, "title", v[i].confirm->title);
+            message_put_nonempty(w, "ok_text", v[i].confirm->ok_text);
+            message_put_nonempty(w, "dismiss_text", v[i].confirm->dismiss_text);
+            json_close_object(w);
+        }
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+static void put_markdown_in(struct json_writer *w, struct str_list parts)
+{
+    json_key(w, "mrkdwn_in");
+    if (parts.n == 0) {
+        json_add_raw(w, STR("[\"fallback\",\"pretext\",\"text\"]"));
+        return;
+    }
+    json_open_array(w);
+    for (size_t i = 0; i < parts.n; i++)
+        json_add_str(w, parts.v[i]);
+    json_close_array(w);
+}
+
+static void put_attachment(struct json_writer *w, const struct slack_config *c)
+{
+    json_open_object(w);
+    message_put_nonempty(w, "title", c->title);
+    message_put_nonempty(w, "title_link", c->title_link);
+    message_put_nonempty(w, "pretext", c->pretext);
+    JSON_PUT(w, KV("text", c->text), KV("fallback", c->fallback),
+             KV("callback_id", c->callback_id));
+    chat_put_fields(w, c->fields, CHAT_SHORT_LAST);
+    put_actions(w, c->actions);
+    message_put_nonempty(w, "image_url", c->image_url);
+    message_put_nonempty(w, "thumb_url", c->thumb_url);
+    json_put_str(w, "footer", c->footer);
+    message_put_nonempty(w, "color", c->color);
+    put_markdown_in(w, c->mrkdwn_in);
+    json_close_object(w);
+}
+
+static void put_message(struct json_writer *w, const struct slack_config *c, const char *ts_key,
+                        struct str ts)
+{
+    json_open_object(w);
+    message_put_nonempty(w, "channel", c->channel);
+    message_put_nonempty(w, ts_key, ts);
+    message_put_nonempty(w, "username", c->username);
+    message_put_nonempty(w, "icon_emoji", c->icon_emoji);
+    message_put_nonempty(w, "icon_url", c->icon_url);
+    if (c->link_names)
+        json_put_bool(w, "link_names", true);
+    message_put_nonempty(w, "text", c->message_text);
+    json_key_array(w, "attachments");
+    put_attachment(w, c);
+    json_close_array(w);
+    json_close_object(w);
+}
+
+/* Where to, and with a token the header that it is allowed by. */
+static int find_target(const struct integration_call *call, const struct slack_config *c,
+                       struct str *ret_url, struct str *ret_bearer, struct err *err)
+{
+    *ret_bearer = STR_EMPTY;
+    if (!slack_has_token(c))
+        return message_secret(call, c->api_url, c->api_url_file, ret_url, err);
+    *ret_url = c->url;
+    if (message_secret(call, c->app_token, c->app_token_file, ret_bearer, err) < 0)
+        return -EAGAIN; /* as Alertmanager's HTTP client: a file being replaced is there again */
+    *ret_bearer = arena_fmt(call->arena, "Bearer " STR_FMT, STR_ARG(*ret_bearer));
+    return 0;
+}
+
+#define KEPT_TS "threadTs"
+#define KEPT_CHANNEL "channelId"
+#define KEPT_BYTES_MAX 128 /* of either; Slack's have some 20 */
+
+/* The requests of one attempt. With both update_message and post_updates_to_thread, STEP_COPY
+ * follows STEP_POST, so that the thread keeps the original text, and STEP_REPLY follows
+ * STEP_UPDATE. */
+enum step { STEP_POST, STEP_COPY, STEP_UPDATE, STEP_REPLY };
+
+struct flow {
+    struct str channel; /* must be first: chat_in_channel reads it */
+    enum step step;
+};
+
+static bool has_first_message(const struct integration_call *call)
+{
+    return labels_get(call->kept, STR(KEPT_CHANNEL)).n > 0 &&
+           labels_get(call->kept, STR(KEPT_TS)).n > 0;
+}
+
+static struct flow *flow_of(struct integration_call *call)
+{
+    const struct slack_config *c = call->config;
+    struct flow *flow = call->flow;
+
+    if (flow != NULL)
+        return flow;
+    call->flow = flow = ARENA_NEW(call->arena, struct flow);
+    if (has_first_message(call) && c->update_message)
+        flow->step = STEP_UPDATE;
+    else if (has_first_message(call) && c->post_updates_to_thread)
+        flow->step = STEP_REPLY;
+    return flow;
+}
+
+int slack_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct slack_config c = *(const struct slack_config *)call->config;
+    struct flow *flow = flow_of(call);
+    struct str url, bearer, ts = STR_EMPTY;
+    struct message m;
+    struct message_json body;
+    int r;
+
+    message_init(&m, call);
+    render(&m, &c);
+    if (m.failed == -E2BIG && (call->notice->alerts_n > 1 || call->text_max == 0)) /* less may do */
+        return message_check(&m, err);
+    message_ignore(&m);
+    r = find_target(call, &c, &url, &bearer, err);
+    if (r < 0)
+        return r;
+    if (flow->step == STEP_UPDATE)
+        url = STR(SLACK_UPDATE_URL);
+    if (flow->step != STEP_POST) {
+        c.channel = labels_get(call->kept, STR(KEPT_CHANNEL));
+        ts = labels_get(call->kept, STR(KEPT_TS));
+    }
+    flow->channel = c.channel;
+    message_json_init(&body);
+    put_message(&body.w, &c, flow->step == STEP_UPDATE ? "ts" : "thread_ts", ts);
+    r = message_json_post(&body, call, url, c.http_config, ret, err);
+    if (r < 0)
+        return r;
+    ret->timeout_ms = max_i64(c.timeout_ms, 0);
+    if (bearer.n > 0)
+        message_add_header(ret, "Authorization", bearer);
+    return 0;
+}
+
+/* ---- the answer ---- */
+
+/* What the next notification of the incident needs in order to change this message. */
+static void keep(struct integration_call *c, struct str channel, struct str ts)
+{
+    struct label *v = ARENA_ARRAY(c->arena, struct label, 2);
+
+    if (channel.n == 0 || ts.n == 0 || channel.n > KEPT_BYTES_MAX || ts.n > KEPT_BYTES_MAX)
+        return;
+    v[0] = (struct label){STR(KEPT_CHANNEL), channel};
+    v[1] = (struct label){STR(KEPT_TS), ts};
+    c->kept = (struct labels){.v = v, .n = 2};
+}
+
+/* A message that has been deleted, is too old to be changed, or stands in a channel that is gone,
+ * in whose place there may be another of its name. */
+static bool cannot_be_changed(struct str error)
+{
+    static const char *const errors[] = {"message_not_found",
+                                         "cant_update_message",
+                                         "edit_window_closed",
+                                         "channel_not_found",
+                                         "is_inactive",
+                                         "update_failed",
+                                         "block_mismatch",
+                                         "streaming_state_conflict",
+                                         "thread_not_found",
+                                         "cannot_reply_to_message",
+                                         "restricted_action_thread_locked"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
+        if (str_eq_c(error, errors[i]))
+            return true;
+    }
+    return false;
+}
+
+static struct judgement refused(const struct integration_call *c, const char *words,
+                                struct str error)
+{
+    return (struct judgement){.verdict = VERDICT_GIVE_UP,
+                              .reason = "clientError",
+                              .error = arena_fmt(c->arena, "%s: " STR_FMT, words, STR_ARG(error))};
+}
+
+static struct judgement continue_with(struct integration_call *c, enum step step,
+                                      struct engine_send *next)
+{
+    struct err err = {0};
+
+    flow_of(c)->step = step;
+    if (integration_build(&integration_slack, c, next, &err) < 0)
+        return refused(c, "building the next request", str_from(err.text));
+    return (struct judgement){.verdict = VERDICT_NEXT};
+}
+
+/* Slack answers what it does not take by 200, too: a bot in JSON, a webhook in one word. */
+static struct judgement read_answer(struct integration_call *c, const struct engine_delivery *d,
+                                    struct engine_send *next)
+{
+    const struct slack_config *config = c->config;
+    enum step step = flow_of(c)->step;
+    bool ok = false;
+    struct str error = STR_EMPTY, channel = STR_EMPTY, ts = STR_EMPTY;
+    const struct message_member members[] = {{"ok", MESSAGE_BOOL, &ok},
+                                             {"error", MESSAGE_TEXT, &error},
+                                             {"channel", MESSAGE_TEXT, &channel},
+                                             {"ts", MESSAGE_TEXT, &ts}};
+    struct err err = {0};
+
+    if (!str_starts(d->content_type, STR("application/json"))) {
+        if (!str_eq_c(d->body, "ok"))
+            return refused(c, "received an error response from Slack", d->body);
+        return (struct judgement){.verdict = VERDICT_SENT};
+    }
+    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
+        return chat_unreadable(c, d, &err);
+    if (!ok && (step == STEP_UPDATE || step == STEP_REPLY) && cannot_be_changed(error)) {
+        c->kept = (struct labels){0}; /* Alertmanager would fail until the group resolves */
+        return continue_with(c, STEP_POST, next);
+    }
+    if (!ok)
+        return refused(c, "error response from Slack", error);
+    if (step == STEP_POST && (config->update_message || config->post_updates_to_thread))
+        keep(c, channel, ts);
+    if (step == STEP_UPDATE && config->post_updates_to_thread)
+        return continue_with(c, STEP_REPLY, next);
+    /* A page is never updated, so it needs no copy. */
+    if (step == STEP_POST && config->update_message && config->post_updates_to_thread &&
+        has_first_message(c) && c->notice->page == NULL)
+        return continue_with(c, STEP_COPY, next);
+    return (struct judgement){.verdict = VERDICT_SENT};
+}
+
+struct judgement slack_judge(struct integration_call *c, const struct engine_delivery *d,
+                             struct engine_send *next)
+{
+    struct judgement j = chat_judge(c, d, next);
+
+    if (j.verdict == VERDICT_SENT)
+        j = read_answer(c, d, next);
+    /* The message is already in the channel, and a retry would post it again. */
+    if (flow_of(c)->step == STEP_COPY && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
+        return (struct judgement){
+            .verdict = VERDICT_SENT,
+            .partly = arena_fmt(c->arena, "the copy in the thread: " STR_FMT, STR_ARG(j.error))};
+    return chat_in_channel(c, j);
+}

@@ -1,0 +1,39 @@
+/* Slack, in two files: its tables with their rules, and its requests and answers. */
+#pragma once
+
+#include "common/core/integrations/services/chat.h"
+
+struct slack_confirm {
+    struct str text, title, ok_text, dismiss_text;
+};
+
+struct slack_action {
+    struct str type, text, url, style, name, value;
+    const struct slack_confirm *confirm;
+};
+
+struct slack_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str api_url, api_url_file, app_token, app_token_file;
+    struct str app_url; /* its own, or "" */
+    struct str url;     /* where messages go with a token */
+    struct str channel, username, color, title, title_link, pretext, text, message_text;
+    struct config_list fields; /* of struct chat_field */
+    bool short_fields;
+    struct str footer, fallback, callback_id, icon_emoji, icon_url, image_url;
+    struct str thumb_url;
+    bool link_names;
+    struct str_list mrkdwn_in;
+    struct config_list actions; /* of struct slack_action */
+    bool update_message, post_updates_to_thread;
+    int64_t timeout_ms;
+};
+
+#define SLACK_BOT_URL "https://slack.com/api/chat.postMessage"
+
+bool slack_has_token(const struct slack_config *c);
+
+int slack_build(struct integration_call *call, struct engine_send *ret, struct err *err);
+struct judgement slack_judge(struct integration_call *c, const struct engine_delivery *d,
+                             struct engine_send *next);

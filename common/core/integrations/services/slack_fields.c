@@ -1,0 +1,174 @@
+#include "common/core/integrations/services/slack.h"
+
+#include <errno.h>
+
+static int check_confirm(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct slack_confirm *c = config;
+
+    if (c->text.n == 0)
+        return err_set(err, -EINVAL, "missing text in Slack confirmation configuration");
+    return 0;
+}
+
+#define KEYS_OF struct slack_confirm
+static const struct config_field slack_confirm_fields[] = {
+    KEY(text, TEMPLATE, "Required."),
+    KEY(title, TEMPLATE, "Above it."),
+    KEY(ok_text, TEMPLATE, "Of the one button."),
+    KEY(dismiss_text, TEMPLATE, "Of the other."),
+};
+
+static const struct config_section slack_confirm_section = {
+    "Slack confirmation", KEYS(slack_confirm_fields), .check = check_confirm};
+
+static int check_action(void *config, struct arena *a UNUSED, struct err *err)
+{
+    struct slack_action *c = config;
+
+    if (c->type.n == 0)
+        return err_set(err, -EINVAL, "missing type in Slack action configuration");
+    if (c->text.n == 0)
+        return err_set(err, -EINVAL, "missing text in Slack action configuration");
+    if (c->url.n > 0) {
+        c->name = c->value = STR_EMPTY;
+        c->confirm = NULL;
+    } else if (c->name.n == 0) {
+        return err_set(err, -EINVAL, "missing name or url in Slack action configuration");
+    }
+    return 0;
+}
+
+#undef KEYS_OF
+#define KEYS_OF struct slack_action
+static const struct config_field slack_action_fields[] = {
+    KEY(type, TEMPLATE, "Required; button."),
+    KEY(text, TEMPLATE, "Required."),
+    KEY(url, TEMPLATE, "Where it leads; then name, value and confirm are dropped."),
+    KEY(style, TEMPLATE, "primary or danger."),
+    KEY(name, TEMPLATE, "Required without url."),
+    KEY(value, TEMPLATE, "What the application is told."),
+    KEY(confirm, SECTION_REF, "Asks before.", .section = &slack_confirm_section),
+};
+
+static const struct config_section slack_action_section = {
+    "Slack action", KEYS(slack_action_fields), .check = check_action};
+
+#undef KEYS_OF
+#define KEYS_OF struct slack_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("false"),
+    HTTP_CONFIG,
+    KEY(api_url, SECRET_URL, "An incoming webhook; with its file a pair."),
+    KEY_FILE(api_url),
+    KEY(app_token, SECRET, "Of a bot; with its file a pair, and not together with api_url."),
+    KEY_FILE(app_token),
+    KEY(app_url, URL, "Where messages go with a token; the global slack_app_url without it."),
+    KEY(channel, TEMPLATE, "A channel or a user."),
+    KEY(username, TEMPLATE, "Shown as the author.",
+        .fallback = TEMPLATE_CALL("slack.default.username")),
+    KEY(color, TEMPLATE, "Of the bar beside the message.",
+        .fallback = TEMPLATE_CALL("slack.default.color")),
+    KEY(title, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("slack.default.title")),
+    KEY(title_link, TEMPLATE, "Where the title leads.",
+        .fallback = TEMPLATE_CALL("slack.default.titlelink")),
+    KEY(pretext, TEMPLATE, "Above the attachment.",
+        .fallback = TEMPLATE_CALL("slack.default.pretext")),
+    KEY(text, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("slack.default.text")),
+    KEY(message_text, TEMPLATE, "Of the message itself."),
+    CHAT_FIELDS(&slack_field_section),
+    KEY(footer, TEMPLATE, "Below the attachment.",
+        .fallback = TEMPLATE_CALL("slack.default.footer")),
+    KEY(fallback, TEMPLATE, "Where attachments cannot be shown.",
+        .fallback = TEMPLATE_CALL("slack.default.fallback")),
+    KEY(callback_id, TEMPLATE, "For applications.",
+        .fallback = TEMPLATE_CALL("slack.default.callbackid")),
+    KEY(icon_emoji, TEMPLATE, "Shown beside the author.",
+        .fallback = TEMPLATE_CALL("slack.default.iconemoji")),
+    KEY(icon_url, TEMPLATE, "The same from a URL.",
+        .fallback = TEMPLATE_CALL("slack.default.iconurl")),
+    KEY(image_url, TEMPLATE, "A picture."),
+    KEY(thumb_url, TEMPLATE, "A small picture."),
+    KEY(link_names, BOOL, "Names become mentions.", .always = true),
+    KEY(mrkdwn_in, STR_LIST, "Which parts are markdown; fallback, pretext and text without it."),
+    KEY(actions, SECTIONS, "Buttons.", .section = &slack_action_section),
+    KEY(update_message, BOOL,
+        "Change the message instead of posting another; only with the bot's api_url.",
+        .always = true, .recent = true),
+    KEY(post_updates_to_thread, BOOL,
+        "Post later notifications as replies to the first message. Requires a bot token."),
+    KEY_AT(timeout, timeout_ms, GO_DURATION,
+           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           .always = true, .recent = true),
+};
+
+static bool has_url(const struct slack_config *c)
+{
+    return c->api_url.n > 0 || c->api_url_file.n > 0;
+}
+
+bool slack_has_token(const struct slack_config *c)
+{
+    return c->app_token.n > 0 || c->app_token_file.n > 0;
+}
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct slack_config *c = config;
+
+    if (has_url(c) && slack_has_token(c))
+        return err_set(
+            err, -EINVAL,
+            "at most one of api_url/api_url_file & app_token/app_token_file must be configured");
+    return 0;
+}
+
+/* A dumped configuration shows <secret> instead of the URL. */
+static bool is_bot(const struct slack_config *c)
+{
+    struct str url = slack_has_token(c) ? c->url : c->api_url;
+
+    return str_eq_c(url, SLACK_BOT_URL) || str_eq_c(url, "<secret>");
+}
+
+/* With a token the message goes to app_url, authorised by it: the sender sees to that, so that what
+ * is written here can be read back. */
+static int complete(void *config, const struct am_global *g, struct arena *a UNUSED,
+                    struct err *err)
+{
+    struct slack_config *c = config;
+
+    bool authorised = c->http_config != g->http_config && c->http_config->authorization != NULL;
+
+    if (!slack_has_token(c) && c->api_url.n == 0 && !authorised) {
+        c->app_token = g->slack_app_token;
+        c->app_token_file = g->slack_app_token_file;
+    }
+    if (slack_has_token(c)) /* which a token outweighs */
+        c->api_url_file = STR_EMPTY;
+    if (!has_url(c) && !slack_has_token(c)) {
+        c->api_url = g->slack_api_url;
+        c->api_url_file = g->slack_api_url_file;
+    }
+    if (!has_url(c) && !slack_has_token(c))
+        return err_set(err, -EINVAL,
+                       "no Slack API URL nor App token set either inline or in a file");
+    c->url = c->app_url.n > 0 ? c->app_url : g->slack_app_url;
+    if (c->url.n == 0)
+        return err_set(err, -EINVAL, "no global Slack App URL set");
+    if (slack_has_token(c) && c->http_config->authorization != NULL)
+        return err_set(err, -EINVAL, "http authorization can't be set when using Slack App tokens");
+    if ((c->update_message || c->post_updates_to_thread) && !is_bot(c))
+        return err_set(err, -EINVAL,
+                       "%s can only be used with bot tokens. api_url must be set to " SLACK_BOT_URL,
+                       c->update_message ? "update_message" : "post_updates_to_thread");
+    return 0;
+}
+
+const struct integration integration_slack = {
+    .name = "slack",
+    .section = {"slack_configs", KEYS(fields), .check = check},
+    .complete = complete,
+    .build = slack_build,
+    .judge = slack_judge,
+};

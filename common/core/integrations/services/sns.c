@@ -1,0 +1,519 @@
+#include "common/core/integrations/services/sns.h"
+
+#include "common/base/ascii.h"
+#include "common/base/hash.h"
+#include "common/base/utf8.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/aws_credentials.h"
+#include "common/core/schema/scalar.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+/* Publish of Amazon's SNS, signed. A role is assumed first, when there is one, and its keys are
+ * remembered for as long as they are good. */
+
+#define MESSAGE_BYTES 262144 /* of a message with its attributes */
+#define SMS_RUNES 1600
+#define NAME_BYTES 256
+#define ATTRIBUTES 10 /* queues that get raw messages get none that has more */
+#define ROLE_S 900    /* what temporary keys are asked for */
+
+/* ---- requests ---- */
+
+/* Of an attempt, from the first request to the last. */
+struct sns_flow {
+    struct str url, region, body; /* of Publish */
+    struct aws_keys keys;         /* our own */
+    struct aws_keys signed_by;    /* the last request */
+    int64_t behind_ms;            /* this clock, as the service says; 0: it has not */
+    bool assuming;                /* the request under way is AssumeRole */
+    bool remembered;              /* Publish has been signed with keys of an earlier attempt */
+};
+
+/* What a signature is about: host (with a port that is not the scheme's own) and path. */
+static void split_url(struct str url, struct str *ret_host, struct str *ret_path)
+{
+    bool tls = str_starts(url, STR("https"));
+    struct str rest = url, user;
+    size_t end;
+
+    while (rest.n > 0 && !str_starts(rest, STR("://")))
+        rest = str_sub(rest, 1, rest.n);
+    rest = str_sub(rest, 3, rest.n);
+    end = str_find_char(rest, '/');
+    *ret_path = str_sub(rest, end, rest.n);
+    rest = str_sub(rest, 0, end);
+    while (str_find_char(rest, '@') < rest.n)
+        (void)str_split(&rest, '@', &user);
+    if (str_ends(rest, tls ? STR(":443") : STR(":80")))
+        rest.n -= tls ? 4 : 3;
+    *ret_host = rest;
+}
+
+static struct engine_send signed_post(struct integration_call *call, const char *service,
+                                      struct str url, struct str region, struct str body,
+                                      const struct aws_keys *keys)
+{
+    struct sns_flow *flow = call->flow;
+    static const char type[] = "application/x-www-form-urlencoded";
+    struct sigv4_header headers[] = {{"host", STR_EMPTY}, {"content-type", str_from(type)}};
+    struct sigv4_request r = {.method = "POST",
+                              .headers = headers,
+                              .headers_n = ARRAY_SIZE(headers),
+                              .body = body,
+                              .region = region,
+                              .service = str_from(service),
+                              .wall_ms = call->env->now.wall_ms + flow->behind_ms};
+    struct engine_send ret = {.method = "POST", .url = url, .content_type = type, .body = body};
+    struct sigv4_signature s;
+
+    flow->signed_by = *keys;
+    split_url(url, &headers[0].value, &r.path);
+    s = sigv4_sign(call->arena, &r, keys);
+    message_add_header(&ret, "X-Amz-Date", s.date);
+    if (keys->session_token.n > 0)
+        message_add_header(&ret, "X-Amz-Security-Token", keys->session_token);
+    message_add_header(&ret, "Authorization", s.authorization);
+    ret.http = ((const struct sns_config *)call->config)->http_config;
+    return ret;
+}
+
+static struct engine_send publish(struct integration_call *call, const struct aws_keys *keys)
+{
+    const struct sns_flow *f = call->flow;
+
+    return signed_post(call, "sns", f->url, f->region, f->body, keys);
+}
+
+static struct engine_send assume_role(struct integration_call *call)
+{
+    const struct sns_config *c = call->config;
+    const struct aws_environment *e = call->env->aws;
+    struct sns_flow *f = call->flow;
+    struct str url = e != NULL && e->sts_url.n > 0
+                         ? url_with_slash(call->arena, e->sts_url)
+                         : arena_fmt(call->arena, STR_FMT "/",
+                                     STR_ARG(aws_endpoint(call->arena, "sts", f->region)));
+    struct str body;
+    struct buf b = BUF_EMPTY;
+
+    query_add(&b, "Action", STR("AssumeRole"));
+    query_add(&b, "DurationSeconds", arena_fmt(call->arena, "%d", ROLE_S));
+    if (c->sigv4.external_id.n > 0)
+        query_add(&b, "ExternalId", c->sigv4.external_id);
+    query_add(&b, "RoleArn", c->sigv4.role_arn);
+    query_add(&b, "RoleSessionName",
+              arena_fmt(call->arena, "aws-go-sdk-%lld000000", (long long)call->env->now.wall_ms));
+    query_add(&b, "Version", STR("2011-06-15"));
+    body = buf_take(&b, call->arena);
+    f->assuming = true;
+    return signed_post(call, "sts", url, f->region, body, &f->keys);
+}
+
+/* ---- what is published ---- */
+
+static int check_text(struct message *m, const char *name, struct err *err)
+{
+    return message_check(m, err) < 0 ? err_wrap(err, "execute '%s' template", name) : 0;
+}
+
+static int cmp_name(const void *a, const void *b)
+{
+    const struct label *x = a, *y = b;
+
+    return str_cmp(x->name, y->name);
+}
+
+struct publication {
+    struct label *attributes; /* by name */
+    size_t attributes_n;
+    struct str topic, phone, target, message, subject;
+};
+
+/* Of equal names the last counts, and without a name or a value there is none: the service refuses
+ * a message that has one. There is room: see render. */
+static void set_attribute(struct publication *p, struct str name, struct str value)
+{
+    size_t i = 0;
+
+    if (name.n == 0 || value.n == 0)
+        return;
+    while (i < p->attributes_n && !str_eq(p->attributes[i].name, name))
+        i++;
+    p->attributes[i] = (struct label){name, value};
+    p->attributes_n += i == p->attributes_n;
+}
+
+/* At the ends of a name, beside another or behind the service's own prefixes. */
+static bool is_bad_dot(struct str s, size_t i)
+{
+    struct str before = str_sub(s, 0, i);
+
+    return i == 0 || i + 1 == s.n || s.p[i - 1] == '.' || str_eq_nocase(before, STR("aws")) ||
+           str_eq_nocase(before, STR("amazon"));
+}
+
+/* What the service itself reads, such as the type and the sender of a text message:
+ * https://docs.aws.amazon.com/sns/latest/dg/sms_publish-to-phone.html */
+static bool is_of_service(struct str name)
+{
+    return str_starts(name, STR("AWS.SNS.")) || str_starts(name, STR("AWS.MM."));
+}
+
+/* Letters, digits, "_", "-" and "." are what a name may have. */
+static struct str attribute_name(struct message *m, struct str template)
+{
+    struct str s = str_sub(message_headline(m, template), 0, NAME_BYTES);
+    char *p = arena_alloc(m->call->arena, s.n + 1);
+
+    if (is_of_service(s))
+        return s;
+    for (size_t i = 0; i < s.n; i++) {
+        char c = s.p[i];
+        bool good = ascii_is_alnum(c) || c == '_' || c == '-' || (c == '.' && !is_bad_dot(s, i));
+
+        p[i] = (char)(good ? c : '_');
+    }
+    return (struct str){p, s.n};
+}
+
+#define ATTRIBUTE_TYPE "String"
+
+static size_t attribute_bytes(const struct publication *p)
+{
+    size_t ret = 0;
+
+    for (size_t i = 0; i < p->attributes_n; i++)
+        ret += p->attributes[i].name.n + strlen(ATTRIBUTE_TYPE) + p->attributes[i].value.n;
+    return ret;
+}
+
+static struct str repaired(struct arena *a, struct str s)
+{
+    struct buf b = BUF_EMPTY;
+
+    if (utf8_valid(s))
+        return s;
+    utf8_add_repaired(&b, s);
+    return buf_take(&b, a);
+}
+
+/* The bytes of the message that have room with the attributes that there are. */
+static size_t message_room(const struct sns_config *c, const struct publication *p)
+{
+    size_t taken = attribute_bytes(p), ret = 0;
+    uint32_t rune;
+
+    if (c->phone_number.n == 0)
+        return utf8_cut(p->message, taken < MESSAGE_BYTES ? MESSAGE_BYTES - taken : 1);
+    for (size_t i = 0; i < SMS_RUNES && ret < p->message.n; i++)
+        ret += utf8_decode(str_sub(p->message, ret, p->message.n), &rune);
+    return ret;
+}
+
+/* One that is too long has fewer alerts, then less of what is left, and an attribute says so. */
+static int render_message(struct message *m, const struct sns_config *c, struct publication *p,
+                          struct err *err)
+{
+    struct integration_call *call = m->call;
+    bool whole = call->notice->alerts_n == call->whole->alerts_n && call->text_max == 0;
+    size_t most;
+
+    p->message = repaired(call->arena, required_text(m, "message", c->message));
+    if (check_text(m, "message", err) < 0)
+        return err->code;
+    if (whole && p->message.n <= message_room(c, p))
+        return 0;
+    if (p->attributes_n < ATTRIBUTES)
+        set_attribute(p, STR("truncated"), STR("true"));
+    most = message_room(c, p);
+    if (p->message.n <= most)
+        return 0;
+    if (service_needs_fewer_alerts(call, p->message))
+        return err_set(err, -E2BIG, "the message is longer than %zu bytes", most);
+    p->message.n = most;
+    call->cut = true;
+    return 0;
+}
+
+static int render(struct message *m, const struct sns_config *c, struct publication *p,
+                  struct err *err)
+{
+    struct arena *a = m->call->arena;
+
+    p->attributes = ARENA_ARRAY(a, struct label, c->attributes.n + 2);
+    if (m->call->notice->page != NULL && c->phone_number.n > 0) /* others may come late, or not */
+        set_attribute(p, STR("AWS.SNS.SMS.SMSType"), STR("Transactional"));
+    LABELS_EACH (&c->attributes, it) {
+        struct str name = attribute_name(m, it->name);
+
+        set_attribute(p, name, message_headline(m, it->value));
+    }
+    if (check_text(m, "attributes", err) < 0)
+        return err->code;
+    p->topic = message_text(m, c->topic_arn);
+    if (check_text(m, "topic_arn", err) < 0)
+        return err->code;
+    p->phone = message_text(m, c->phone_number);
+    if (check_text(m, "phone_number", err) < 0)
+        return err->code;
+    p->target = message_text(m, c->target_arn);
+    if (check_text(m, "target_arn", err) < 0)
+        return err->code;
+    if (render_message(m, c, p, err) < 0)
+        return err->code;
+    qsort(p->attributes, p->attributes_n, sizeof(*p->attributes), cmp_name);
+    p->subject = required_line(repaired(a, service_text(m, "subject", c->subject)), a);
+    return check_text(m, "subject", err);
+}
+
+struct form_fields {
+    struct label *v;
+    size_t n, cap;
+};
+
+static void add_field(struct form_fields *f, struct str name, struct str value)
+{
+    *VEC_PUSH(f) = (struct label){name, value};
+}
+
+static void add_attributes(struct form_fields *f, const struct publication *p, struct arena *a)
+{
+    for (size_t i = 0; i < p->attributes_n; i++) {
+        struct str entry = arena_fmt(a, "MessageAttributes.entry.%zu.", i + 1);
+
+        add_field(f, arena_fmt(a, STR_FMT "Name", STR_ARG(entry)), p->attributes[i].name);
+        add_field(f, arena_fmt(a, STR_FMT "Value.DataType", STR_ARG(entry)), STR(ATTRIBUTE_TYPE));
+        add_field(f, arena_fmt(a, STR_FMT "Value.StringValue", STR_ARG(entry)),
+                  p->attributes[i].value);
+    }
+}
+
+/* A FIFO topic takes one message of a kind in five minutes, and drops others without a word: a page
+ * has its own kind, and so has each state of a group's alerts, whatever their order. */
+static struct str deduplication_id(const struct integration_call *call)
+{
+    const struct notice *n = call->whole;
+    char hex[2 * SHA256_BYTES + 1];
+    struct str kind;
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < n->alerts_n; i++) {
+        const uint64_t state[] = {n->alerts[i].fp, (uint64_t)n->alerts[i].starts_wall_ms,
+                                  n->alerts[i].resolved};
+
+        sum += xxh64(state, sizeof(state), 0);
+    }
+    kind = n->page != NULL ? n->page->dedup_key
+                           : arena_fmt(call->arena, STR_FMT "/%llx", STR_ARG(n->group_key),
+                                       (unsigned long long)sum);
+    sha256_hex(kind.p, kind.n, hex);
+    return arena_str(call->arena, str_from(hex));
+}
+
+static struct str form_of(const struct integration_call *call, const struct sns_config *c,
+                          const struct publication *p)
+{
+    struct form_fields f = {0};
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
+
+    add_field(&f, STR("Action"), STR("Publish"));
+    add_field(&f, STR("Version"), STR("2010-03-31"));
+    add_field(&f, STR("Message"), p->message);
+    add_attributes(&f, p, call->arena);
+    if (str_ends(p->topic, STR(".fifo"))) {
+        add_field(&f, STR("MessageDeduplicationId"), deduplication_id(call));
+        add_field(&f, STR("MessageGroupId"), message_group_hash(call));
+    }
+    if (c->phone_number.n > 0)
+        add_field(&f, STR("PhoneNumber"), p->phone);
+    if (p->subject.n > 0)
+        add_field(&f, STR("Subject"), p->subject);
+    if (c->target_arn.n > 0)
+        add_field(&f, STR("TargetArn"), p->target);
+    if (c->topic_arn.n > 0)
+        add_field(&f, STR("TopicArn"), p->topic);
+    qsort(f.v, f.n, sizeof(*f.v), cmp_name);
+    for (size_t i = 0; i < f.n; i++)
+        query_add(&b, f.v[i].name.p, f.v[i].value);
+    VEC_CLEAR(&f);
+    return buf_take(&b, call->arena);
+}
+
+/* The rendered one, the environment's, the region's; with the path that Amazon's library makes. */
+static int endpoint(struct message *m, const struct sns_config *c, struct sns_flow *f,
+                    struct err *err)
+{
+    const struct aws_environment *e = m->call->env->aws;
+    struct str url = message_text(m, c->api_url), host, path;
+
+    if (check_text(m, "api_url", err) < 0)
+        return err->code;
+    if (url.n == 0 && e != NULL)
+        url = arena_str(m->call->arena, e->sns_url);
+    if (url.n == 0)
+        url = aws_endpoint(m->call->arena, "sns", f->region);
+    if (config_check_url(url, err) < 0)
+        return err_wrap(err, "api_url");
+    if (str_find_char(url, '?') < url.n || str_find_char(url, '#') < url.n)
+        return err_set(err, -EINVAL, "api_url: it must not have a query or a fragment");
+    while (str_ends(url, STR("/")))
+        url.n--;
+    split_url(url, &host, &path);
+    f->url = path.n > 0 ? url : arena_fmt(m->call->arena, STR_FMT "/", STR_ARG(url));
+    return 0;
+}
+
+/* ---- keys ---- */
+
+static int own_keys(const struct integration_call *call, const struct sns_config *c,
+                    struct aws_keys *ret, struct err *err)
+{
+    struct arena *a = call->arena;
+    int r;
+
+    *ret = (struct aws_keys){c->sigv4.access_key, c->sigv4.secret_key, STR_EMPTY};
+    if (c->sigv4.access_key.n > 0)
+        return 0;
+    r = aws_find_keys(call->env->aws, c->sigv4.profile, ret, err);
+    if (r == 0) /* the environment may change before the attempt is over */
+        *ret = (struct aws_keys){arena_str(a, ret->access_key), arena_str(a, ret->secret_key),
+                                 arena_str(a, ret->session_token)};
+    return r;
+}
+
+/* What an earlier attempt was given for the role. */
+static bool remembered_keys(const struct integration_call *call, struct aws_keys *ret)
+{
+    struct str rest = message_remembered(call);
+
+    if (rest.n == 0)
+        return false;
+    rest = arena_str(call->arena, rest);
+    (void)str_split(&rest, '\n', &ret->access_key);
+    (void)str_split(&rest, '\n', &ret->secret_key);
+    ret->session_token = rest;
+    return true;
+}
+
+int sns_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct sns_config *c = call->config;
+    struct sns_flow *f = ARENA_NEW(call->arena, struct sns_flow);
+    struct publication p = {0};
+    struct aws_keys keys;
+    struct message m;
+
+    message_init(&m, call);
+    call->flow = f;
+    if (aws_find_region(call->env->aws, c->sigv4.region, c->sigv4.profile, &f->region, err) < 0 ||
+        endpoint(&m, c, f, err) < 0 || render(&m, c, &p, err) < 0 ||
+        own_keys(call, c, &f->keys, err) < 0)
+        return err->code;
+    f->region = arena_str(call->arena, f->region);
+    f->body = form_of(call, c, &p);
+    if (c->sigv4.role_arn.n == 0) {
+        *ret = publish(call, &f->keys);
+    } else if (remembered_keys(call, &keys)) {
+        f->remembered = true;
+        *ret = publish(call, &keys);
+    } else {
+        *ret = assume_role(call);
+    }
+    return 0;
+}
+
+/* ---- answers ---- */
+
+static bool is_throttled(struct str code)
+{
+    static const char *const codes[] = {
+        "Throttling",       "ThrottlingException",       "ThrottledException",
+        "Throttled",        "TooManyRequestsException",  "RequestLimitExceeded",
+        "RequestThrottled", "RequestThrottledException", "KMSThrottling",
+        "SlowDown",         "PriorRequestNotComplete",   "RequestTimeout"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(codes); i++) {
+        if (str_eq_c(code, codes[i]))
+            return true;
+    }
+    return false;
+}
+
+static struct judgement refused(struct integration_call *call, const struct engine_delivery *d)
+{
+    struct str code = aws_xml_text(call->arena, d->body, "Code");
+    struct judgement j =
+        message_judge(call, d, NULL, aws_xml_text(call->arena, d->body, "Message"));
+
+    if (j.verdict == VERDICT_GIVE_UP && is_throttled(code)) {
+        j.verdict = VERDICT_RETRY;
+        j.reason = "rateLimited";
+    }
+    return j;
+}
+
+static struct judgement role_assumed(struct integration_call *call, const struct engine_delivery *d,
+                                     struct engine_send *next)
+{
+    struct arena *a = call->arena;
+    struct sns_flow *f = call->flow;
+    struct aws_keys keys = {aws_xml_text(a, d->body, "AccessKeyId"),
+                            aws_xml_text(a, d->body, "SecretAccessKey"),
+                            aws_xml_text(a, d->body, "SessionToken")};
+
+    if (d->status / 100 != 2) {
+        struct judgement j = refused(call, d);
+
+        j.error = arena_fmt(a, "assume role: " STR_FMT, STR_ARG(j.error));
+        return j;
+    }
+    if (keys.access_key.n == 0 || keys.secret_key.n == 0 || keys.session_token.n == 0)
+        return message_refused(a, VERDICT_RETRY, "other", "assume role: no keys in the answer");
+    /* A minute less, for what is under way when they end. */
+    message_remember(call,
+                     arena_fmt(a, STR_FMT "\n" STR_FMT "\n" STR_FMT, STR_ARG(keys.access_key),
+                               STR_ARG(keys.secret_key), STR_ARG(keys.session_token)),
+                     (ROLE_S - 60) * MS_PER_S);
+    f->assuming = false;
+    *next = publish(call, &keys);
+    return (struct judgement){.verdict = VERDICT_NEXT};
+}
+
+/* A signature is good for some minutes: with a clock that is wrong none would ever be. */
+static bool sign_by_their_clock(struct integration_call *call, const struct engine_delivery *d,
+                                struct engine_send *next)
+{
+    struct sns_flow *f = call->flow;
+    struct aws_keys keys = f->signed_by;
+    int64_t wall_ms;
+
+    if (d->status / 100 != 4 || f->behind_ms != 0 ||
+        !aws_server_time(aws_xml_text(call->arena, d->body, "Message"), &wall_ms))
+        return false;
+    f->behind_ms = wall_ms - call->env->now.wall_ms;
+    *next = f->assuming ? assume_role(call) : publish(call, &keys);
+    return true;
+}
+
+struct judgement sns_judge(struct integration_call *call, const struct engine_delivery *d,
+                           struct engine_send *next)
+{
+    struct sns_flow *f = call->flow;
+    struct judgement j;
+
+    if (sign_by_their_clock(call, d, next))
+        return (struct judgement){.verdict = VERDICT_NEXT};
+    if (f->assuming)
+        return role_assumed(call, d, next);
+    j = refused(call, d);
+    /* The role's keys may have been withdrawn before their time. */
+    if (j.verdict == VERDICT_GIVE_UP && f->remembered && (d->status == 401 || d->status == 403)) {
+        message_remember(call, STR_EMPTY, 0);
+        j.verdict = VERDICT_RETRY;
+    }
+    return j;
+}

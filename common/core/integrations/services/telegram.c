@@ -1,0 +1,325 @@
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/chat.h"
+
+#include <errno.h>
+
+/* A message of a bot: https://core.telegram.org/bots/api#sendmessage */
+
+/* Alertmanager leaves this to Go's HTTP client, and not to itself as elsewhere. */
+#define USER_AGENT "Go-http-client/1.1"
+#define REMEMBERED_MS (365 * MS_PER_DAY)
+#define FOLLOWED_MAX 3
+
+struct telegram_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str api_url, bot_token, bot_token_file;
+    int64_t chat_id;
+    struct str chat_id_file;
+    int64_t message_thread_id;
+    struct str message;
+    bool disable_notifications;
+    struct str parse_mode;
+    int64_t timeout_ms;
+};
+
+#define KEYS_OF struct telegram_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    KEY(api_url, URL, "The service.", .global = "telegram_api_url", .always = true),
+    KEY(bot_token, SECRET, "The bot's token.", .global = "telegram_bot_token",
+        .global_with = "bot_token_file"),
+    KEY_FILE(bot_token, .global = "telegram_bot_token_file", .global_with = "bot_token"),
+    KEY(chat_id, INT, "The chat.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY_FILE(chat_id),
+    KEY(message_thread_id, INT, "A topic of the chat.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY(message, HTML, "Rendered for HTML where parse_mode says so.",
+        .fallback = TEMPLATE_CALL("telegram.default.message")),
+    KEY(disable_notifications, BOOL, "Make no sound."),
+    KEY(parse_mode, STR, "Markdown, MarkdownV2, HTML or empty.", .fallback = "HTML"),
+    KEY_AT(timeout, timeout_ms, GO_DURATION,
+           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page."),
+};
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct telegram_config *c = config;
+
+    if (c->chat_id == 0 && c->chat_id_file.n == 0)
+        return err_set(err, -EINVAL, "missing chat_id or chat_id_file on telegram_config");
+    if (c->parse_mode.n > 0 && !str_eq_c(c->parse_mode, "Markdown") &&
+        !str_eq_c(c->parse_mode, "MarkdownV2") && !str_eq_c(c->parse_mode, "HTML"))
+        return err_set(err, -EINVAL,
+                       "unknown parse_mode on telegram_config, must be Markdown, MarkdownV2, HTML "
+                       "or empty string");
+    return 0;
+}
+
+static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
+                    struct err *err)
+{
+    const struct telegram_config *c = config;
+
+    if (c->bot_token.n == 0 && c->bot_token_file.n == 0)
+        return err_set(err, -EINVAL, "missing bot_token or bot_token_file on telegram_config");
+    return 0;
+}
+
+/* ---- the request ---- */
+
+static int build_text(struct integration_call *call, const struct telegram_config *c,
+                      struct str *ret, struct err *err)
+{
+    struct message m;
+
+    message_init(&m, call);
+    if (str_eq_c(c->parse_mode, "HTML")) {
+        *ret = service_fit(&m, "message as HTML", message_html(&m, c->message));
+        if (message_trim(*ret).n == 0)
+            *ret = message_html(&m, STR(TEMPLATE_CALL("__subject")));
+    } else {
+        *ret = required_text(&m, "message", c->message);
+    }
+    return message_check(&m, err);
+}
+
+/* What has become of the settings within this attempt. A group that becomes a supergroup gets
+ * another id: Telegram tells it to who uses the old one, and it is remembered from then on. */
+struct flow {
+    int64_t chat_id;    /* of the request; 0: not known yet */
+    bool moved;         /* it is not that of the configuration */
+    int followed;       /* so many times */
+    struct str markup;  /* what is wrong with it, so that it is sent as plain text; "": nothing */
+    bool without_topic; /* the chat has it no more */
+};
+
+static int read_chat_id(const struct integration_call *call, const struct telegram_config *c,
+                        int64_t *ret, struct err *err)
+{
+    struct str text;
+
+    *ret = c->chat_id;
+    if (c->chat_id_file.n == 0)
+        return 0;
+    if (message_secret(call, STR_EMPTY, c->chat_id_file, &text, err) < 0)
+        return -EAGAIN;
+    if (!str_to_i64(text, ret))
+        return err_set(err, -EAGAIN, "could not parse chat_id from " STR_FMT ": no whole number",
+                       STR_ARG(c->chat_id_file));
+    return 0;
+}
+
+/* All values are texts, and the keys are sorted. */
+static void put_message(struct json_writer *w, const struct telegram_config *c,
+                        const struct integration_call *call, int64_t chat_id, struct str text)
+{
+    json_open_object(w);
+    json_put_str(w, "chat_id", arena_fmt(call->arena, "%lld", (long long)chat_id));
+    if (c->disable_notifications)
+        json_put_str(w, "disable_notification", STR("true"));
+    json_put_str(w, "disable_web_page_preview", STR("true"));
+    if (c->message_thread_id != 0)
+        json_put_str(w, "message_thread_id",
+                     arena_fmt(call->arena, "%lld", (long long)c->message_thread_id));
+    message_put_nonempty(w, "parse_mode", c->parse_mode);
+    json_put_str(w, "text", text);
+    json_close_object(w);
+}
+
+static int telegram_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct telegram_config c = *(const struct telegram_config *)call->config;
+    struct str text, token, url;
+    struct message_json body;
+    struct flow *flow = call->flow;
+    int r;
+
+    if (flow == NULL)
+        call->flow = flow = ARENA_NEW(call->arena, struct flow);
+    if (flow->markup.n > 0)
+        c.parse_mode = STR_EMPTY;
+    if (flow->without_topic)
+        c.message_thread_id = 0;
+    r = build_text(call, &c, &text, err);
+    if (r < 0)
+        return r;
+    /* A file that is being replaced is there again soon. */
+    if (message_secret(call, c.bot_token, c.bot_token_file, &token, err) < 0)
+        return -EAGAIN;
+    if (flow->chat_id == 0) {
+        flow->moved = str_to_i64(message_remembered(call), &flow->chat_id);
+        r = flow->moved ? 0 : read_chat_id(call, &c, &flow->chat_id, err);
+        if (r < 0)
+            return r;
+    }
+    url = arena_fmt(call->arena, STR_FMT "/bot" STR_FMT "/sendMessage", STR_ARG(c.api_url),
+                    STR_ARG(token));
+    message_json_init(&body);
+    put_message(&body.w, &c, call, flow->chat_id, text);
+    r = message_json_post(&body, call, url, c.http_config, ret, err);
+    if (r < 0)
+        return r;
+    ret->timeout_ms = max_i64(c.timeout_ms, 0);
+    message_add_header(ret, "User-Agent", STR(USER_AGENT));
+    return 0;
+}
+
+/* ---- the answer ---- */
+
+/* The refusals of a message that Alertmanager's library knows by their words. They count by their
+ * own code, and are told without what stands before the colon. */
+static const struct {
+    int code;
+    const char *words;
+} refusals[] = {
+    {400, "Request Entity Too Large"},
+    {401, "Unauthorized"},
+    {404, "Not Found"},
+    {500, "Internal Server Error"},
+    {400, "Bad Request: chat not found"},
+    {400, "Bad Request: chat_id is empty"},
+    {400, "Bad Request: USER_ID_INVALID"},
+    {400, "Bad Request: text is empty"},
+    {400, "Bad Request: message must be non-empty"},
+    {400, "Bad Request: message is too long"},
+    {400, "Bad Request: have no rights to send a message"},
+    {403, "Forbidden: bot was blocked by the user"},
+    {403, "Forbidden: bot was kicked from the group chat"},
+    {403, "Forbidden: bot was kicked from the supergroup chat"},
+    {403, "Forbidden: bot was kicked from the channel chat"},
+    {403, "Forbidden: bot can't initiate conversation with a user"},
+    {403, "Forbidden: user is deactivated"},
+    {403, "Forbidden: bot is not a member of the channel chat"},
+};
+
+struct answer {
+    bool ok;
+    int64_t code;
+    struct str description;
+    int64_t moved_to; /* 0: it has not */
+};
+
+/* What is behind the one ": " there is; all of it when there is none, or there are several. */
+static struct str without_class(struct str s)
+{
+    size_t at = 0;
+
+    while (at < s.n && !str_starts(str_sub(s, at, s.n), STR(": ")))
+        at++;
+    if (at == s.n || str_contains(str_sub(s, at + 2, s.n), STR(": ")))
+        return s;
+    return str_sub(s, at + 2, s.n);
+}
+
+/* A notification is tried again whatever it is, as Alertmanager does: an administrator may let the
+ * bot in meanwhile. Whoever is paged has other ways, which need not wait for that. */
+static struct judgement refused(const struct integration_call *c, const struct answer *a)
+{
+    struct judgement j = {.verdict = VERDICT_RETRY, .reason = "other"};
+    struct str words = a->description;
+    int64_t code = a->code;
+    bool known = code == 429;
+
+    for (size_t i = 0; i < ARRAY_SIZE(refusals) && !known; i++) {
+        known = str_eq_c(a->description, refusals[i].words);
+        code = known ? refusals[i].code : code;
+    }
+    if (known) {
+        j.reason = message_reason((int)code);
+        words = without_class(words);
+    }
+    if (c->notice->page != NULL && code >= 400 && code < 500 && code != 429)
+        j.verdict = VERDICT_GIVE_UP;
+    j.error = arena_fmt(c->arena, "telegram: " STR_FMT " (%lld)", STR_ARG(words), (long long)code);
+    return j;
+}
+
+/* The same message to the chat's new id. */
+static bool follow(struct integration_call *c, int64_t chat_id, struct engine_send *next)
+{
+    struct flow *flow = c->flow;
+    struct err err = {0};
+
+    if (chat_id == 0 || chat_id == flow->chat_id || flow->followed == FOLLOWED_MAX)
+        return false;
+    flow->chat_id = chat_id;
+    flow->moved = true;
+    flow->followed++;
+    message_remember(c, arena_fmt(c->arena, "%lld", (long long)chat_id), REMEMBERED_MS);
+    return integration_build(&integration_telegram, c, next, &err) == 0;
+}
+
+/* Markup that Telegram cannot read, and a topic that it does not find, are refused whatever the
+ * number of attempts: the message goes out without them. */
+static bool leave_out(struct integration_call *c, const struct answer *a, struct engine_send *next)
+{
+    static const char *const no_topic[] = {"message thread not found", "TOPIC_CLOSED",
+                                           "TOPIC_DELETED"};
+    const struct telegram_config *config = c->config;
+    struct flow *flow = c->flow;
+    struct err err = {0};
+    bool less = false;
+
+    if (str_contains(a->description, STR("can't parse entities")) && flow->markup.n == 0) {
+        flow->markup = a->description;
+        less = config->parse_mode.n > 0;
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(no_topic) && !flow->without_topic; i++) {
+        flow->without_topic = str_contains(a->description, str_from(no_topic[i]));
+        less = less || (flow->without_topic && config->message_thread_id != 0);
+    }
+    return less && integration_build(&integration_telegram, c, next, &err) == 0;
+}
+
+static struct judgement sent(struct integration_call *c)
+{
+    const struct telegram_config *config = c->config;
+    const struct flow *flow = c->flow;
+    struct judgement j = {.verdict = VERDICT_SENT};
+
+    if (flow->markup.n > 0)
+        c->ignored = arena_fmt(c->arena, "parse_mode " STR_FMT ": " STR_FMT,
+                               STR_ARG(config->parse_mode), STR_ARG(flow->markup));
+    if (flow->moved)
+        j.outdated = arena_fmt(c->arena, "the chat has moved, its chat_id is %lld",
+                               (long long)flow->chat_id);
+    else if (flow->without_topic)
+        j.outdated = arena_fmt(c->arena, "the chat has no open topic with message_thread_id %lld",
+                               (long long)config->message_thread_id);
+    return j;
+}
+
+static struct judgement telegram_judge(struct integration_call *c, const struct engine_delivery *d,
+                                       struct engine_send *next)
+{
+    struct answer a = {0};
+    const struct message_member members[] = {
+        {"ok", MESSAGE_BOOL, &a.ok},
+        {"error_code", MESSAGE_NUMBER, &a.code},
+        {"description", MESSAGE_TEXT, &a.description},
+        {"parameters/migrate_to_chat_id", MESSAGE_NUMBER, &a.moved_to},
+    };
+    struct err err = {0};
+    struct judgement j;
+
+    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0) {
+        j = (struct judgement){.verdict = VERDICT_RETRY, .reason = "other"};
+        j.error = arena_fmt(c->arena, "telegram: could not read the answer: %s (%d)", err.text,
+                            d->status);
+        return j;
+    }
+    if (a.ok)
+        return sent(c);
+    if (follow(c, a.moved_to, next) || leave_out(c, &a, next))
+        return (struct judgement){.verdict = VERDICT_NEXT};
+    return refused(c, &a);
+}
+
+const struct integration integration_telegram = {
+    .name = "telegram",
+    .section = {"telegram_configs", KEYS(fields), .check = check},
+    .complete = complete,
+    .build = telegram_build,
+    .judge = telegram_judge,
+};

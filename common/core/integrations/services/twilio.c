@@ -1,0 +1,289 @@
+#include "common/core/integrations/services/twilio.h"
+#include "common/base/ascii.h"
+#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/twiml.h"
+
+#include <errno.h>
+
+/* Text messages and calls: https://www.twilio.com/docs/messaging/api/message-resource and
+ * https://www.twilio.com/docs/voice/api/call-resource. A call speaks what it has to say twice, and
+ * is only made for who is to see to something: the end and the rest are no reason to call. */
+
+#define TIMES_SPOKEN 2
+#define LAST_LINE_MAX 400 /* a link with its key */
+#define SERVICE_N 34      /* of the id of a messaging service */
+#define VALID_S "3600"    /* of a page, or what follows it, in Twilio's queue */
+
+#define KEYS_OF struct twilio_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    KEY(api_url, URL, "The service; another one in some regions.",
+        .fallback = "https://api.twilio.com"),
+    KEY(account_sid, STR, "The account: AC….", .required = true),
+    KEY(api_key, STR, "A key of the account: SK…; without it the account itself logs in."),
+    KEY(secret, SECRET, "The key's secret; without api_key the account's auth token."),
+    KEY_FILE(secret, .either = true),
+    KEY(way, WORD, "sms: a text message; call: a phone call that speaks.", .fallback = "sms",
+        .words = {"sms", "call"}),
+    KEY(to, TEMPLATE, "The phone, with its country: `{{ .User.phone }}` is each user's own.",
+        .required = true),
+    KEY(from, TEMPLATE,
+        "Your number at Twilio; of a text message also a sender's name or a messaging service, "
+        "MG….",
+        .required = true),
+    KEY(text, TEMPLATE, "Of a text message.", .fallback = TEMPLATE_CALL("twilio.default.text")),
+    KEY(speech, TEMPLATE, "What a call says, twice.",
+        .fallback = TEMPLATE_CALL("twilio.default.speech")),
+    KEY(language, STR, "Of a call, such as de-DE; Twilio's own is en-US."),
+    KEY(voice, STR, "Of a call, such as Polly.Amy."),
+    KEY(answer_url, URL,
+        "Where Twilio posts answers, and says what it could not deliver: the public address of a "
+        "global node's /api/v1/twilio. Without it nobody can acknowledge by phone."),
+    KEY(auth_token, SECRET,
+        "Of the account: signs the answers. Without it `secret`, if that is the account's."),
+    KEY_FILE(auth_token),
+    KEY(send_acknowledged, BOOL, "Tell by text message when somebody has acknowledged a page, too.",
+        .fallback = "true"),
+};
+
+/* Nobody is to be called for good news. */
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    struct twilio_config *c = config;
+
+    if (c->answer_url.n > 0 && c->api_key.n > 0 && c->auth_token.n + c->auth_token_file.n == 0)
+        return err_set(err, -EINVAL,
+                       "answer_url needs auth_token or auth_token_file: an api_key signs nothing");
+    if (str_contains(c->answer_url, STR("?")))
+        return err_set(err, -EINVAL, "answer_url must not have a query");
+    if (c->way == TWILIO_CALL)
+        c->send_resolved = c->send_acknowledged = false;
+    return 0;
+}
+
+/* ---- requests ---- */
+
+static bool may_answer(const struct message *m, const struct twilio_config *c)
+{
+    const struct notice_page *p = m->call->notice->page;
+
+    return c->answer_url.n > 0 && p != NULL && p->event == NOTICE_PAGE;
+}
+
+/* Where the last line begins; all of it when that is too long, or the only one. */
+static size_t last_line(struct str text)
+{
+    size_t at = text.n;
+
+    while (at > 0 && text.p[at - 1] != '\n')
+        at--;
+    return at == 0 || text.n - at > LAST_LINE_MAX ? text.n : at;
+}
+
+/* What is too long loses its middle: the last line says where to see more. What the reader can do
+ * stands above it. */
+static struct str whole_text(struct message *m, struct str text, struct str hint)
+{
+    struct arena *a = m->call->arena;
+    size_t at = last_line(text);
+    struct str last = str_sub(text, at, text.n);
+    struct str begin = at < text.n ? str_sub(text, 0, at - 1) : text;
+    struct str end = arena_fmt(a, "%s" STR_FMT "%s" STR_FMT, hint.n > 0 ? "\n" : "", STR_ARG(hint),
+                               last.n > 0 ? "\n" : "", STR_ARG(last));
+    struct str all = arena_fmt(a, STR_FMT STR_FMT, STR_ARG(begin), STR_ARG(end));
+    struct str fit = service_fit(m, "text", all);
+
+    if (fit.p == all.p || end.n == 0)
+        return fit;
+    begin = service_fit(m, "text before its last line", begin);
+    return arena_fmt(a, STR_FMT STR_FMT, STR_ARG(begin), STR_ARG(end));
+}
+
+/* "MG" and 32 digits: a sender's name may begin so, too. */
+static bool is_service(struct str from)
+{
+    bool ret = from.n == SERVICE_N && str_starts(from, STR("MG"));
+
+    for (size_t i = 2; ret && i < from.n; i++)
+        ret = hex_digit(from.p[i]) >= 0;
+    return ret;
+}
+
+static bool is_number(struct str from)
+{
+    size_t first = str_starts(from, STR("+"));
+    bool ret = from.n > first;
+
+    for (size_t i = first; ret && i < from.n; i++)
+        ret = ascii_is_digit(from.p[i]);
+    return ret;
+}
+
+/* A sender's name does not, whatever letters and digits it has:
+ * https://www.twilio.com/docs/glossary/what-alphanumeric-sender-id */
+static bool takes_replies(struct message *m, const struct twilio_config *c)
+{
+    struct str from = phone_number(message_headline(m, c->from), m->call->arena);
+
+    return is_number(from) || is_service(from);
+}
+
+static void add_message(struct buf *form, struct message *m, const struct twilio_config *c)
+{
+    struct str text = message_trim(message_headline(m, c->text)), hint = STR_EMPTY;
+
+    if (text.n == 0)
+        text = message_headline(m, STR(TEMPLATE_CALL("__subject")));
+    if (may_answer(m, c) && takes_replies(m, c))
+        hint = message_headline(m, STR(TEMPLATE_CALL("twilio.default.answer")));
+    query_add(form, "Body", whole_text(m, text, hint));
+    if (m->call->notice->page != NULL) /* else it may come ten hours late, and wake who is done */
+        query_add(form, "ValidityPeriod", STR(VALID_S));
+}
+
+/* Whoever is called hears all of it, or presses a key at any time. */
+static void add_question(struct buf *b, struct message *m, const struct twilio_config *c)
+{
+    const struct notice *n = m->call->notice;
+    struct str user = n->user != NULL ? n->user->name : n->receiver;
+
+    buf_add_str(b, STR("<Gather numDigits=\"1\" timeout=\"10\" action=\""));
+    twiml_add_text(b, twilio_answer_url(c, n->page->incident, user, m->call->arena));
+    buf_add_str(b, STR("\">"));
+}
+
+static void add_call(struct buf *form, struct message *m, const struct twilio_config *c)
+{
+    const struct twiml_voice voice = {.language = c->language, .name = c->voice};
+    struct str speech = required_text(m, "speech", c->speech);
+    struct buf b CLEARED = BUF_EMPTY;
+
+    /* The phone is still on its way to the ear. */
+    buf_add_str(&b, STR("<Response><Pause length=\"1\"/>"));
+    if (may_answer(m, c)) {
+        add_question(&b, m, c);
+        speech = arena_fmt(m->call->arena, STR_FMT " " STR_FMT, STR_ARG(speech),
+                           STR_ARG(message_headline(m, STR(TEMPLATE_CALL("twilio.default.key")))));
+    }
+    twiml_add_say(&b, &voice, TIMES_SPOKEN, speech);
+    buf_add_str(&b, may_answer(m, c) ? STR("</Gather></Response>") : STR("</Response>"));
+    query_add(form, "Twiml", buf_str(&b));
+}
+
+static int add_numbers(struct buf *form, struct message *m, const struct twilio_config *c,
+                       struct err *err)
+{
+    struct str to = phone_number(message_headline(m, c->to), m->call->arena);
+    struct str from = phone_number(message_headline(m, c->from), m->call->arena);
+    int r = message_check(m, err);
+
+    if (r == 0 && (to.n == 0 || from.n == 0))
+        r = err_set(err, -EINVAL, "%s is empty", to.n == 0 ? "to" : "from");
+    query_add(form, "To", to);
+    query_add(form, is_service(from) ? "MessagingServiceSid" : "From", from);
+    return r;
+}
+
+static struct str login(const struct twilio_config *c, struct str secret, struct arena *a)
+{
+    struct str name = c->api_key.n > 0 ? c->api_key : c->account_sid;
+    struct str pair = arena_fmt(a, STR_FMT ":" STR_FMT, STR_ARG(name), STR_ARG(secret));
+    struct buf b = BUF_EMPTY;
+
+    buf_add_str(&b, STR("Basic "));
+    base64_add(&b, pair, false);
+    return buf_take(&b, a);
+}
+
+/* A page is followed up by a report (twilio_report_url). Should Twilio refuse the address for it,
+ * the page goes without. */
+struct flow {
+    struct engine_send unfollowed;
+    bool refused;
+};
+
+static void follow_up(struct integration_call *call, struct buf *form, struct engine_send *send)
+{
+    const struct twilio_config *c = call->config;
+    struct flow *f = ARENA_NEW(call->arena, struct flow);
+
+    f->unfollowed = *send;
+    call->flow = f;
+    query_add(form, "StatusCallback", twilio_report_url(c, call->notice->page, call->arena));
+    send->body = arena_str(call->arena, buf_str(form));
+}
+
+static int twilio_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    const struct twilio_config *c = call->config;
+    struct buf form CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct str secret = STR_EMPTY, path;
+    struct message m;
+    int r = message_secret(call, c->secret, c->secret_file, &secret, err);
+
+    if (r < 0)
+        return err_wrap(err, "read secret_file");
+    message_init(&m, call);
+    r = add_numbers(&form, &m, c, err);
+    if (r < 0)
+        return r;
+    if (c->way == TWILIO_CALL)
+        add_call(&form, &m, c);
+    else
+        add_message(&form, &m, c);
+    path = arena_fmt(call->arena, "2010-04-01/Accounts/" STR_FMT "/%s.json",
+                     STR_ARG(url_segment(call->arena, c->account_sid)),
+                     c->way == TWILIO_CALL ? "Calls" : "Messages");
+    *ret = (struct engine_send){.method = "POST",
+                                .url = url_join(call->arena, c->api_url, path),
+                                .content_type = "application/x-www-form-urlencoded",
+                                .body = arena_str(call->arena, buf_str(&form)),
+                                .http = c->http_config};
+    message_add_header(ret, "Authorization", login(c, secret, call->arena));
+    if (may_answer(&m, c))
+        follow_up(call, &form, ret);
+    return message_check(&m, err);
+}
+
+/* ---- the answer ---- */
+
+#define REFUSES_CALLBACK 21609 /* https://www.twilio.com/docs/api/errors/21609 */
+
+static struct judgement twilio_judge(struct integration_call *call, const struct engine_delivery *d,
+                                     struct engine_send *next)
+{
+    struct str words = STR_EMPTY, said = d->body;
+    struct flow *f = call->flow;
+    int64_t code = 0;
+    const struct message_member members[] = {{"message", MESSAGE_TEXT, &words},
+                                             {"code", MESSAGE_NUMBER, &code}};
+    struct judgement j;
+    struct err err;
+
+    if (d->status / 100 != 2 &&
+        message_read_answer(call, d->body, members, ARRAY_SIZE(members), &err) == 0 && code > 0)
+        said = arena_fmt(call->arena, STR_FMT " (Twilio's error %lld)", STR_ARG(words),
+                         (long long)code);
+    if (code == REFUSES_CALLBACK && f != NULL && !f->refused) {
+        f->refused = true;
+        *next = f->unfollowed;
+        return (struct judgement){.verdict = VERDICT_NEXT};
+    }
+    j = message_judge(call, d, NULL, said);
+    if (j.verdict == VERDICT_SENT && f != NULL && f->refused)
+        j.outdated = STR("Twilio cannot reach answer_url (its error 21609): nobody can acknowledge "
+                         "by phone, and it does not say what it could not deliver");
+    return j;
+}
+
+const struct integration integration_twilio = {
+    .name = "twilio",
+    .section = {"twilio_configs", KEYS(fields), .check = check},
+    .own = true,
+    .build = twilio_build,
+    .judge = twilio_judge,
+};

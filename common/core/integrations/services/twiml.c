@@ -1,0 +1,49 @@
+#include "common/core/integrations/services/twiml.h"
+
+#include "common/base/utf8.h"
+
+/* https://www.w3.org/TR/xml/#charsets; invalid bytes have become U+FFFD. */
+static bool is_taken(uint32_t rune)
+{
+    return rune >= ' ' ? rune != 0xFFFE && rune != 0xFFFF : rune == '\t' || rune == '\n';
+}
+
+void twiml_add_text(struct buf *b, struct str text)
+{
+    uint32_t rune;
+
+    for (size_t at = 0; at < text.n;) {
+        at += utf8_decode(str_sub(text, at, text.n), &rune);
+        if (rune == '&')
+            buf_add_str(b, STR("&amp;"));
+        else if (rune == '<')
+            buf_add_str(b, STR("&lt;"));
+        else if (rune == '>')
+            buf_add_str(b, STR("&gt;"));
+        else if (rune == '"')
+            buf_add_str(b, STR("&#34;"));
+        else
+            utf8_encode(b, is_taken(rune) ? rune : ' ');
+    }
+}
+
+static void add_attribute(struct buf *b, const char *name, struct str value)
+{
+    if (value.n == 0)
+        return;
+    buf_add_fmt(b, " %s=\"", name);
+    twiml_add_text(b, value);
+    buf_add_char(b, '"');
+}
+
+void twiml_add_say(struct buf *b, const struct twiml_voice *v, unsigned times, struct str text)
+{
+    buf_add_str(b, STR("<Say"));
+    add_attribute(b, "language", v->language);
+    add_attribute(b, "voice", v->name);
+    if (times > 1)
+        buf_add_fmt(b, " loop=\"%u\"", times);
+    buf_add_char(b, '>');
+    twiml_add_text(b, text);
+    buf_add_str(b, STR("</Say>"));
+}

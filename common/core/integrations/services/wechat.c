@@ -1,0 +1,347 @@
+#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/service_limits.h"
+#include "common/core/schema/am_global.h"
+#include "common/core/schema/scalar.h"
+
+/* Messages of WeCom (WeChat Work). The first request asks for a token, which is remembered; the
+ * second, or the only one while there is a token, sends. Everything is rendered before the first,
+ * unlike Alertmanager, which asks for a token in vain when a template fails. */
+
+#define TOKEN_MS (2 * MS_PER_H) /* at most; the service says how long */
+#define TOKEN_EXPIRED 42001
+#define TOKEN_INVALID 40014 /* withdrawn before its time */
+#define BUSY (-1)
+#define TOO_OFTEN 45009
+#define TOO_MANY 45033 /* at once */
+
+struct wechat_config {
+    bool send_resolved;
+    const struct http_config *http_config;
+    struct str api_secret, api_secret_file, corp_id, message, api_url, to_user;
+    struct str to_party, to_tag, agent_id, message_type;
+};
+
+#define KEYS_OF struct wechat_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("false"),
+    HTTP_CONFIG,
+    KEY(api_secret, SECRET, "The application's secret.", .global = "wechat_api_secret",
+        .global_with = "api_secret_file", .rendering = CONFIG_AS_TEXT),
+    KEY(api_secret_file, FILE, "The same from a file; wins.", .apart = true,
+        .global = "wechat_api_secret_file", .global_with = "api_secret",
+        .rendering = CONFIG_AS_TEXT),
+    KEY(corp_id, TEMPLATE, "The organisation.", .global = "wechat_api_corp_id"),
+    KEY(message, TEMPLATE, "What is said.", .fallback = TEMPLATE_CALL("wechat.default.message")),
+    KEY(api_url, URL, "The service.", .global = "wechat_api_url"),
+    KEY(to_user, TEMPLATE, "Users.", .fallback = TEMPLATE_CALL("wechat.default.to_user")),
+    KEY(to_party, TEMPLATE, "Departments.", .fallback = TEMPLATE_CALL("wechat.default.to_party")),
+    KEY(to_tag, TEMPLATE, "Tags.", .fallback = TEMPLATE_CALL("wechat.default.to_tag")),
+    KEY(agent_id, TEMPLATE, "The application.",
+        .fallback = TEMPLATE_CALL("wechat.default.agent_id")),
+    KEY(message_type, STR, "text or markdown; text without it."),
+};
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    struct wechat_config *c = config;
+
+    if (c->message_type.n == 0)
+        c->message_type = STR("text");
+    if (!str_eq_c(c->message_type, "text") && !str_eq_c(c->message_type, "markdown"))
+        return err_set(err, -EINVAL,
+                       "weChat message type \"" STR_FMT
+                       "\" does not match valid options ^(text|markdown)$",
+                       STR_ARG(str_sub(c->message_type, 0, 60)));
+    return 0;
+}
+
+static int complete(void *config, const struct am_global *g UNUSED, struct arena *a,
+                    struct err *err)
+{
+    struct wechat_config *c = config;
+
+    if (c->api_url.n == 0)
+        return err_set(err, -EINVAL, "no global Wechat URL set");
+    if (c->api_secret.n == 0 && c->api_secret_file.n == 0)
+        return err_set(err, -EINVAL, "no global Wechat Api Secret set either inline or in a file");
+    if (c->corp_id.n == 0)
+        return err_set(err, -EINVAL, "no global Wechat CorpID set");
+    c->api_url = url_with_slash(a, c->api_url);
+    return 0;
+}
+
+/* ---- requests ---- */
+
+struct wechat_flow {
+    struct str body; /* of the message */
+    bool asking;     /* the request under way asks for a token */
+};
+
+/* The API's URL with a path behind its own and a query; it may have one itself. */
+static struct str url_of(struct arena *a, struct str api, const char *path, struct str query)
+{
+    struct str base = str_sub(api, 0, str_find_char(api, '#')), own;
+
+    own = str_sub(base, str_find_char(base, '?') + 1, base.n);
+    base = str_sub(base, 0, str_find_char(base, '?'));
+    return arena_fmt(a, STR_FMT "%s?" STR_FMT "%s" STR_FMT, STR_ARG(base), path, STR_ARG(own),
+                     own.n > 0 ? "&" : "", STR_ARG(query));
+}
+
+static struct str query_of(struct arena *a, struct buf *b)
+{
+    struct str ret = arena_str(a, buf_str(b));
+
+    buf_clear(b);
+    return ret;
+}
+
+static int ask_for_token(struct message *m, struct engine_send *ret, struct err *err)
+{
+    const struct wechat_config *c = m->call->config;
+    struct wechat_flow *f = m->call->flow;
+    struct str secret = STR_EMPTY, corp;
+    struct buf b = BUF_EMPTY;
+    int r = message_secret(m->call, c->api_secret, c->api_secret_file, &secret, err);
+
+    if (r < 0)
+        return r;
+    secret = message_text(m, secret);
+    corp = message_text(m, c->corp_id);
+    query_add(&b, "corpid", corp);
+    query_add(&b, "corpsecret", secret);
+    *ret = (struct engine_send){
+        .method = "GET",
+        .url = url_of(m->call->arena, c->api_url, "gettoken", query_of(m->call->arena, &b)),
+        .http = c->http_config};
+    f->asking = true;
+    return 0;
+}
+
+static struct engine_send send_message(const struct integration_call *call, struct str token)
+{
+    const struct wechat_config *c = call->config;
+    const struct wechat_flow *f = call->flow;
+    struct buf b = BUF_EMPTY;
+
+    query_add(&b, "access_token", token);
+    return message_post_json(
+        url_of(call->arena, c->api_url, "message/send", query_of(call->arena, &b)), f->body,
+        c->http_config);
+}
+
+static void put_content(struct json_writer *w, const char *key, struct str content)
+{
+    json_key_object(w, key);
+    json_put_str(w, "content", content);
+    json_close_object(w);
+}
+
+/* The default message begins with the group's title, which counts all alerts, be the text of fewer.
+ */
+static struct str render_content(struct message *m, const struct wechat_config *c)
+{
+    static const struct str title = STR_INIT("{{ template \"__subject\" . }}");
+    struct str text = message_text(m, c->message), part;
+
+    if (m->call->notice->truncated_alerts > 0) {
+        part = message_text(m, title);
+        if (part.n > 0 && str_starts(text, part))
+            text = arena_fmt(m->call->arena, STR_FMT STR_FMT, STR_ARG(message_headline(m, title)),
+                             STR_ARG(str_sub(text, part.n, text.n)));
+    }
+    return service_fit(m, "message", text);
+}
+
+static int write_body(struct message *m, struct str *ret, struct err *err)
+{
+    const struct wechat_config *c = m->call->config;
+    bool markdown = str_eq_c(c->message_type, "markdown");
+    struct str user = message_text(m, c->to_user), party = message_text(m, c->to_party);
+    struct str tag = message_text(m, c->to_tag), agent = message_text(m, c->agent_id);
+    struct str content = render_content(m, c);
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
+    struct json_writer w = {.out = &b};
+
+    json_open_object(&w);
+    put_content(&w, "text", markdown ? STR_EMPTY : content);
+    message_put_nonempty(&w, "touser", user);
+    message_put_nonempty(&w, "toparty", party);
+    message_put_nonempty(&w, "totag", tag);
+    message_put_nonempty(&w, "agentid", agent);
+    JSON_PUT(&w, KV("safe", STR("0")), KV("msgtype", c->message_type));
+    put_content(&w, "markdown", markdown ? content : STR_EMPTY);
+    json_close_object(&w);
+    return message_body(&b, m->call->arena, ret, err);
+}
+
+static int wechat_build(struct integration_call *call, struct engine_send *ret, struct err *err)
+{
+    struct wechat_flow *f = ARENA_NEW(call->arena, struct wechat_flow);
+    struct str token = arena_str(call->arena, message_remembered(call));
+    struct message m;
+    int r = 0;
+
+    message_init(&m, call);
+    call->flow = f;
+    if (token.n == 0)
+        r = ask_for_token(&m, ret, err);
+    if (r == 0)
+        r = write_body(&m, &f->body, err);
+    if (r == 0 && message_check(&m, err) < 0)
+        return err_wrap(err, "templating error");
+    if (r == 0 && token.n > 0)
+        *ret = send_message(call, token);
+    return r;
+}
+
+/* ---- answers ---- */
+
+/* An object, or null, which has no members. */
+static int parse_answer(struct str body, bool ignore_trailing, struct json_object **ret,
+                        struct err *err)
+{
+    struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = ignore_trailing};
+    int r = json_parse(body, opt, ret, err);
+
+    if (r == 0 && *ret != NULL && json_object_get_type(*ret) != json_type_object) {
+        json_object_put(*ret);
+        r = err_set(err, -EINVAL, "the answer is no JSON object");
+    }
+    return r;
+}
+
+/* The status does not count, as in Alertmanager. */
+static int read_token(struct str body, struct arena *a, struct str *ret, int64_t *ret_ms,
+                      struct err *err)
+{
+    struct json_object *o = NULL;
+    struct str token = STR_EMPTY;
+    int64_t seconds = 0;
+    int r = parse_answer(body, true, &o, err);
+
+    if (r < 0)
+        return r;
+    if (o != NULL)
+        r = json_get_str(o, "access_token", &token, err);
+    if (o != NULL && json_get_i64(o, "expires_in", &seconds, NULL) < 0)
+        seconds = 0;
+    *ret = arena_str(a, token);
+    *ret_ms = seconds > 0 && seconds < TOKEN_MS / MS_PER_S ? seconds * MS_PER_S : TOKEN_MS;
+    json_object_put(o);
+    return r;
+}
+
+static bool passes(int64_t code)
+{
+    return code == BUSY || code == TOO_OFTEN || code == TOO_MANY;
+}
+
+/* Whether another request for a token may succeed. */
+static bool token_may_come(const struct integration_call *call, const struct engine_delivery *d)
+{
+    int64_t code = 0;
+    const struct message_member member = {"errcode", MESSAGE_NUMBER, &code};
+    struct err err;
+
+    return d->status / 100 == 5 || d->status == 429 ||
+           (message_read_answer(call, d->body, &member, 1, &err) == 0 && passes(code));
+}
+
+static struct judgement token_came(struct integration_call *call, const struct engine_delivery *d,
+                                   struct engine_send *next)
+{
+    const struct wechat_config *c = call->config;
+    struct wechat_flow *f = call->flow;
+    enum verdict without = token_may_come(call, d) ? VERDICT_RETRY : VERDICT_GIVE_UP;
+    struct err err = {0};
+    struct str token;
+    int64_t ms;
+
+    if (read_token(d->body, call->arena, &token, &ms, &err) < 0)
+        return message_refused(call->arena, without, "other", "%s", err.text);
+    if (token.n == 0 && without == VERDICT_RETRY)
+        return message_refused(call->arena, without, "other", "no token: " STR_FMT,
+                               STR_ARG(str_sub(str_trim(d->body), 0, 500)));
+    if (token.n == 0)
+        return message_refused(call->arena, without, "other",
+                               "invalid APISecret for CorpID: " STR_FMT,
+                               STR_ARG(str_sub(c->corp_id, 0, 200)));
+    message_remember(call, token, ms);
+    f->asking = false;
+    *next = send_message(call, token);
+    return (struct judgement){.verdict = VERDICT_NEXT};
+}
+
+static int read_result(struct str body, struct arena *a, int64_t *ret_code, struct str *ret_text,
+                       struct err *err)
+{
+    struct json_object *o = NULL;
+    int r = parse_answer(body, false, &o, err);
+
+    if (r < 0 || o == NULL)
+        return r;
+    r = json_get_i64(o, "errcode", ret_code, err);
+    if (r == 0)
+        r = json_get_str(o, "errmsg", ret_text, err);
+    *ret_text = arena_str(a, *ret_text);
+    json_object_put(o);
+    return r;
+}
+
+/* Of several recipients those who are unknown are named in a success. */
+static struct str not_told(const struct integration_call *call, const struct engine_delivery *d)
+{
+    static const char *const keys[] = {"invaliduser", "invalidparty", "invalidtag",
+                                       "unlicenseduser"};
+    struct str ret = STR_EMPTY;
+    struct err err;
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        struct str who = STR_EMPTY;
+        const struct message_member member = {keys[i], MESSAGE_TEXT, &who};
+
+        if (message_read_answer(call, d->body, &member, 1, &err) == 0 && who.n > 0)
+            ret = arena_fmt(call->arena, STR_FMT "%s%s " STR_FMT, STR_ARG(ret),
+                            ret.n > 0 ? ", " : "", keys[i], STR_ARG(who));
+    }
+    return ret;
+}
+
+static struct judgement wechat_judge(struct integration_call *call, const struct engine_delivery *d,
+                                     struct engine_send *next)
+{
+    const struct wechat_flow *f = call->flow;
+    struct str text = STR_EMPTY;
+    struct err err = {0};
+    int64_t code = 0;
+
+    if (f->asking)
+        return token_came(call, d, next);
+    if (d->status != 200) {
+        struct judgement j = message_refused(call->arena, VERDICT_RETRY, message_reason(d->status),
+                                             "unexpected status code %d", d->status);
+
+        j.delay_ms = max_i64(d->retry_after_ms, 0);
+        return j;
+    }
+    if (read_result(d->body, call->arena, &code, &text, &err) < 0)
+        return message_refused(call->arena, VERDICT_RETRY, "other", "%s", err.text);
+    if (code == 0)
+        return (struct judgement){.verdict = VERDICT_SENT, .partly = not_told(call, d)};
+    text = text.n > 0 ? text : arena_fmt(call->arena, "errcode %lld", (long long)code);
+    if (code != TOKEN_EXPIRED && code != TOKEN_INVALID)
+        return message_refused(call->arena, passes(code) ? VERDICT_RETRY : VERDICT_GIVE_UP, "other",
+                               STR_FMT, STR_ARG(str_sub(text, 0, 900)));
+    message_remember(call, STR_EMPTY, 0);
+    return message_refused(call->arena, VERDICT_RETRY, "other", STR_FMT,
+                           STR_ARG(str_sub(text, 0, 900)));
+}
+
+const struct integration integration_wechat = {
+    .name = "wechat",
+    .section = {"wechat_configs", KEYS(fields), .check = check},
+    .complete = complete,
+    .build = wechat_build,
+    .judge = wechat_judge,
+};

@@ -1,0 +1,96 @@
+#include "common/core/model/ack_link_key.h"
+
+#include "common/base/ascii.h"
+#include "common/base/hash.h"
+#include "common/base/signature.h"
+
+#define HOURS_BYTES 4
+#define ID_N 24 /* hexadecimal digits */
+
+_Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC is the seed");
+
+/* Of a name and a purpose of its own, so that it is no other key that the secret makes. */
+static void seed_of(struct str secret, uint8_t ret[SIGN_SEED_BYTES])
+{
+    hmac_sha256(secret, STR("act links"), ret);
+}
+
+static struct str signed_text(struct arena *a, struct str incident, struct str user, uint32_t hours)
+{
+    return arena_fmt(a, "tocsin act link\n" STR_FMT "\n" STR_FMT "\n%u", STR_ARG(incident),
+                     STR_ARG(user), hours);
+}
+
+struct str act_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
+                        struct now now)
+{
+    int64_t ends = (now.wall_ms + ACT_LINK_LASTS_MS) / MS_PER_H + 1;
+    uint8_t seed[SIGN_SEED_BYTES], signature[SIGN_BYTES];
+    struct buf bytes CLEARED = BUF_EMPTY;
+    struct buf b = BUF_EMPTY;
+
+    if (secret.n == 0 || user.n == 0 || user.n > ACT_LINK_NAME_MAX || ends <= 0 ||
+        ends > UINT32_MAX)
+        return STR_EMPTY;
+    seed_of(secret, seed);
+    if (!sign_text(seed, signed_text(a, incident, user, (uint32_t)ends), signature))
+        return STR_EMPTY;
+    for (int shift = 24; shift >= 0; shift -= 8)
+        buf_add_char(&bytes, (char)(ends >> shift));
+    buf_add_str(&bytes, user);
+    buf_add(&bytes, signature, sizeof(signature));
+    base62_add(&b, buf_str(&bytes)); /* short, for text messages, and without a _ for Markdown */
+    return buf_take(&b, a);
+}
+
+static uint32_t read_hours(struct str bytes)
+{
+    uint32_t hours = 0;
+
+    for (size_t i = 0; i < HOURS_BYTES; i++)
+        hours = hours << 8 | (uint8_t)bytes.p[i];
+    return hours;
+}
+
+enum act_link act_link_check(struct arena *a, struct str secret, struct str incident,
+                             struct str key, struct now now, struct str *ret_user)
+{
+    uint8_t seed[SIGN_SEED_BYTES];
+    struct str bytes, user, signature;
+    uint32_t hours;
+
+    if (secret.n == 0 || key.n > 2 * (HOURS_BYTES + ACT_LINK_NAME_MAX + SIGN_BYTES) ||
+        base62_read(key, a, &bytes, NULL) < 0 || bytes.n <= HOURS_BYTES + SIGN_BYTES)
+        return ACT_LINK_WRONG;
+    hours = read_hours(bytes);
+    user = str_sub(bytes, HOURS_BYTES, bytes.n - SIGN_BYTES);
+    signature = str_sub(bytes, bytes.n - SIGN_BYTES, bytes.n);
+    seed_of(secret, seed);
+    if (!sign_holds(seed, signed_text(a, incident, user, hours), signature))
+        return ACT_LINK_WRONG;
+    *ret_user = user;
+    return now.wall_ms < hours * MS_PER_H ? ACT_LINK_HOLDS : ACT_LINK_OVER;
+}
+
+bool act_link_path(struct str path, struct str folder)
+{
+    static const char *const acts[] = {"", "/ack", "/note", "/escalate"};
+    struct str rest = str_sub(path, folder.n, path.n);
+
+    if (!str_starts(path, folder) || rest.n < ID_N)
+        return false;
+    for (size_t i = 0; i < ID_N; i++) {
+        if (hex_digit(rest.p[i]) < 0)
+            return false;
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(acts); i++) {
+        if (str_eq_c(str_sub(rest, ID_N, rest.n), acts[i]))
+            return true;
+    }
+    return false;
+}
+
+struct str act_link_comment(struct arena *a, struct str comment)
+{
+    return comment.n > 0 ? arena_fmt(a, STR_FMT " (by link)", STR_ARG(comment)) : STR("by link");
+}

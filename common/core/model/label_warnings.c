@@ -1,0 +1,40 @@
+#include "common/core/model/label_warnings.h"
+
+#include "common/base/text/confusables.h"
+
+#define BETWEEN " \t\r\n,;|" /* several names */
+#define AROUND "\"'`[]()"    /* quotes and brackets that have come along */
+#define NEVER "{}=~!$*<>\\"  /* templates, matchers, wildcards */
+
+static bool has_one_of(struct str s, const char *chars)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] != '\0' && strchr(chars, s.p[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+bool label_name_is_odd(struct str name)
+{
+    return has_one_of(name, BETWEEN AROUND NEVER) || odd_char_name(name) != NULL;
+}
+
+bool label_name_add_meant(struct buf *b, struct str name)
+{
+    bool any = false;
+
+    if (has_one_of(name, NEVER) || odd_char_name(name) != NULL)
+        return false;
+    for (size_t i = 0, end; i < name.n; i = end + 1) {
+        for (end = i; end < name.n && strchr(BETWEEN AROUND, name.p[end]) == NULL;)
+            end++;
+        if (end == i)
+            continue;
+        if (any)
+            buf_add_str(b, STR(", "));
+        buf_add_str(b, str_sub(name, i, end));
+        any = true;
+    }
+    return any;
+}

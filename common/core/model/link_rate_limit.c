@@ -1,0 +1,59 @@
+#include "common/core/model/link_rate_limit.h"
+
+#include "common/base/hash.h"
+
+static uint64_t hash_of(struct str s)
+{
+    return xxh64(s.p, s.n, 0);
+}
+
+static size_t find(const struct link_tries *t, uint64_t hash)
+{
+    size_t i = 0;
+
+    while (i < LINK_ADDRESSES_MAX && i < t->addresses_n && t->v[i].hash != hash)
+        i++;
+    return i;
+}
+
+static bool is_good(const struct link_tries *t, uint64_t hash)
+{
+    for (size_t i = 0; i < LINK_GOOD_MAX && i < t->good_n; i++) {
+        if (t->good[i] == hash)
+            return true;
+    }
+    return false;
+}
+
+int64_t link_tries_wait_ms(const struct link_tries *t, struct str from, struct str key,
+                           struct now now)
+{
+    size_t i = find(t, hash_of(from));
+
+    if (i == LINK_ADDRESSES_MAX || i == t->addresses_n || t->v[i].n < LINK_TRIES_MAX ||
+        is_good(t, hash_of(key)))
+        return 0;
+    return max_i64(0, t->v[i].since_mono_ms + MS_PER_MIN - now.mono_ms);
+}
+
+void link_tries_note(struct link_tries *t, struct str from, struct str key, bool holds,
+                     struct now now)
+{
+    uint64_t hash = holds ? hash_of(key) : hash_of(from);
+    size_t i = find(t, hash);
+
+    if (holds) {
+        if (!is_good(t, hash))
+            t->good[t->good_n++ % LINK_GOOD_MAX] = hash;
+        return;
+    }
+    if (i == LINK_ADDRESSES_MAX || i == t->addresses_n) {
+        i = t->addresses_n++ % LINK_ADDRESSES_MAX;
+        t->v[i] = (struct link_address){.hash = hash, .since_mono_ms = now.mono_ms};
+    }
+    if (now.mono_ms - t->v[i].since_mono_ms >= MS_PER_MIN) {
+        t->v[i].since_mono_ms = now.mono_ms;
+        t->v[i].n = 0;
+    }
+    t->v[i].n++;
+}

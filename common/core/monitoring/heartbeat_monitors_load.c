@@ -1,0 +1,146 @@
+#include "common/core/monitoring/heartbeat_monitors_load.h"
+
+#include "common/base/ascii.h"
+#include "common/core/schema/matchers_load.h"
+
+#define TITLE_MAX 200
+
+/* Prometheus repeats an alert after one or two minutes; one repetition may be lost. */
+#define EVERY_MS_SAFE (3 * MS_PER_MIN)
+
+#define NAME_KEY \
+    KEY(name, STR, "Unique: 1 to 63 of a-z, A-Z, 0-9, '.', '_' and '-'.", .required = true)
+#define EVERY_KEY(doc_, ...) \
+    KEY_AT(every, every_ms, DURATION, doc_, .min = MS_PER_S, .max = 400 * MS_PER_DAY, __VA_ARGS__)
+#define ALERT_KEYS \
+    KEY(severity, STR, "Of that alert.", .fallback = "critical"), \
+        KEY(labels, MAP, "More labels of that alert, such as the team's.")
+
+#define KEYS_OF struct monitor_rule
+static const struct config_field fields[] = {
+    NAME_KEY,
+    KEY(matchers, MATCHERS, "Which alerts are its sign of life: all must hold.", .required = true),
+    EVERY_KEY("When none of them has come for so long, " MONITOR_ALERTNAME " fires.",
+              .fallback = "10m"),
+    ALERT_KEYS,
+};
+const struct config_section monitor_section = {"heartbeat", KEYS(fields)};
+
+static const struct config_field job_fields[] = {
+    NAME_KEY,
+    EVERY_KEY("When the job has not posted for so long, " MONITOR_ALERTNAME
+              " fires: its interval, and the time that it may take.",
+              .required = true),
+    ALERT_KEYS,
+};
+const struct config_section monitor_job_section = {"heartbeat", KEYS(job_fields)};
+
+static bool name_valid(struct str name)
+{
+    bool good = name.n > 0 && name.n <= MONITOR_NAME_MAX && ascii_is_alnum(name.p[0]);
+
+    for (size_t i = 0; i < name.n && good; i++)
+        good = ascii_is_alnum(name.p[i]) || strchr("._-", name.p[i]) != NULL;
+    return good;
+}
+
+static void check_labels(struct config_loader *l, int line, struct labels labels)
+{
+    static const char *const own[] = {"alertname", "name", "severity", "site"};
+
+    LABELS_EACH (&labels, it) {
+        if (!config_label_name_valid(l, it->name))
+            config_mistake(l, line, "invalid label name \"" STR_FMT "\"",
+                           STR_ARG(str_sub(it->name, 0, 100)));
+        for (size_t i = 0; i < ARRAY_SIZE(own); i++) {
+            if (str_eq_c(it->name, own[i]))
+                config_mistake(l, line,
+                               "labels of a heartbeat must not have %s: " MONITOR_ALERTNAME
+                               " has one of its own",
+                               own[i]);
+        }
+    }
+}
+
+static void check_rule(struct config_loader *l, int line, const struct monitor_rules *all, size_t i)
+{
+    const struct monitor_rule *r = &all->v[i];
+
+    if (r->name.n > 0 && !name_valid(r->name))
+        config_mistake(l, line,
+                       "heartbeat \"" STR_FMT "\" must be 1 to 63 of a-z, A-Z, 0-9, '.', '_' and "
+                       "'-', and begin with a letter or digit",
+                       STR_ARG(str_sub(r->name, 0, 70)));
+    for (size_t k = 0; k < i && r->name.n > 0; k++) {
+        if (str_eq(all->v[k].name, r->name))
+            config_mistake(l, line, "heartbeat \"" STR_FMT "\" is not unique", STR_ARG(r->name));
+    }
+    check_labels(l, line, r->labels);
+    if (r->name.n > 0 && r->matchers.n > 0 && r->every_ms < EVERY_MS_SAFE)
+        config_warn(l, line,
+                    "heartbeat \"" STR_FMT "\": Prometheus repeats an alert after one or two "
+                    "minutes, so every below 3m raises false alarms",
+                    STR_ARG(r->name));
+}
+
+static void parse(struct config_loader *l, const struct yaml_node *n,
+                  const struct config_section *section, struct monitor_rules *rules)
+{
+    if (!config_is_list(l, n, "heartbeats"))
+        return;
+    if (n->n > MONITORS_MAX) {
+        config_mistake(l, n->line, "heartbeats: more than %d", MONITORS_MAX);
+        return;
+    }
+    rules->v = ARENA_ARRAY(l->arena, struct monitor_rule, n->n);
+    for (size_t i = 0; i < n->n; i++) {
+        size_t before = l->mistakes->n;
+
+        config_load(l, n->items[i], section, &rules->v[i]);
+        rules->n = i + 1;
+        if (section == &monitor_section && rules->v[i].matchers.n == 0 && l->mistakes->n == before)
+            config_mistake(l, n->items[i]->line,
+                           "matchers of a heartbeat must not be empty: any alert would do");
+        check_rule(l, n->items[i]->line, rules, i);
+    }
+}
+
+void monitor_rules_parse(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    parse(l, n, &monitor_section, ret);
+}
+
+void monitor_jobs_parse(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    parse(l, n, &monitor_job_section, ret);
+}
+
+void monitor_rules_clear(struct monitor_rules *r)
+{
+    for (size_t i = 0; i < r->n; i++)
+        matchers_clear(&r->v[i].matchers);
+}
+
+static bool has_word(struct str title, struct str word)
+{
+    struct str rest = title, part;
+
+    while (str_split(&rest, ' ', &part)) {
+        if (str_ends(part, STR(",")))
+            part.n--;
+        if (str_eq(part, word))
+            return true;
+    }
+    return false;
+}
+
+struct str monitor_title(struct str title, struct str alertname, struct str name, struct arena *a)
+{
+    if (!str_eq_c(alertname, MONITOR_ALERTNAME) || name.n == 0)
+        return title.n > 0 ? title : alertname;
+    if (title.n == 0)
+        return arena_fmt(a, MONITOR_ALERTNAME " " STR_FMT, STR_ARG(name));
+    if (title.n + name.n > TITLE_MAX || has_word(title, name))
+        return title;
+    return arena_fmt(a, STR_FMT ", " STR_FMT, STR_ARG(title), STR_ARG(name));
+}

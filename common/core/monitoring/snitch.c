@@ -1,0 +1,95 @@
+#include "common/core/monitoring/snitch.h"
+
+#include "common/core/metrics/metrics.h"
+
+#define ATTEMPT_MS (10 * MS_PER_S)
+#define AGAIN 4 /* after a failure: the interval's part until the next one */
+
+#define KEYS_OF struct snitch_config
+static const struct config_field fields[] = {
+    KEY(url, SECRET_URL,
+        "Fetched (GET) as long as this node is well: a check of healthchecks.io, Dead Man's Snitch "
+        "or the like. By `global.http_config`.",
+        .required = true),
+    KEY_AT(every, every_ms, DURATION,
+           "Between two of them; the service should wait for three at least.", .fallback = "1m",
+           .min = MS_PER_S, .max = MS_PER_DAY),
+};
+const struct config_section snitch_section = {"snitch", KEYS(fields)};
+
+static void set_why(struct snitch *s, const char *why, struct out *out)
+{
+    if (why == s->why)
+        return;
+    s->why = why;
+    if (why != NULL)
+        OUT_LOG(out, LOG_WARN, "snitch", "this node is not well: the snitch is not told otherwise",
+                KV("reason", why));
+    else
+        OUT_LOG(out, LOG_INFO, "snitch", "this node is well again, and says so to the snitch");
+}
+
+int64_t snitch_next_ms(const struct snitch *s, const struct snitch_config *c)
+{
+    if (c->url.n == 0 || s->send_id != 0)
+        return TIME_NEVER;
+    if (s->last_mono_ms == 0)
+        return 0;
+    return s->again_mono_ms > 0 ? s->again_mono_ms : s->last_mono_ms + c->every_ms;
+}
+
+int64_t snitch_run(struct snitch *s, const struct snitch_config *c, const struct http_config *http,
+                   const char *why, struct now now, struct out *out)
+{
+    s->last_mono_ms = now.mono_ms;
+    s->again_mono_ms = 0;
+    set_why(s, why, out);
+    if (why != NULL) {
+        s->withheld++;
+        return now.mono_ms + c->every_ms;
+    }
+    s->send_id =
+        out_send(out, &(struct engine_send){.way = SEND_RECEIVER,
+                                            .queue = STR("snitch"),
+                                            .method = "GET",
+                                            .url = c->url,
+                                            .http = http,
+                                            .timeout_ms = min_i64(c->every_ms, ATTEMPT_MS)});
+    return TIME_NEVER;
+}
+
+bool snitch_delivered(struct snitch *s, const struct snitch_config *c,
+                      const struct engine_delivery *d, struct now now, struct out *out)
+{
+    bool accepted = d->outcome == SEND_ANSWERED && d->status / 100 == 2;
+
+    if (s->send_id == 0 || d->send_id != s->send_id)
+        return false;
+    s->send_id = 0;
+    *(accepted ? &s->accepted : &s->failed) += 1;
+    if (!accepted)
+        s->again_mono_ms = now.mono_ms + c->every_ms / AGAIN;
+    if (accepted == s->failing) {
+        s->failing = !accepted;
+        if (accepted)
+            OUT_LOG(out, LOG_INFO, "snitch", "the snitch is reached again");
+        else
+            OUT_LOG(out, LOG_WARN, "snitch",
+                    "the snitch is not reached: it will take this node for dead",
+                    KV("status", d->status), KV("err", d->error));
+    }
+    return true;
+}
+
+void snitch_metrics(const struct snitch *s, const struct snitch_config *c, struct metrics *m)
+{
+    const char *name = "tocsin_snitch_total";
+
+    if (c->url.n == 0)
+        return;
+    metrics_family(m, name, "counter",
+                   "Times that it was due to tell the snitch that this node is well.");
+    metrics_u64(m, name, &(struct metric_label){"result", STR("accepted")}, 1, s->accepted);
+    metrics_u64(m, name, &(struct metric_label){"result", STR("failed")}, 1, s->failed);
+    metrics_u64(m, name, &(struct metric_label){"result", STR("withheld")}, 1, s->withheld);
+}

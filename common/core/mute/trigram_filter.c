@@ -1,0 +1,78 @@
+#include "common/core/mute/trigram_filter.h"
+
+#include "common/core/model/regex_prefixes.h"
+
+#include <stdlib.h>
+
+#define NOT_ASCII 0x808080
+#define LOWER_CASE 0x202020
+
+static void set_bit(struct triples *t, uint8_t bit)
+{
+    t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
+}
+
+/* ascii_only: the other case of other letters has other bytes. */
+static void add(struct triples *t, struct str s, bool ascii_only)
+{
+    const unsigned char *p = (const unsigned char *)s.p;
+
+    for (size_t i = 0; i + 2 < s.n; i++) {
+        uint32_t bytes = (uint32_t)(p[i] << 16 | p[i + 1] << 8 | p[i + 2]);
+        uint32_t hash = (bytes | LOWER_CASE) * 2654435761U;
+
+        if (ascii_only && (bytes & NOT_ASCII) != 0)
+            continue;
+        set_bit(t, (uint8_t)(hash >> 24));
+        set_bit(t, (uint8_t)(hash >> 16));
+    }
+}
+
+struct triples triples_of(struct str text)
+{
+    struct triples t = {{0}};
+
+    /* The long s and the Kelvin sign are cases of s and k. */
+    if (str_contains(text, STR("\u017f")) || str_contains(text, STR("\u212a")))
+        return (struct triples){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
+    add(&t, text, false);
+    return t;
+}
+
+struct triples_needed triples_needed_by(struct str pattern, struct arena *scratch)
+{
+    struct str ways[LITERAL_WAYS_MAX], runs[LITERALS_MAX];
+    bool any_case;
+    struct triples_needed t = {.n = literals_ways(pattern, scratch, ways, &any_case)};
+
+    t.v = t.n > 0 ? xcalloc(t.n, sizeof(*t.v)) : NULL;
+    for (size_t i = 0; i < t.n; i++) {
+        size_t n = literals_needed(ways[i], scratch, runs);
+
+        for (size_t k = 0; k < n; k++)
+            add(&t.v[i], runs[k], any_case);
+    }
+    return t;
+}
+
+void triples_needed_clear(struct triples_needed *t)
+{
+    free(t->v);
+    *t = (struct triples_needed){.v = NULL};
+}
+
+int triples_needed_least(const struct triples_needed *t)
+{
+    int least = 0;
+
+    for (size_t i = 0; i < t->n; i++) {
+        int n = 0;
+
+        for (size_t k = 0; k < ARRAY_SIZE(t->v[i].bits); k++) {
+            for (uint64_t bits = t->v[i].bits[k]; bits != 0; bits &= bits - 1)
+                n++;
+        }
+        least = i == 0 || n < least ? n : least;
+    }
+    return least;
+}

@@ -1,0 +1,253 @@
+#include "common/core/notify/mail_retry.h"
+
+#include "common/base/heap.h"
+#include "common/base/map.h"
+#include "common/core/integrations/services/email_response.h"
+#include "common/core/metrics/metrics.h"
+#include "common/core/schema/http_config.h"
+
+#include <stdlib.h>
+
+#define FIRST_MS (5 * MS_PER_S) /* then three times as long each time … */
+#define LONGEST_MS (20 * MS_PER_MIN)
+#define WHOLE_MS (60 * MS_PER_MIN) /* … until it is of no use any more */
+#define BYTES_MAX MIB(64)          /* of all mails */
+
+struct late {
+    struct heap_node next; /* while it waits */
+    UT_hash_handle hh;     /* by about */
+    UT_hash_handle sent;   /* by send.id, while it is under way */
+    struct arena *arena;
+    struct engine_send send; /* its id: 0 while it waits */
+    struct str about;
+    int64_t since_mono_ms, delay_ms;
+};
+
+struct mail_again {
+    const char *component;
+    struct late *all;
+    struct late *under_way;
+    struct heap waiting;
+    size_t bytes;
+    uint64_t not_taken;
+};
+
+struct mail_again *mail_again_new(const char *component)
+{
+    struct mail_again *m = xcalloc(1, sizeof(*m));
+
+    m->component = component;
+    heap_init(&m->waiting);
+    return m;
+}
+
+static void not_under_way(struct mail_again *m, struct late *l)
+{
+    if (l->send.id != 0)
+        HASH_DELETE(sent, m->under_way, l);
+    l->send.id = 0;
+}
+
+static void late_free(struct mail_again *m, struct late *l)
+{
+    not_under_way(m, l);
+    HASH_DELETE(hh, m->all, l);
+    heap_remove(&m->waiting, &l->next);
+    m->bytes -= l->send.body.n;
+    arena_free(l->arena);
+    free(l);
+}
+
+void mail_again_free(struct mail_again *m)
+{
+    if (m == NULL)
+        return;
+    while (m->all != NULL)
+        late_free(m, m->all);
+    heap_clear(&m->waiting);
+    free(m);
+}
+
+/* ---- keeping ---- */
+
+static const struct tls_config *copy_tls(const struct tls_config *from, struct arena *a)
+{
+    struct tls_config *ret = ARENA_NEW(a, struct tls_config);
+    struct str *const texts[] = {&ret->ca,          &ret->cert,        &ret->key,
+                                 &ret->ca_file,     &ret->cert_file,   &ret->key_file,
+                                 &ret->ca_ref,      &ret->cert_ref,    &ret->key_ref,
+                                 &ret->server_name, &ret->min_version, &ret->max_version};
+
+    *ret = *from;
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        *texts[i] = arena_str(a, *texts[i]);
+    return ret;
+}
+
+/* Lends nothing: a mail that is kept outlives its configuration, and one that leaves may be dropped
+ * in the same step. */
+static struct engine_send copy_send(const struct engine_send *s, struct str entry_name,
+                                    struct arena *a)
+{
+    struct engine_send ret = integration_copy_send(s, a);
+    struct engine_mail *mail = ARENA_NEW(a, struct engine_mail);
+
+    *mail = *ret.mail;
+    mail->step_ms = MAIL_STEP_MAX_MS; /* nobody else waits for it */
+    if (mail->tls != NULL)
+        mail->tls = copy_tls(mail->tls, a);
+    ret.mail = mail;
+    ret.queue = arena_str(a, entry_name);
+    return ret;
+}
+
+static void keep(struct mail_again *m, struct str about, struct str entry_name,
+                 const struct engine_send *rest, struct now now)
+{
+    struct late *l = xcalloc(1, sizeof(*l));
+
+    l->arena = arena_new(0);
+    l->send = copy_send(rest, entry_name, l->arena);
+    l->send.way = SEND_RECEIVER;
+    l->about = arena_str(l->arena, about);
+    l->since_mono_ms = now.mono_ms;
+    l->delay_ms = FIRST_MS;
+    m->bytes += l->send.body.n;
+    HASH_ADD_KEYPTR(hh, m->all, l->about.p, l->about.n, l);
+    heap_set(&m->waiting, &l->next, now.mono_ms + l->delay_ms);
+}
+
+static void say_refused(struct mail_again *m, struct str entry_name, struct str who,
+                        struct out *out)
+{
+    m->not_taken++;
+    OUT_LOG(out, LOG_WARN, m->component, "some recipients were refused",
+            KV("integration", entry_name), KV("err", who));
+}
+
+static struct str names(const struct engine_mail *mail, struct arena *a)
+{
+    struct str ret = STR_EMPTY;
+
+    for (size_t i = 0; i < mail->to_n && ret.n < 500; i++)
+        ret = arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(ret), i > 0 ? ", " : "",
+                        STR_ARG(mail->to[i]));
+    return ret;
+}
+
+void mail_again_sent(struct mail_again *m, struct str about, struct str entry_name,
+                     const struct judgement *j, const struct engine_send *rest, struct now now,
+                     struct out *out)
+{
+    mail_again_drop(m, about, out);
+    if (j->partly.n > 0)
+        say_refused(m, entry_name, j->partly, out);
+    if (rest->mail == NULL)
+        return;
+    if (m->bytes + rest->body.n > BYTES_MAX) {
+        say_refused(m, entry_name, names(rest->mail, out_arena(out)), out);
+        return;
+    }
+    OUT_LOG(out, LOG_INFO, m->component, "mail was put off for some recipients",
+            KV("integration", entry_name), KV("recipients", names(rest->mail, out_arena(out))));
+    keep(m, about, entry_name, rest, now);
+}
+
+static void drop(struct mail_again *m, struct late *l, struct out *out)
+{
+    if (l->send.id != 0)
+        out_send(out, &(struct engine_send){.id = l->send.id, .cancel = true});
+    late_free(m, l);
+}
+
+void mail_again_drop(struct mail_again *m, struct str about, struct out *out)
+{
+    struct late *l;
+
+    HASH_FIND(hh, m->all, about.p, about.n, l);
+    if (l != NULL)
+        drop(m, l, out);
+}
+
+struct str mail_again_drop_one(struct mail_again *m, struct str about_start, struct out *out)
+{
+    struct late *l = m->all;
+    struct str entry_name;
+
+    while (l != NULL && !str_starts(l->about, about_start))
+        l = l->hh.next;
+    if (l == NULL)
+        return STR_EMPTY;
+    entry_name = arena_str(out_arena(out), l->send.queue);
+    drop(m, l, out);
+    return entry_name;
+}
+
+/* ---- sending ---- */
+
+void mail_again_tick(struct mail_again *m, struct now now, struct out *out)
+{
+    struct heap_node *first;
+
+    while ((first = heap_first(&m->waiting)) != NULL && first->at_ms <= now.mono_ms) {
+        struct late *l = CONTAINER_OF(first, struct late, next);
+        struct engine_send s = copy_send(&l->send, l->send.queue, out_arena(out));
+
+        heap_remove(&m->waiting, first);
+        l->send.id = out_send(out, &s);
+        HASH_ADD(sent, m->under_way, send.id, sizeof(l->send.id), l);
+    }
+}
+
+int64_t mail_again_next_ms(const struct mail_again *m)
+{
+    return heap_next_ms(&m->waiting);
+}
+
+/* Whom it is still to be sent to; NULL: nobody. */
+static const struct engine_mail *left(struct mail_again *m, struct late *l,
+                                      const struct engine_delivery *d, struct out *out)
+{
+    struct email_answer answer;
+    struct str refused;
+
+    if (d->outcome != SEND_ANSWERED)
+        return l->send.mail;
+    answer = email_answer_read(d, l->send.mail->to_n, l->arena);
+    refused = email_refused(l->send.mail, &answer, out_arena(out));
+    if (refused.n > 0)
+        say_refused(m, l->send.queue, refused, out);
+    if (d->status / 100 != 2 && answer.refused_n < l->send.mail->to_n)
+        return l->send.mail;
+    return email_put_off(l->send.mail, &answer, l->arena);
+}
+
+bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
+                          struct out *out)
+{
+    struct late *l;
+
+    HASH_FIND(sent, m->under_way, &d->send_id, sizeof(d->send_id), l);
+    if (l == NULL)
+        return false;
+    not_under_way(m, l);
+    l->send.mail = left(m, l, d, out);
+    l->delay_ms = min_i64(3 * l->delay_ms, LONGEST_MS);
+    if (l->send.mail != NULL && now.mono_ms + l->delay_ms <= l->since_mono_ms + WHOLE_MS) {
+        heap_set(&m->waiting, &l->next, now.mono_ms + l->delay_ms);
+        return true;
+    }
+    if (l->send.mail != NULL)
+        say_refused(m, l->send.queue, names(l->send.mail, out_arena(out)), out);
+    late_free(m, l);
+    return true;
+}
+
+void mail_again_metrics(const struct mail_again *m, struct metrics *to)
+{
+    metrics_gauge(to, "tocsin_mails_put_off",
+                  "Mails that are sent again to those recipients who were refused for now.",
+                  (int64_t)HASH_COUNT(m->all));
+    metrics_counter(to, "tocsin_notifications_partly_refused_total",
+                    "Messages that were taken, but not for all of their recipients.", m->not_taken);
+}

@@ -1,0 +1,121 @@
+#include "common/core/notify/pending_resolved.h"
+
+#include "common/base/json/json.h"
+#include "common/base/map.h"
+#include "common/base/vec.h"
+
+#include <string.h>
+
+struct owed_entry {
+    UT_hash_handle hh;
+    struct {
+        uint64_t *v;
+        size_t n, cap;
+    } alerts;
+    size_t key_n;
+    char key[];
+};
+
+struct owed_ends {
+    struct owed_entry *by_key;
+    uint32_t row_kind;
+};
+
+struct owed_ends *owed_ends_new(uint32_t row_kind)
+{
+    struct owed_ends *o = xcalloc(1, sizeof(*o));
+
+    o->row_kind = row_kind;
+    return o;
+}
+
+static void drop(struct owed_ends *o, struct owed_entry *e)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks e before it is freed */
+    HASH_DELETE(hh, o->by_key, e);
+    VEC_CLEAR(&e->alerts);
+    free(e);
+}
+
+void owed_ends_free(struct owed_ends *o)
+{
+    struct owed_entry *e, *next;
+
+    if (o == NULL)
+        return;
+    HASH_ITER (hh, o->by_key, e, next)
+        drop(o, e);
+    free(o);
+}
+
+/* The entry's own key, and the alert's hash. */
+static void add_row_key(struct buf *b, const struct owed_entry *e, uint64_t alert_hash)
+{
+    char entry[2 * SHA256_BYTES + 1];
+
+    sha256_hex(e->key, e->key_n, entry);
+    buf_add_fmt(b, "%s/%016llx", entry, (unsigned long long)alert_hash);
+}
+
+static void put_rows(const struct owed_ends *o, const struct owed_entry *e, size_t from,
+                     struct out *out)
+{
+    for (size_t i = from; i < e->alerts.n; i++) {
+        struct buf key CLEARED = BUF_EMPTY, value;
+        struct json_writer w;
+
+        add_row_key(&key, e, e->alerts.v[i]);
+        json_begin(&w, &value);
+        json_put_str(&w, "key", (struct str){.p = e->key, .n = e->key_n});
+        json_key_array(&w, "owed");
+        json_add_hex(&w, e->alerts.v[i]);
+        json_close_array(&w);
+        out_put(out, o->row_kind, buf_str(&key), json_end(&w));
+        buf_clear(&value);
+    }
+}
+
+void owed_ends_restore(struct owed_ends *o, struct str key, uint64_t alert_hash)
+{
+    struct owed_entry *e;
+
+    HASH_FIND(hh, o->by_key, key.p, key.n, e);
+    if (e == NULL) {
+        e = xcalloc(1, sizeof(*e) + key.n + 1);
+        e->key_n = key.n;
+        memcpy(e->key, key.p, key.n);
+        HASH_ADD_KEYPTR(hh, o->by_key, e->key, e->key_n, e);
+    }
+    *VEC_PUSH(&e->alerts) = alert_hash;
+}
+
+void owed_ends_add(struct owed_ends *o, struct str key, uint64_t alert_hash, struct out *out)
+{
+    struct owed_entry *e;
+
+    owed_ends_restore(o, key, alert_hash);
+    HASH_FIND(hh, o->by_key, key.p, key.n, e);
+    put_rows(o, e, e->alerts.n - 1, out);
+}
+
+void owed_ends_over(struct owed_ends *o, struct str key, struct out *out)
+{
+    struct owed_entry *e;
+
+    HASH_FIND(hh, o->by_key, key.p, key.n, e);
+    if (e == NULL)
+        return;
+    for (size_t i = 0; i < e->alerts.n; i++) {
+        struct buf row CLEARED = BUF_EMPTY;
+
+        add_row_key(&row, e, e->alerts.v[i]);
+        out_delete(out, o->row_kind, buf_str(&row));
+    }
+    drop(o, e);
+}
+
+void owed_ends_put_again(struct owed_ends *o, struct out *out)
+{
+    for (struct owed_entry *e = o->by_key; e != NULL; e = e->hh.next)
+        put_rows(o, e, 0, out);
+}

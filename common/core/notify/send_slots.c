@@ -1,0 +1,227 @@
+#include "common/core/notify/send_slots.h"
+
+#include <assert.h>
+
+void slots_init(struct slots *p)
+{
+    *p = (struct slots){0};
+    TAILQ_INIT(&p->ready);
+    heap_init(&p->patience);
+    heap_init(&p->probes);
+}
+
+/* ---- entries ---- */
+
+static struct slot *first_awaiting(const struct entry *e)
+{
+    struct slot *x = NULL;
+
+    for (size_t i = 0; i < SLOT_RANKS && x == NULL; i++)
+        x = TAILQ_FIRST(&e->queues[i]);
+    return x;
+}
+
+static void entry_free(struct slots *p, struct entry *e)
+{
+    assert(e->taken == 0 && first_awaiting(e) == NULL);
+    heap_remove(&p->probes, &e->probe);
+    HASH_DEL(p->entries, e);
+    free(e->m.text);
+    free(e);
+}
+
+struct entry *slots_entry(struct slots *p, struct str name)
+{
+    struct entry *e;
+
+    HASH_FIND(hh, p->entries, name.p, name.n, e);
+    if (e == NULL) {
+        e = xcalloc(1, sizeof(*e) + name.n + 1);
+        for (size_t i = 0; i < SLOT_RANKS; i++)
+            TAILQ_INIT(&e->queues[i]);
+        e->failing_since_mono_ms = TIME_NEVER;
+        e->name_n = name.n;
+        memcpy(e->name, name.p, name.n);
+        HASH_ADD_KEYPTR(hh, p->entries, e->name, e->name_n, e);
+    }
+    return e;
+}
+
+void slots_forget(struct slots *p)
+{
+    struct entry *e, *next;
+
+    HASH_ITER (hh, p->entries, e, next) {
+        free(e->m.text);
+        e->m.text = NULL;
+        if (e->taken == 0 && first_awaiting(e) == NULL && e->failing_since_mono_ms == TIME_NEVER)
+            entry_free(p, e);
+    }
+}
+
+void slots_clear(struct slots *p)
+{
+    while (p->entries != NULL)
+        entry_free(p, p->entries);
+    heap_clear(&p->patience);
+    heap_clear(&p->probes);
+}
+
+/* ---- slots ---- */
+
+static bool is_down(const struct entry *e)
+{
+    return e->failures >= SLOTS_FAILURES;
+}
+
+static bool has_room(const struct slots *p, const struct entry *e)
+{
+    if (is_down(e))
+        return e->taken == e->slow && e->tried_mono_ms + SLOTS_PROBE_MS <= p->now_mono_ms;
+    return e->taken - e->slow < SLOTS_EACH;
+}
+
+/* Files it by what it has become. */
+static void refile(struct slots *p, struct entry *e)
+{
+    bool awaited = first_awaiting(e) != NULL, ready = awaited && has_room(p, e);
+
+    if (ready && !e->ready)
+        TAILQ_INSERT_TAIL(&p->ready, e, link);
+    else if (!ready && e->ready)
+        TAILQ_REMOVE(&p->ready, e, link);
+    e->ready = ready;
+    if (awaited && !ready && is_down(e) && e->taken == e->slow)
+        heap_set(&p->probes, &e->probe, e->tried_mono_ms + SLOTS_PROBE_MS);
+    else
+        heap_remove(&p->probes, &e->probe);
+}
+
+static void take(struct slots *p, struct slot *x)
+{
+    x->state = SLOT_TAKEN;
+    x->entry->taken++;
+    x->entry->tried_mono_ms = p->now_mono_ms;
+    p->taken++;
+    heap_set(&p->patience, &x->patience, p->now_mono_ms + SLOTS_PATIENCE_MS);
+}
+
+static void lose_patience(struct slots *p, struct slot *x)
+{
+    if (p->slow >= SLOTS_ALL / 2) {
+        heap_set(&p->patience, &x->patience, p->now_mono_ms + SLOTS_PATIENCE_MS);
+        return;
+    }
+    heap_remove(&p->patience, &x->patience);
+    x->state = SLOT_SLOW;
+    x->entry->slow++;
+    p->slow++;
+    refile(p, x->entry);
+}
+
+static void look_at_time(struct slots *p, struct now now)
+{
+    struct heap_node *n;
+
+    p->now_mono_ms = now.mono_ms;
+    while ((n = heap_first(&p->patience)) != NULL && n->at_ms <= now.mono_ms)
+        lose_patience(p, CONTAINER_OF(n, struct slot, patience));
+    while ((n = heap_first(&p->probes)) != NULL && n->at_ms <= now.mono_ms)
+        refile(p, CONTAINER_OF(n, struct entry, probe));
+}
+
+bool slot_take(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
+               struct now now)
+{
+    assert(x->entry == NULL);
+    look_at_time(p, now);
+    x->entry = e;
+    if (first_awaiting(e) == NULL && has_room(p, e) && p->taken < SLOTS_ALL) {
+        take(p, x);
+        return true;
+    }
+    x->state = SLOT_AWAITED;
+    x->rank = rank;
+    TAILQ_INSERT_TAIL(&e->queues[rank], x, link);
+    p->awaited++;
+    refile(p, e);
+    return false;
+}
+
+static void unqueue(struct slots *p, struct slot *x)
+{
+    TAILQ_REMOVE(&x->entry->queues[x->rank], x, link);
+    p->awaited--;
+}
+
+struct slot *slots_next(struct slots *p, struct now now)
+{
+    struct slot *x;
+    struct entry *e;
+
+    look_at_time(p, now);
+    e = TAILQ_FIRST(&p->ready);
+    if (e == NULL || p->taken >= SLOTS_ALL)
+        return NULL;
+    TAILQ_REMOVE(&p->ready, e, link); /* to the end, if it stays ready */
+    e->ready = false;
+    x = first_awaiting(e);
+    unqueue(p, x);
+    take(p, x);
+    refile(p, e);
+    return x;
+}
+
+void slot_leave(struct slots *p, struct slot *x)
+{
+    struct entry *e = x->entry;
+
+    if (e == NULL)
+        return;
+    if (x->state == SLOT_AWAITED) {
+        unqueue(p, x);
+    } else {
+        heap_remove(&p->patience, &x->patience);
+        e->taken--;
+        p->taken--;
+        e->slow -= x->state == SLOT_SLOW;
+        p->slow -= x->state == SLOT_SLOW;
+    }
+    x->entry = NULL;
+    refile(p, e);
+}
+
+int64_t slots_next_ms(const struct slots *p)
+{
+    if (p->awaited == 0)
+        return TIME_NEVER;
+    return min_i64(heap_next_ms(&p->patience), heap_next_ms(&p->probes));
+}
+
+/* ---- what they did ---- */
+
+void entry_accepted(struct slots *p, struct entry *e)
+{
+    e->failing_since_mono_ms = TIME_NEVER;
+    e->failures = 0;
+    e->accepted_mono_ms = p->now_mono_ms;
+    refile(p, e);
+}
+
+void entry_failed(struct slots *p, struct entry *e)
+{
+    e->failures++;
+    refile(p, e);
+}
+
+bool slots_reach_nobody(const struct slots *p)
+{
+    bool down = false;
+
+    for (const struct entry *e = p->entries; e != NULL; e = e->hh.next) {
+        if (e->failures == 0 && e->accepted_mono_ms > 0)
+            return false;
+        down = down || e->failures >= SLOTS_FAILURES;
+    }
+    return down;
+}

@@ -1,0 +1,359 @@
+#include "common/core/receivers/template_check.h"
+
+#include "common/base/map.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/schema/diagnostics.h"
+#include "common/core/schema/schema_walk.h"
+#include "common/core/template/data.h"
+
+#include <assert.h>
+#include <errno.h>
+
+/* A rendering of a few alerts stays far below them. What does not is no fault, and is not tried
+ * often. */
+#define STEPS_MAX 50000
+#define OUTPUT_BYTES_MAX MIB(1)
+#define MEMORY_BYTES_MAX MIB(8)
+#define EXHAUSTED_MAX 20
+
+/* What a label may say that is not among the sample's: as a number, a name or a part of one it is
+ * taken by most functions. */
+#define ANY_LABEL STR("1000000000000000000")
+
+/* ---- alerts ---- */
+
+#define PAIRS(...) \
+    { \
+        (const struct label[]){__VA_ARGS__}, ARRAY_SIZE(((const struct label[]){__VA_ARGS__})) \
+    }
+#define PAIR(name, value) \
+    { \
+        STR_INIT(name), STR_INIT(value) \
+    }
+
+static const struct labels sample_labels[] = {
+    PAIRS(PAIR("alertname", "DiskFull"), PAIR("instance", "db1:9100"), PAIR("severity", "page")),
+    PAIRS(PAIR("alertname", "HostDown"), PAIR("instance", "db2:9100"), PAIR("severity", "info")),
+    PAIRS(PAIR("alertname", "Watchdog"), PAIR("job", "node")),
+};
+static const struct labels sample_annotations[] = {
+    PAIRS(PAIR("description", "More than 95 % are in use."), PAIR("summary", "The disk is full")),
+    PAIRS(PAIR("summary", "No answer")),
+    {0},
+};
+
+static const struct sample {
+    const char *when; /* a fault that this one shows first; "": no need to say */
+    size_t alerts_n;
+    size_t resolved_n; /* the last ones */
+    bool common;       /* they have labels in common */
+    bool page;
+} samples[] = {
+    {"", 1, 0, true, false},
+    {" once all alerts have ended", 1, 1, true, false},
+    {" for alerts without common labels", 3, 0, false, false},
+    {" in a page", 1, 0, true, true},
+};
+
+static const struct str sample_sites[] = {STR_INIT("fra1"), STR_INIT("ams1")};
+
+static struct tv sample_data(const struct sample *s, const struct user *user, struct now now,
+                             struct arena *a)
+{
+    static const struct label group[] = {PAIR("alertname", "DiskFull")};
+    const struct notice_page page = {.incident = STR("000000000000000000000000"),
+                                     .title = STR("DiskFull"),
+                                     .url = STR("http://localhost:9193/"),
+                                     .opened_wall_ms = now.wall_ms,
+                                     .affected_sites = sample_sites,
+                                     .affected_sites_n = ARRAY_SIZE(sample_sites),
+                                     .team = STR("storage"),
+                                     .reason = STR("step"),
+                                     .possible_duplicate = STR("takeover"),
+                                     .severity = STR("critical")};
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, s->alerts_n);
+    struct notice n = {.receiver = STR("receiver"),
+                       .group_labels = {group, ARRAY_SIZE(group)},
+                       .alerts = v,
+                       .alerts_n = s->alerts_n,
+                       .resolved = s->resolved_n == s->alerts_n,
+                       .external_url = STR("http://localhost:9093"),
+                       .reason = STR("first notification"),
+                       .page = s->page ? &page : NULL,
+                       .user = user};
+
+    for (size_t i = 0; i < s->alerts_n; i++) {
+        bool resolved = i + s->resolved_n >= s->alerts_n;
+
+        v[i] = (struct notice_alert){.labels = sample_labels[i],
+                                     .annotations = sample_annotations[i],
+                                     .starts_wall_ms = now.wall_ms - MS_PER_H,
+                                     .ends_wall_ms = resolved ? now.wall_ms : WALL_ABSENT,
+                                     .resolved = resolved,
+                                     .generator_url = STR("http://localhost:9090/graph"),
+                                     .fp = i + 1};
+    }
+    if (s->common) {
+        n.common_labels = sample_labels[0];
+        n.common_annotations = sample_annotations[0];
+    }
+    return data_from_notice(a, &n, (struct labels){0});
+}
+
+/* ---- one text ---- */
+
+struct finder {
+    const struct template_subject *subject;
+    struct arena *arena;
+    struct tv data[ARRAY_SIZE(samples)];
+    struct seen {
+        struct str key; /* how it is rendered, and the text */
+        struct str fault;
+        UT_hash_handle hh;
+    } * seen;
+    size_t seen_n, exhausted;
+    bool too_many;
+    struct yaml_node *root; /* of the subject's text, once a line is needed */
+    struct mistakes *ret;
+
+    /* what is being looked at */
+    const struct receiver *receiver;
+    const struct receiver_integration *entry;
+};
+
+static int render(struct finder *f, const struct template *t, size_t sample, struct str absent,
+                  struct labels route_labels, struct err *err)
+{
+    struct arena *a = arena_new(0);
+    struct template_env env = {.now = f->subject->now,
+                               .zones = f->subject->zones,
+                               .route_labels = data_kv(a, route_labels),
+                               .raw_route_labels = true,
+                               .absent = absent,
+                               .limits = {.steps = STEPS_MAX,
+                                          .output_bytes = OUTPUT_BYTES_MAX,
+                                          .memory_bytes = MEMORY_BYTES_MAX}};
+    struct str text;
+    int r = template_render(t, f->data[sample], &env, a, &text, err);
+
+    f->exhausted += r == -E2BIG;
+    arena_free(a);
+    return r == -E2BIG ? 0 : r;
+}
+
+/* Each is run as if no other label were there, and as if all were. What a function does not take is
+ * a fault when it is the same whatever they say. */
+static bool run(struct finder *f, const struct template *t, size_t sample, struct labels routes,
+                struct err *err)
+{
+    struct err other = {0};
+    int without = render(f, t, sample, STR_EMPTY, routes, err);
+    int with = render(f, t, sample, ANY_LABEL, routes, &other);
+
+    if (without < 0 && without != -EDOM)
+        return false;
+    if (with < 0 && with != -EDOM) {
+        *err = other;
+        return false;
+    }
+    return without == 0 || with == 0 || strcmp(err->text, other.text) != 0;
+}
+
+/* "" when there is none; else with when it shows and a colon in front. */
+static struct str find_fault(struct finder *f, struct str text, enum template_mode mode,
+                             bool resolved, struct labels routes)
+{
+    struct template *t = NULL;
+    struct str ret = STR_EMPTY;
+    struct err err = {0};
+    int r = mode == TEMPLATE_HTML ? template_parse_html(&t, f->subject->templates, text, &err)
+                                  : template_parse(&t, f->subject->templates, text, &err);
+
+    if (r < 0)
+        return arena_fmt(f->arena, ": %s", err.text);
+    for (size_t i = 0; i < ARRAY_SIZE(samples) && ret.n == 0 && f->exhausted < EXHAUSTED_MAX; i++) {
+        if ((samples[i].resolved_n == 0 || resolved) && !run(f, t, i, routes, &err))
+            ret = arena_fmt(f->arena, "%s: %s", samples[i].when, err.text);
+    }
+    template_free(t);
+    return ret;
+}
+
+/* The same, looked for once. */
+static struct str fault_of(struct finder *f, struct str text, enum template_mode mode,
+                           bool resolved)
+{
+    struct str key = arena_fmt(f->arena, "%d%d" STR_FMT, mode, resolved, STR_ARG(text));
+    struct seen *s = NULL;
+
+    HASH_FIND(hh, f->seen, key.p, key.n, s);
+    if (s != NULL)
+        return s->fault;
+    if (f->subject->texts_max > 0 && f->seen_n == f->subject->texts_max) {
+        f->too_many = true;
+        return STR_EMPTY;
+    }
+    f->seen_n++;
+    s = ARENA_NEW(f->arena, struct seen);
+    s->key = key;
+    s->fault = find_fault(f, text, mode, resolved, (struct labels){0});
+    HASH_ADD_KEYPTR(hh, f->seen, s->key.p, s->key.n, s);
+    return s->fault;
+}
+
+/* ---- where it stands ---- */
+
+static const struct yaml_node *item(const struct yaml_node *list, size_t i)
+{
+    return list != NULL && list->kind == YAML_LIST && i < list->n ? list->items[i] : NULL;
+}
+
+/* The file's tree; an empty one when it cannot be read again. */
+static const struct yaml_node *tree(struct finder *f)
+{
+    struct mistakes ignored;
+
+    mistakes_init(&ignored);
+    if (f->root == NULL && yaml_parse_own(f->subject->text, f->arena, &f->root, &ignored) < 0)
+        f->root = ARENA_NEW(f->arena, struct yaml_node);
+    mistakes_clear(&ignored);
+    return f->root;
+}
+
+/* Of the field, if it is written there, else of its entry, else of its receiver. */
+static int line_of(struct finder *f, const char *field)
+{
+    const struct yaml_node *receiver = item(yaml_find(tree(f), "receivers"), f->receiver->index);
+    const struct yaml_node *entry =
+        item(yaml_find(receiver, f->entry->integration->section.name), f->entry->index);
+    const struct yaml_node *value = yaml_find(entry, field);
+
+    return value != NULL ? value->line : entry != NULL ? entry->line : f->receiver->line;
+}
+
+/* ---- all texts ---- */
+
+/* Telegram's text is HTML only when its parse_mode says so. */
+static enum template_mode mode_of(const struct finder *f, const struct config_field *field)
+{
+    const struct integration *in = f->entry->integration;
+    const struct config_field *mode = config_find_field(&in->section, "parse_mode");
+    struct str said = STR("HTML");
+
+    if (mode != NULL)
+        memcpy(&said, (const char *)f->entry->config + mode->offset, sizeof(said));
+    return field->rendering == CONFIG_AS_HTML && str_eq_c(said, "HTML") ? TEMPLATE_HTML
+                                                                        : TEMPLATE_TEXT;
+}
+
+static void on_text(const struct config_field *field, struct str text, void *arg)
+{
+    struct finder *f = arg;
+    struct str fault;
+
+    if (field->rendering == CONFIG_LITERAL || !str_contains(text, STR("{{")))
+        return;
+    fault = fault_of(f, text, mode_of(f, field), f->entry->send_resolved);
+    if (fault.n > 0)
+        mistakes_add(f->ret, line_of(f, field->name),
+                     "receiver \"" STR_FMT "\": %s[%zu]: %s" STR_FMT,
+                     STR_ARG(str_sub(f->receiver->name, 0, 120)), f->entry->integration->name,
+                     f->entry->index, field->name, STR_ARG(fault));
+}
+
+/* As deep as YAML_DEPTH_MAX. */
+static void each_deep(struct finder *f, const struct config_field *field, const struct yaml_node *n)
+{
+    if (n == NULL)
+        return;
+    if (n->kind == YAML_SCALAR)
+        on_text(field, n->text, f);
+    for (size_t i = 0; (n->kind == YAML_LIST || n->kind == YAML_MAP) && i < n->n; i++) {
+        if (n->kind == YAML_MAP)
+            on_text(field, n->keys[i], f);
+        each_deep(f, field, n->items[i]);
+    }
+}
+
+/* What config_each_text does not look into. */
+static void each_other(struct finder *f, const struct config_field *field, const void *at)
+{
+    static_assert(offsetof(struct jira_text, template) == 0, "a text with a setting begins so");
+
+    if (field->rendering == CONFIG_DEEP)
+        each_deep(f, field, *(const struct yaml_node *const *)at);
+    else if (field->rendering == CONFIG_AS_TEXT && field->kind == CONFIG_CUSTOM)
+        on_text(field, *(const struct str *)at, f);
+}
+
+static void look_at(struct finder *f, const struct receiver *r)
+{
+    f->receiver = r;
+    for (size_t i = 0; i < r->n; i++) {
+        const struct integration *in = r->v[i].integration;
+
+        f->entry = &r->v[i];
+        config_each_text(&in->section, r->v[i].config, http_config_section.name, on_text, f);
+        for (size_t k = 0; k < in->section.fields_n; k++)
+            each_other(f, &in->section.fields[k],
+                       (const char *)r->v[i].config + in->section.fields[k].offset);
+    }
+}
+
+/* Their values are templates, too; each may use the others. */
+static void look_at_route(struct finder *f, const struct route *r)
+{
+    LABELS_EACH (&r->written->labels, it) {
+        struct str fault = STR_EMPTY;
+
+        if (str_contains(it->value, STR("{{")) && f->exhausted < EXHAUSTED_MAX)
+            fault = find_fault(f, it->value, TEMPLATE_TEXT, true, r->labels);
+        if (fault.n > 0)
+            mistakes_add(f->ret, r->line, "the route's label " STR_FMT STR_FMT,
+                         STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(fault));
+    }
+    for (size_t i = 0; i < r->children_n; i++)
+        look_at_route(f, r->children[i]);
+}
+
+/* faulty: some text fails, perhaps for a file that is missing. */
+static void add_doubts(struct finder *f, bool faulty)
+{
+    size_t n;
+    const struct template_doubt *v = template_set_doubts(f->subject->templates, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        const struct yaml_node *at;
+
+        if (v[i].kind == TEMPLATE_PATTERN_IDLE && !faulty)
+            continue;
+        at = item(yaml_find(tree(f), "templates"), v[i].pattern);
+        mistakes_add_note(f->ret, at != NULL ? at->line : 0, STR_FMT, STR_ARG(v[i].text));
+    }
+}
+
+size_t template_faults_find(const struct template_subject *s, struct mistakes *ret)
+{
+    struct finder f = {.subject = s, .arena = arena_new(0), .ret = ret};
+    struct config_report report = {0};
+    size_t before = ret->n + ret->left_out, n;
+
+    for (size_t i = 0; i < ARRAY_SIZE(samples); i++)
+        f.data[i] = sample_data(&samples[i], s->user, s->now, f.arena);
+    for (size_t i = 0; i < s->receivers->n; i++)
+        look_at(&f, &s->receivers->v[i]);
+    if (s->routes != NULL)
+        look_at_route(&f, s->routes);
+    add_doubts(&f, ret->n + ret->left_out > before);
+    n = ret->n + ret->left_out - before;
+    if (f.too_many)
+        mistakes_add(ret, 0, "only the first %zu templates have been tried: check-config tries all",
+                     s->texts_max);
+    HASH_CLEAR(hh, f.seen);
+    arena_free(f.arena);
+    report.mistakes = *ret; /* sorting moves no memory */
+    config_report_sort(&report);
+    return n;
+}

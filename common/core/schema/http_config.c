@@ -1,0 +1,323 @@
+#include "common/core/schema/http_config.h"
+
+#include "common/core/schema/scalar.h"
+
+static bool has(struct str s)
+{
+    return s.n > 0;
+}
+
+static int count3(struct str a, struct str b, struct str c)
+{
+    return (int)has(a) + (int)has(b) + (int)has(c);
+}
+
+static int refuse(struct err *err, const char *text)
+{
+    return err_set(err, -EINVAL, "%s", text);
+}
+
+/* ---- tls_config ---- */
+
+static bool is_tls_version(struct str s)
+{
+    return s.n == 0 || str_eq_c(s, "TLS10") || str_eq_c(s, "TLS11") || str_eq_c(s, "TLS12") ||
+           str_eq_c(s, "TLS13");
+}
+
+static int check_tls(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct tls_config *c = config;
+    int certs = count3(c->cert, c->cert_file, c->cert_ref);
+    int keys = count3(c->key, c->key_file, c->key_ref);
+
+    if (count3(c->ca, c->ca_file, c->ca_ref) > 1)
+        return refuse(err, "at most one of ca, ca_file & ca_ref must be configured");
+    if (certs > 1)
+        return refuse(err, "at most one of cert, cert_file & cert_ref must be configured");
+    if (keys > 1)
+        return refuse(err, "at most one of key and key_file must be configured");
+    if (certs > 0 && keys == 0)
+        return refuse(err, "exactly one of key or key_file must be configured when a client "
+                           "certificate is configured");
+    if (keys > 0 && certs == 0)
+        return refuse(err, "exactly one of cert or cert_file must be configured when a client key "
+                           "is configured");
+    if (!is_tls_version(c->min_version) || !is_tls_version(c->max_version))
+        return err_set(
+            err, -EINVAL, "unknown TLS version: " STR_FMT,
+            STR_ARG(
+                str_sub(is_tls_version(c->min_version) ? c->max_version : c->min_version, 0, 60)));
+    return 0;
+}
+
+#define KEYS_OF struct tls_config
+static const struct config_field tls_fields[] = {
+    KEY(ca, STR, "PEM; replaces the system's roots."),
+    KEY(cert, STR, "PEM of the client's certificate."),
+    KEY(key, SECRET, "PEM of its key."),
+    KEY(ca_file, PATH, "The same from a file."),
+    KEY(cert_file, PATH, "The same from a file."),
+    KEY(key_file, PATH, "The same from a file."),
+    KEY(ca_ref, STR, "Accepted; there is no such store."),
+    KEY(cert_ref, STR, "Accepted; there is no such store."),
+    KEY(key_ref, STR, "Accepted; there is no such store."),
+    KEY(server_name, STR, "The name that is asked for and verified; the URL's host without it."),
+    KEY(insecure_skip_verify, BOOL, "Take any certificate.", .always = true),
+    KEY(min_version, STR, "TLS10, TLS11, TLS12 or TLS13; TLS12 without it."),
+    KEY(max_version, STR, "TLS10, TLS11, TLS12 or TLS13."),
+};
+
+const struct config_section tls_config_section = {"tls_config", KEYS(tls_fields),
+                                                  .check = check_tls};
+
+/* ---- proxies ---- */
+
+#define PROXY_KEYS \
+    KEY_AT(proxy_url, proxy.url, PROXY_URL, "Everything goes through it."), \
+        KEY_AT(no_proxy, proxy.no_proxy, STR, \
+               "Hosts, domains and networks that do not, with commas between."), \
+        KEY_AT(proxy_from_environment, proxy.from_environment, BOOL, \
+               "HTTP_PROXY, HTTPS_PROXY and NO_PROXY decide."), \
+        KEY_AT(proxy_connect_header, proxy.connect_header, SECRETS_MAP, \
+               "Headers for the proxy: names to lists.")
+
+static int check_proxy(const struct proxy_config *p, struct err *err)
+{
+    if (p->connect_header.n > 0 && !has(p->url) && !p->from_environment)
+        return refuse(err, "if proxy_connect_header is configured, proxy_url or "
+                           "proxy_from_environment must also be configured");
+    if (p->from_environment && has(p->url))
+        return refuse(err,
+                      "if proxy_from_environment is configured, proxy_url must not be configured");
+    if (p->from_environment && has(p->no_proxy))
+        return refuse(err,
+                      "if proxy_from_environment is configured, no_proxy must not be configured");
+    if (has(p->no_proxy) && !has(p->url))
+        return refuse(err, "if no_proxy is configured, proxy_url must also be configured");
+    return 0;
+}
+
+/* ---- credentials ---- */
+
+#undef KEYS_OF
+#define KEYS_OF struct basic_auth
+static const struct config_field basic_fields[] = {
+    KEY(username, STR, "May be empty."),
+    KEY(username_file, PATH, "From a file."),
+    KEY(username_ref, STR, "Accepted; there is no such store."),
+    KEY(password, SECRET, "May be empty."),
+    KEY(password_file, PATH, "From a file."),
+    KEY(password_ref, STR, "Accepted; there is no such store."),
+};
+
+static const struct config_section basic_section = {"basic_auth", KEYS(basic_fields)};
+
+#undef KEYS_OF
+#define KEYS_OF struct authorization
+static const struct config_field authorization_fields[] = {
+    KEY(type, STR, "Bearer without it; not Basic, which is basic_auth."),
+    KEY(credentials, SECRET, "What follows the type."),
+    KEY(credentials_file, PATH, "From a file."),
+    KEY(credentials_ref, STR, "Accepted; there is no such store."),
+};
+
+static const struct config_section authorization_section = {"authorization",
+                                                            KEYS(authorization_fields)};
+
+/* ---- oauth2 ---- */
+
+#undef KEYS_OF
+#define KEYS_OF struct oauth2_config
+static const struct config_field oauth2_fields[] = {
+    KEY(client_id, STR, "Required."),
+    KEY(client_secret, SECRET, "Its secret."),
+    KEY(client_secret_file, PATH, "From a file."),
+    KEY(client_secret_ref, STR, "Accepted; there is no such store."),
+    KEY_AT(client_certificate_key_id, key_id, STR, "The kid of an assertion."),
+    KEY_AT(client_certificate_key, key, SECRET, "PEM of the key that signs assertions."),
+    KEY_AT(client_certificate_key_file, key_file, FILE, "From a file."),
+    KEY_AT(client_certificate_key_ref, key_ref, STR, "Accepted; there is no such store."),
+    KEY(grant_type, STR, "client_credentials without it, or " OAUTH2_JWT_BEARER "."),
+    KEY(signature_algorithm, STR, "RS256 without it, RS384 or RS512."),
+    KEY(iss, STR, "client_id without it."),
+    KEY(audience, STR, "token_url without it."),
+    KEY(claims, ANY_MAP, "Further claims."),
+    KEY(scopes, STR_LIST, "What is asked for."),
+    KEY(token_url, STR, "Required."),
+    KEY(endpoint_params, MAP, "Further parameters of the request for a token."),
+    KEY_AT(tls_config, tls, SECTION, "Towards token_url.", .section = &tls_config_section),
+    PROXY_KEYS,
+};
+
+static int check_oauth2_proxy(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct oauth2_config *c = config;
+
+    return check_proxy(&c->proxy, err);
+}
+
+static const struct config_section oauth2_section = {"oauth2", KEYS(oauth2_fields),
+                                                     .check = check_oauth2_proxy};
+
+static int check_oauth2(const struct oauth2_config *c, struct err *err)
+{
+    struct str alg = c->signature_algorithm;
+
+    if (!has(c->client_id))
+        return refuse(err, "oauth2 client_id must be configured");
+    if (!has(c->token_url))
+        return refuse(err, "oauth2 token_url must be configured");
+    if (str_eq_c(c->grant_type, OAUTH2_JWT_BEARER)) {
+        if (count3(c->key, c->key_file, c->key_ref) > 1)
+            return refuse(err, "at most one of oauth2 client_certificate_key, "
+                               "client_certificate_key_file & client_certificate_key_ref must be "
+                               "configured using grant-type=" OAUTH2_JWT_BEARER);
+        if (has(alg) && !str_eq_c(alg, "RS256") && !str_eq_c(alg, "RS384") &&
+            !str_eq_c(alg, "RS512"))
+            return refuse(err, "valid signature algorithms are RS256, RS384 and RS512");
+    } else if (count3(c->client_secret, c->client_secret_file, c->client_secret_ref) > 1) {
+        return refuse(err, "at most one of oauth2 client_secret, client_secret_file & "
+                           "client_secret_ref must be configured using "
+                           "grant-type=client_credentials");
+    }
+    return 0;
+}
+
+/* ---- http_headers ---- */
+
+#undef KEYS_OF
+#define KEYS_OF struct http_header
+static const struct config_field header_fields[] = {
+    KEY(values, STR_LIST, "Each is a header line."),
+    KEY(secrets, SECRET_LIST, "Further ones, not shown."),
+    KEY(files, PATH_LIST, "Further ones, each from a file."),
+};
+
+const struct config_section http_header_section = {"header", KEYS(header_fields)};
+
+static int check_headers(const struct config_map *headers, struct arena *a, struct err *err)
+{
+    static const char *const reserved[] = {"Authorization",
+                                           "Host",
+                                           "Content-Encoding",
+                                           "Content-Length",
+                                           "Content-Type",
+                                           "User-Agent",
+                                           "Connection",
+                                           "Keep-Alive",
+                                           "Proxy-Authenticate",
+                                           "Proxy-Authorization",
+                                           "Www-Authenticate",
+                                           "Accept-Encoding",
+                                           "X-Prometheus-Remote-Write-Version",
+                                           "X-Prometheus-Remote-Read-Version",
+                                           "X-Prometheus-Scrape-Timeout-Seconds",
+                                           "X-Amz-Date",
+                                           "X-Amz-Security-Token",
+                                           "X-Amz-Content-Sha256"};
+
+    for (size_t i = 0; i < headers->n; i++) {
+        struct str name = header_canonical(a, headers->keys[i]);
+
+        for (size_t k = 0; k < ARRAY_SIZE(reserved); k++) {
+            if (str_eq_c(name, reserved[k]))
+                return err_set(err, -EINVAL, "setting header \"%s\" is not allowed", reserved[k]);
+        }
+    }
+    return 0;
+}
+
+/* ---- http_config ---- */
+
+static int check_basic(const struct http_config *c, bool bearer, struct err *err)
+{
+    const struct basic_auth *b = c->basic_auth;
+
+    if (bearer && (b != NULL || c->oauth2 != NULL))
+        return refuse(err, "at most one of basic_auth, oauth2, bearer_token & bearer_token_file "
+                           "must be configured");
+    if (b != NULL && count3(b->username, b->username_file, b->username_ref) > 1)
+        return refuse(err, "at most one of basic_auth username, username_file & username_ref must "
+                           "be configured");
+    if (b != NULL && count3(b->password, b->password_file, b->password_ref) > 1)
+        return refuse(err, "at most one of basic_auth password, password_file & password_ref must "
+                           "be configured");
+    return 0;
+}
+
+static int check_authorization(struct http_config *c, bool bearer, struct arena *a, struct err *err)
+{
+    struct authorization *z;
+
+    if (c->authorization == NULL)
+        return 0;
+    if (bearer)
+        return refuse(err, "authorization is not compatible with bearer_token & bearer_token_file");
+    z = ARENA_NEW(a, struct authorization);
+    *z = *c->authorization;
+    if (count3(z->credentials, z->credentials_file, z->credentials_ref) > 1)
+        return refuse(
+            err, "at most one of authorization credentials & credentials_file must be configured");
+    z->type = str_trim(z->type);
+    if (z->type.n == 0)
+        z->type = STR("Bearer");
+    if (str_eq_nocase(z->type, STR("basic")))
+        return refuse(err,
+                      "authorization type cannot be set to \"basic\", use \"basic_auth\" instead");
+    if (c->basic_auth != NULL || c->oauth2 != NULL)
+        return refuse(err, "at most one of basic_auth, oauth2 & authorization must be configured");
+    c->authorization = z;
+    return 0;
+}
+
+static int check_http(void *config, struct arena *a, struct err *err)
+{
+    struct http_config *c = config;
+    bool bearer = has(c->bearer_token) || has(c->bearer_token_file);
+    int rc;
+
+    if (has(c->bearer_token) && has(c->bearer_token_file))
+        return refuse(err, "at most one of bearer_token & bearer_token_file must be configured");
+    rc = check_basic(c, bearer, err);
+    if (rc == 0)
+        rc = check_authorization(c, bearer, a, err);
+    if (rc == 0 && c->oauth2 != NULL && c->basic_auth != NULL)
+        rc = refuse(err, "at most one of basic_auth, oauth2 & authorization must be configured");
+    if (rc == 0 && c->oauth2 != NULL)
+        rc = check_oauth2(c->oauth2, err);
+    if (rc == 0)
+        rc = check_proxy(&c->proxy, err);
+    if (rc == 0)
+        rc = check_headers(&c->headers, a, err);
+    if (rc == 0 && bearer) {
+        struct authorization *z = ARENA_NEW(a, struct authorization);
+
+        *z = (struct authorization){.type = STR("Bearer"),
+                                    .credentials = c->bearer_token,
+                                    .credentials_file = c->bearer_token_file};
+        c->authorization = z;
+        c->bearer_token = c->bearer_token_file = STR_EMPTY;
+    }
+    return rc;
+}
+
+#undef KEYS_OF
+#define KEYS_OF struct http_config
+static const struct config_field http_fields[] = {
+    KEY(basic_auth, SECTION_REF, "At most one of basic_auth, authorization and oauth2.",
+        .section = &basic_section),
+    KEY(authorization, SECTION_REF, "The Authorization header.", .section = &authorization_section),
+    KEY(oauth2, SECTION_REF, "Tokens from an authorization server.", .section = &oauth2_section),
+    KEY(bearer_token, SECRET, "Old form of authorization."),
+    KEY(bearer_token_file, PATH, "Old form of authorization."),
+    KEY_AT(tls_config, tls, SECTION, "Certificates.", .section = &tls_config_section),
+    KEY(follow_redirects, BOOL, "Go where a 3xx answer leads.", .fallback = "true", .always = true),
+    KEY(enable_http2, BOOL, "HTTP/2 where TLS agrees on it.", .fallback = "true", .always = true),
+    PROXY_KEYS,
+    KEY_AT(http_headers, headers, SECTION_MAP, "Further headers, by name.",
+           .section = &http_header_section),
+};
+
+const struct config_section http_config_section = {"http_config", KEYS(http_fields),
+                                                   .check = check_http};

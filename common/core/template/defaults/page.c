@@ -1,0 +1,266 @@
+/* What a page says by default, and the messages that follow it. Its reader has been woken by a
+ * phone: the title says whose it is, what is wrong and where within 80 characters; then come the
+ * summaries, why it comes again, how bad it is, since when and which step this is, and one link.
+ * All of it is ASCII but for what alerts say, as a single other letter halves the room of an SMS.
+ *
+ * Every service has the same words, in what it reads as a text (styles). Look at them by
+ * tests/system/page_screens. */
+#include "common/core/template/defaults/defaults.h"
+
+/* Lines end where thoughts do. */
+/* clang-format off */
+
+/* A name that would push what follows it off the screen: so much of it. */
+#define SHORT(of, n) \
+    "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
+
+/* Why somebody is paged, unless it is the first step: for the title, and in a sentence. */
+#define AGAIN \
+    "{{ $why := reReplaceAll \":.*\" \"\" .Incident.Reason }}" \
+    "{{ $again := \"\" }}{{ $sentence := \"\" }}" \
+    "{{ if ne .Status \"firing\" }}{{ if eq $why \"fires_again\" }}" \
+        "{{ $sentence = \"That was over, and it fires again: it has a new incident.\" }}{{ end }}" \
+    "{{ else if eq $why \"new_alerts\" }}{{ $again = \"new alerts\" }}" \
+        "{{ $sentence = \"There are new alerts since it was acknowledged.\" }}" \
+    "{{ else if eq $why \"reopened\" }}{{ $again = \"again\" }}" \
+        "{{ $sentence = \"It was over, and fires again: the acknowledgement has ended.\" }}" \
+    "{{ else if eq $why \"firing_again\" }}{{ $again = \"again\" }}" \
+        "{{ $sentence = \"It was resolved and is firing again.\" }}" \
+        "{{ with .Incident.By }}" \
+            "{{ $sentence = printf \"%s It is still acknowledged by %s.\" $sentence . }}{{ end }}" \
+    "{{ else if eq $why \"ack_ended\" }}{{ $again = \"ack ended\" }}" \
+        "{{ $sentence = \"The acknowledgement timed out or was removed.\" }}" \
+    "{{ else if eq $why \"shift_change\" }}{{ $again = \"your shift\" }}" \
+        "{{ $sentence = \"You are now on call, and this incident is unacknowledged.\" }}" \
+    "{{ else if eq $why \"owner\" }}{{ $again = \"new owner\" }}" \
+        "{{ $sentence = printf \"It belongs to %s now.\" .Incident.Team }}" \
+    "{{ else if eq $why \"responder\" }}{{ $again = \"help wanted\" }}" \
+        "{{ $sentence = \"Somebody has asked for you.\" }}" \
+    "{{ else if eq $why \"given\" }}{{ $again = \"yours now\" }}" \
+        "{{ $sentence = \"It has been given to you.\" }}" \
+    "{{ else if eq $why \"severity\" }}{{ $again = printf \"now %s\" .Incident.Severity }}" \
+        "{{ $sentence = \"It has become more severe.\" }}" \
+    "{{ else if eq $why \"threshold\" }}{{ $again = \"more sites\" }}" \
+        "{{ $sentence = printf \"It has spread to %d sites.\" (len .Incident.Sites) }}" \
+    "{{ else }}" \
+        "{{ if gt .Incident.Round 1 }}{{ $again = printf \"round %d\" .Incident.Round }}" \
+        "{{ else if gt .Incident.Step 1 }}{{ $again = printf \"step %d\" .Incident.Step }}" \
+        "{{ else if .Incident.Phase }}{{ $again = \"no answer\" }}{{ end }}" \
+        "{{ if eq $why \"standby\" }}" \
+            "{{ $sentence = \"The datacenter pages itself, as it reaches no global node.\" }}" \
+        "{{ else if not (eq $why \"step\" \"\") }}" \
+            "{{ $sentence = printf \"Reason: %s.\" .Incident.Reason }}" \
+        "{{ else if .Incident.Phase }}" \
+            "{{ $sentence = printf \"Nobody of %s has acknowledged it.\" .Incident.Team }}" \
+        "{{ else if $again }}{{ $sentence = \"It is not acknowledged.\" }}{{ end }}" \
+    "{{ end }}" \
+    "{{ if eq .PossibleDuplicate \"site_silent\" }}" \
+        "{{ $sentence = trimSpace (printf \"The site is unreachable. %s\" $sentence) }}{{ end }}"
+
+#define BY "{{ with .Incident.By }} by " SHORT(".", "10") "{{ end }}: "
+
+#define TITLE \
+    AGAIN "{{ $room := 24 }}" \
+    "{{ if eq .Status \"acknowledged\" }}Acknowledged" BY \
+    "{{ else if eq .Status \"reassigned\" }}Reassigned to " SHORT(".Incident.Team", "12") BY \
+    "{{ else if eq .Status \"replaced\" }}Paged again: " \
+    "{{ else if ne .Status \"firing\" }}" \
+        "{{ if eq $why \"fires_again\" }}Fires again: " \
+        "{{ else if .Incident.By }}Closed" BY "{{ else }}Over: {{ end }}" \
+    "{{ else if $again }}" \
+        "{{ with .Incident.Team }}" SHORT(".", "12") ", {{ end }}{{ $again }}: " \
+    "{{ else }}{{ $room = 30 }}" \
+        "{{ with .Incident.Team }}" SHORT(".", "20") ": {{ end }}" \
+    "{{ end }}" \
+    "{{ if not (or .Incident.Sites (eq .Status \"reassigned\")) }}{{ $room = 42 }}{{ end }}" \
+    SHORT(".Incident.Title", "$room") \
+    "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 2 }}" \
+        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" SHORT("$site", "18") \
+    "{{ end }}{{ end }}" \
+    "{{ if gt (len .Incident.Sites) 2 }} and {{ len (slice .Incident.Sites 2) }} more{{ end }}"
+
+#define SITES \
+    "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 8 }}" \
+        "{{ if $i }}, {{ end }}{{ $site }}" \
+    "{{ end }}{{ end }}" \
+    "{{ if gt (len .Incident.Sites) 8 }} and {{ len (slice .Incident.Sites 8) }} more{{ end }}"
+#define SINCE "{{ .Incident.OpenedAt | date \"2 Jan 15:04 MST\" }}"
+#define STEP \
+    "{{ .Incident.Step }}{{ if gt .Incident.Round 1 }} of round {{ .Incident.Round }}{{ end }}"
+#define TOOK \
+    "{{ (.Incident.EndedAt.Sub .Incident.OpenedAt).Truncate 1000000000 | humanizeDuration }}"
+#define NAME \
+    "incident {{ printf \"%.8s\" .Incident.ID }}" \
+    "{{ with .PossibleDuplicate }}, perhaps sent before: {{ . }}{{ end }}"
+
+#define FACTS \
+    "{{ .Incident.Severity }} since " CALL("__tocsin_since") \
+    "{{ if gt (len .Incident.Sites) 2 }} at " CALL("__tocsin_sites") "{{ end }}" \
+    "{{ if and (eq .Status \"firing\") .Incident.Step }}, step " CALL("__tocsin_step") "{{ end }}" \
+    "{{ if .Incident.EndedAt.After .Incident.OpenedAt }}, over after " CALL("__tocsin_took") \
+    "{{ end }}, " CALL("__tocsin_name")
+
+/* ---- alerts ---- */
+
+#define SAID(alert) \
+    alert ".Annotations.summary " alert ".Annotations.description " alert ".Annotations.message"
+#define LABELS(alert) "(join \" \" " alert ".Labels.Values)"
+
+/* What tells an alert from the others. */
+#define AT(alert) \
+    "{{ $at := " alert ".Labels.instance }}" \
+    "{{ if not $at }}" \
+        "{{ $at = join \" \" (" alert ".Labels.Remove $.CommonLabels.Names).Values }}" \
+    "{{ else if gt (len $.Incident.Sites) 1 }}{{ with " alert ".Labels.site }}" \
+        "{{ $at = printf \"%s at %s\" $at . }}" \
+    "{{ end }}{{ end }}"
+
+/* "@l" begins another line, "@e" makes a text of what others have written. */
+static const char summaries[] =
+    AGAIN "{{ $begun := false }}"
+    "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
+    "{{ with .Incident.Comment }}@l{{ with $.Incident.By }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
+    "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
+        "@l{{ .CommonAnnotations.summary@e }}@l{{ .AlertsBeyond 0 }} alerts: "
+        "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}"
+            AT("$alert") "{{ if $i }}, {{ end }}{{ $at@e }}"
+        "{{ end }}{{ end }}"
+        "{{ with .AlertsBeyond $most }} and {{ . }} more{{ end }}"
+    "{{ else }}"
+        "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}@l"
+            "{{ if gt (len $.Alerts) 1 }}- {{ end }}"
+            "{{ $said := or " SAID("$alert") " }}"
+            "{{ if not $said }}{{ " LABELS("$alert") "@e }}"
+            "{{ else }}{{ $said@e }}"
+                "{{ if gt (len $.Alerts) 1 }}" AT("$alert") "{{ with $at }} ({{ .@e }}){{ end }}{{ end }}"
+            "{{ end }}"
+        "{{ end }}{{ end }}"
+        "{{ with .AlertsBeyond $most }}@land {{ . }} more alert{{ if gt . 1 }}s{{ end }}{{ end }}"
+    "{{ end }}"
+    "{{ with $sentence }}@l{{ . }}{{ end }}";
+
+/* How a service reads a text. Slack: https://docs.slack.dev/messaging/formatting-message-text
+ * Markdown: https://spec.commonmark.org/0.31.2/#backslash-escapes */
+#define SLACK " | reReplaceAll `&` `&amp;` | reReplaceAll `<` `&lt;` | reReplaceAll `>` `&gt;`"
+#define MARKDOWN " | reReplaceAll `([\\\\\\x60*_~|<>\\[\\]#])` `\\$1`"
+/* Teams does not read backslashes everywhere, so a space keeps brackets from becoming a link. */
+#define TEAMS " | reReplaceAll `\\]\\(` `] (`"
+#define ESCAPED(name, escape) "{{ __tocsin_include \"" name "\" ." escape " }}"
+static const struct style {
+    const char *name, *next, *escape;
+} styles[] = {
+    {"__tocsin_summaries", "\n", ""},
+    {"__tocsin_slack", "\n", SLACK},
+    {"__tocsin_escaped", "\n", MARKDOWN},
+    {"__tocsin_paragraphs", "\n\n", MARKDOWN},
+    {"__tocsin_cards", "\n\n", ""}, /* Teams does not read backslashes everywhere */
+    {"__tocsin_html", "<br>", ""},
+    {"__tocsin_preview", " - ", ""},
+};
+
+/* Of the first alert. */
+#define FIRST \
+    "{{ range $i, $alert := .Alerts }}{{ if eq $i 0 }} - " \
+    "{{ or " SAID("$alert") " " LABELS("$alert") " }}{{ end }}{{ end }}"
+
+/* ---- mail ---- */
+
+#define FONT "font-family: Helvetica, Arial, sans-serif; "
+#define HIDDEN "display: none; max-height: 0; overflow: hidden;"
+#define ROW(name, value) \
+    "<tr><td style=\"padding: 0 12px 0 0; vertical-align: top;\">" name "</td>" \
+    "<td style=\"word-break: break-word;\">" value "</td></tr>\n"
+
+/* Colours stand where there is a background of ours only, for the rest may be dark. What is hidden
+ * is what a phone shows below the subject. */
+static const char mail[] =
+    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+    "<meta name=\"viewport\" content=\"width=device-width\">\n"
+    "<meta name=\"color-scheme\" content=\"light dark\">\n"
+    "<title>" CALL("__subject") "</title>\n</head>\n"
+    "<body style=\"margin: 0; padding: 16px; " FONT "font-size: 16px; line-height: 1.5;\">\n"
+    "<div style=\"" HIDDEN "\">" CALL("__tocsin_preview") " - " CALL("__tocsin_facts") "</div>\n"
+    "<h1 style=\"margin: 0 0 16px; padding: 12px; font-size: 20px; line-height: 1.3; color: #fff; "
+        "{{ if eq .Status \"firing\" }}background-color: #b3261e;"
+        "{{ else if eq .Status \"resolved\" }}background-color: #2e7d32;"
+        "{{ else }}background-color: #8a5a00;{{ end }}\">" CALL("__subject") "</h1>\n"
+    "<p style=\"margin: 0 0 8px;\">" CALL("__tocsin_html") "</p>\n"
+    "<p style=\"margin: 0 0 16px; font-size: 14px;\">" CALL("__tocsin_facts") "</p>\n"
+    "{{ with .Incident.URL }}<p style=\"margin: 0 0 24px;\"><a href=\"{{ . }}\" style=\""
+        "display: inline-block; padding: 14px 28px; font-weight: bold; color: #fff; "
+        "background-color: #1a56b0; text-decoration: none;\">Open the incident</a></p>\n{{ end }}"
+    "<table style=\"" FONT "font-size: 13px; border-collapse: collapse;\">\n"
+    "{{ range .CommonLabels.SortedPairs }}" ROW("{{ .Name }}", "{{ .Value }}") "{{ end }}"
+    "{{ range $i, $alert := .Alerts }}{{ if lt $i 10 }}"
+        "{{ with $alert.Labels.Remove $.CommonLabels.Names }}" ROW("alert", "{{ . }}") "{{ end }}"
+    "{{ end }}{{ end }}"
+    "</table>\n</body>\n</html>\n";
+
+/* Somebody else has changed a person's shifts: the subject says all that counts. */
+static const char news[] =
+    "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+    "<meta name=\"viewport\" content=\"width=device-width\">\n"
+    "<meta name=\"color-scheme\" content=\"light dark\">\n"
+    "<title>" CALL("__subject") "</title>\n</head>\n"
+    "<body style=\"margin: 0; padding: 16px; " FONT "font-size: 16px; line-height: 1.5;\">\n"
+    "<p><strong>" CALL("__subject") "</strong></p>\n<p>{{ .CommonAnnotations.summary }}</p>\n"
+    "</body>\n</html>\n";
+
+/* ---- the whole ---- */
+
+#define LINK(before, open, close) "{{ with .Incident.URL }}" before open "{{ . }}" close "{{ end }}"
+#define OPEN_LINK(before) LINK(before, "[Open the incident](", ")")
+
+const struct defaults_row defaults_page[] = {
+    {"__tocsin_title", TITLE},
+    {"__tocsin_since", SINCE},
+    {"__tocsin_sites", SITES},
+    {"__tocsin_step", STEP},
+    {"__tocsin_took", TOOK},
+    {"__tocsin_name", NAME},
+    {"__tocsin_facts", FACTS},
+    {"__tocsin_line", CALL("__subject") FIRST},
+    {"__tocsin_slack_title", ESCAPED("__subject", SLACK)},
+    {"__tocsin_slack_line", ESCAPED("__tocsin_line", SLACK)},
+    {"__tocsin_markdown_title", ESCAPED("__subject", MARKDOWN)},
+    {"__tocsin_teams_title", ESCAPED("__subject", TEAMS)},
+    {"__tocsin_text", CALL("__tocsin_summaries") "\n" CALL("__tocsin_facts")},
+    {"__tocsin_text_link", CALL("__tocsin_text") LINK("\n", "", "")},
+    {"__tocsin_message", CALL("__subject") "\n" CALL("__tocsin_text_link")},
+    {"__tocsin_telegram",
+     "{{ if .AsHTML }}<b>" CALL("__subject") "</b>\n" CALL("__tocsin_text")
+         LINK("\n", "<a href=\"", "\">Open the incident</a>")
+     "{{ else }}" CALL("__tocsin_message") "{{ end }}"},
+    {"__tocsin_discord",
+     CALL("__tocsin_escaped") "\n" CALL("__tocsin_facts") OPEN_LINK("\n")},
+    {"__tocsin_teams",
+     CALL("__tocsin_cards") "\n\n" CALL("__tocsin_facts") OPEN_LINK("\n\n")},
+    {"__tocsin_webex",
+     "**" CALL("__tocsin_markdown_title") "**\n\n"
+     CALL("__tocsin_paragraphs") "\n\n" CALL("__tocsin_facts") OPEN_LINK("\n\n")},
+    {"__tocsin_mail", mail},
+    {"__tocsin_news", news},
+    {0},
+};
+
+/* clang-format on */
+
+static void add_in_style(struct buf *b, const struct style *s)
+{
+    buf_add_fmt(b, "{{ define \"%s\" }}", s->name);
+    for (const char *p = summaries; *p != '\0'; p++) {
+        if (*p != '@')
+            buf_add_char(b, *p);
+        else if (*++p == 'e')
+            buf_add_str(b, str_from(s->escape));
+        else
+            buf_add_fmt(b, "{{ if $begun }}%s{{ end }}{{ $begun = true }}", s->next);
+    }
+    buf_add_str(b, STR("{{ end }}"));
+}
+
+void defaults_add_styles(struct buf *b)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(styles); i++)
+        add_in_style(b, &styles[i]);
+}
