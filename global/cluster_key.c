@@ -1,9 +1,9 @@
 #include "global/cluster_key.h"
 
 #include "common/daemon/daemon.h"
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/log_out.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "global"
 #define KEY_BYTES 32

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/io/history.h"
+#include "common/io/history/history.h"
 #include "global/io/history_repeats.h"
 
 void history_facts_take(struct history *h, struct history_repeats *repeats, const char *node,

@@ -6,7 +6,7 @@
 #include "common/cli/lists.h"
 #include "common/cli/matcher_args.h"
 #include "common/cli/time_args.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #include "common/cli/http_file.h"
 #include "common/cli/settings.h"
 #include "common/daemon/version.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <stdio.h>
 #include <time.h>

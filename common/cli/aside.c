@@ -1,8 +1,8 @@
 #include "common/cli/aside.h"
 
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/pki.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/tls/pki.h"
 
 #include <crypt.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 
 #include "common/base/buf.h"
 #include "common/base/vec.h"
-#include "common/io/clock.h"
-#include "common/io/store.h"
+#include "common/io/store/store.h"
+#include "common/io/sys/clock.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* Backups of a daemon's data folder. A backup is a bundle (common/io/bundle.h) of
+/* Backups of a daemon's data folder. A backup is a bundle (common/io/sys/tar_bundle.h) of
  *
  *     MANIFEST.json        what it is
  *     tocsin.db            the store, whole, in one file
@@ -10,7 +10,7 @@
 
 #include "common/base/buf.h"
 #include "common/cli/cli.h"
-#include "common/io/store_hwm.h"
+#include "common/io/store/high_water_mark.h"
 
 #define BACKUP_MANIFEST "MANIFEST.json"
 #define BACKUP_STORE "tocsin.db"

@@ -3,11 +3,11 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/cli/work_folder.h"
-#include "common/io/bundle.h"
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/history_file.h"
-#include "common/io/store_copy.h"
+#include "common/io/history/db.h"
+#include "common/io/store/copy.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/tar_bundle.h"
 #include "global/core/global_rows.h"
 
 #include <dirent.h>

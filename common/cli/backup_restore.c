@@ -5,9 +5,9 @@
 
 #include "common/base/text/time_text.h"
 #include "common/cli/work_folder.h"
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/store_hwm.h"
+#include "common/io/store/high_water_mark.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #include "common/cli/check_web.h"
 
-#include "common/io/transport_tls.h"
-#include "common/io/web_config.h"
-#include "common/io/web_file.h"
+#include "common/io/cluster/transport_tls.h"
+#include "common/io/server/web_config.h"
+#include "common/io/server/web_config_parse.h"
 
 static struct str directory_of(const char *path)
 {

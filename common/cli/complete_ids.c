@@ -2,7 +2,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/am.h"
 #include "common/cli/cli.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <stdio.h>
 

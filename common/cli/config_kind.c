@@ -2,8 +2,8 @@
 
 #include "common/base/yaml/yaml.h"
 #include "common/core/config/am_config.h"
-#include "common/io/transport_tls.h"
-#include "common/io/web_file.h"
+#include "common/io/cluster/transport_tls.h"
+#include "common/io/server/web_config_parse.h"
 #include "edge/core/federation_load.h"
 #include "global/core/global_config.h"
 

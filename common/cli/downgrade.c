@@ -4,9 +4,9 @@
 #include "common/cli/backup.h"
 
 #include "common/base/vec.h"
-#include "common/io/files.h"
-#include "common/io/history_file.h"
-#include "common/io/store_db.h"
+#include "common/io/history/db.h"
+#include "common/io/store/db.h"
+#include "common/io/sys/files.h"
 #include "edge/core/edge_rows.h"
 #include "edge/core/stored_alerts.h"
 

@@ -6,7 +6,7 @@
 #include "common/cli/matcher_args.h"
 #include "common/cli/table.h"
 #include "common/core/model/labels_json.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <stdio.h>
 

@@ -3,9 +3,9 @@
 #include "common/base/vec.h"
 #include "common/cli/cli.h"
 #include "common/core/mute/silence_row.h"
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/store.h"
+#include "common/io/store/store.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
 #include "edge/core/edge_records.h"
 #include "edge/core/edge_rows.h"
 

@@ -9,7 +9,7 @@
 #include "common/cli/matcher_args.h"
 #include "common/cli/table.h"
 #include "common/cli/time_args.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <errno.h>
 #include <string.h>

@@ -4,9 +4,9 @@
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/settings.h"
-#include "common/io/clock.h"
-#include "common/io/files.h"
-#include "common/io/tls_roots.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/tls/tls_roots.h"
 
 #include <curl/curl.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "common/core/schema/diagnostics.h"
 #include "common/core/schema/http_config.h"
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
 #include <curl/curl.h>
 

@@ -4,7 +4,7 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/lists.h"
 #include "common/cli/objects.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #define INCIDENTS "/api/v1/incidents"
 

@@ -5,8 +5,8 @@
 #include "common/cli/objects.h"
 #include "common/cli/silences.h"
 #include "common/cli/table.h"
-#include "common/io/clock.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 

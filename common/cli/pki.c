@@ -4,7 +4,7 @@
 #include "common/cli/pki_renew.h"
 #include "common/cli/table.h"
 #include "common/cli/time_args.h"
-#include "common/io/pki.h"
+#include "common/io/tls/pki.h"
 
 #include <errno.h>
 #include <stdio.h>

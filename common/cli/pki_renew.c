@@ -5,8 +5,8 @@
 
 #include "common/base/buf.h"
 #include "common/base/text/time_text.h"
-#include "common/io/files.h"
-#include "common/io/pki.h"
+#include "common/io/sys/files.h"
+#include "common/io/tls/pki.h"
 
 #include <errno.h>
 #include <stdio.h>

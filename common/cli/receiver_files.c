@@ -3,7 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/schema/schema_walk.h"
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
 struct found {
     struct arena *arena;

@@ -1,7 +1,7 @@
 #include "common/cli/receiver_send.h"
 
-#include "common/io/client_engine.h"
-#include "common/io/loop.h"
+#include "common/io/client/engine_adapter.h"
+#include "common/io/sys/loop.h"
 
 #define TIMEOUT_MS (30 * MS_PER_S)
 

@@ -1,7 +1,7 @@
 #include "common/cli/receiver_subject.h"
 
-#include "common/io/files.h"
-#include "common/io/template_files.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/template_files.h"
 #include "edge/core/edge_config.h"
 
 #include <errno.h>

@@ -11,9 +11,9 @@
 #include "common/core/receivers/template_check.h"
 #include "common/core/schema/http_config.h"
 #include "common/daemon/version.h"
-#include "common/io/aws_env.h"
-#include "common/io/clock.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/aws_env.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 
 #include "common/cli/matcher_args.h"
 #include "common/cli/route_tests.h"
-#include "common/io/files.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/objects.h"
 #include "common/cli/time_args.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <errno.h>
 #include <stdio.h>

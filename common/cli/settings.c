@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/base/yaml/yaml.h"
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
 #define SETTINGS_BYTES_MAX MIB(1)
 

@@ -4,7 +4,7 @@
 #include "common/cli/label_hints.h"
 #include "common/cli/matcher_args.h"
 #include "common/cli/silences.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <pwd.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* tocsinctl template render: a template over Alertmanager's data, as a notification would be. */
-#include "common/core/template/template.h"
 #include "common/cli/am.h"
 #include "common/cli/template_data.h"
 #include "common/cli/text_input.h"
 #include "common/core/template/data.h"
-#include "common/io/clock.h"
-#include "common/io/template_files.h"
-#include "common/io/zoneinfo.h"
+#include "common/core/template/template.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 
 #include "common/base/text/text_file.h"
 #include "common/cli/cli.h"
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
 int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct str *ret,
                     struct err *err)

@@ -1,7 +1,7 @@
 #include "common/cli/time_args.h"
 
 #include "common/base/text/time_text.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/zoneinfo.h"
 #include "global/core/zones.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* An engine's output into deeds, in the order that engine.h promises: rows, sends, replies, then
  * the wake-up. Rows that may wait in the store's queue go there after the sends. */
 #include "common/daemon/daemon_internal.h"
-#include "common/io/client_engine.h"
-#include "common/io/log_out.h"
+#include "common/io/client/engine_adapter.h"
+#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "daemon"
 #define RECEIVER_ANSWER_BYTES_MAX MIB(1)

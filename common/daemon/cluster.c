@@ -2,8 +2,8 @@
  * onto the transport. */
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon_internal.h"
-#include "common/io/resolver.h"
-#include "common/io/transport_tls.h"
+#include "common/io/cluster/resolver.h"
+#include "common/io/cluster/transport_tls.h"
 
 #include <assert.h>
 

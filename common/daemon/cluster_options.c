@@ -1,9 +1,9 @@
 #include "common/daemon/cluster_options.h"
 
-#include "common/io/address.h"
-#include "common/io/clock.h"
-#include "common/io/log_out.h"
-#include "common/io/net_address.h"
+#include "common/io/sys/address.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/net_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

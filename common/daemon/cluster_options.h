@@ -5,7 +5,7 @@
 #include "common/base/err.h"
 #include "common/core/engine/cluster_driver.h"
 #include "common/daemon/options.h"
-#include "common/io/transport.h"
+#include "common/io/cluster/transport.h"
 
 struct cluster_settings {
     const char *listen_address; /* "": no clustering */

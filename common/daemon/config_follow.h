@@ -2,8 +2,8 @@
  * in place may be seen half written: the reload refuses it, and its end is one more change. */
 #pragma once
 
-#include "common/io/file_mark.h"
-#include "common/io/loop.h"
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/loop.h"
 
 #define CONFIG_FOLLOW_MS (5 * MS_PER_S)
 #define CONFIG_FILES_MAX 3

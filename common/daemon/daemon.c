@@ -1,10 +1,10 @@
 #include "common/daemon/daemon_internal.h"
 
 #include "common/daemon/cluster_options.h"
-#include "common/io/clock.h"
-#include "common/io/log_out.h"
-#include "common/io/revocations.h"
-#include "common/io/service_manager.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/systemd.h"
+#include "common/io/tls/revocations.h"
 
 #include "common/base/rand.h"
 #include "common/base/vec.h"

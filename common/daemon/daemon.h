@@ -11,12 +11,12 @@
 #include "common/core/schema/diagnostics.h"
 #include "common/daemon/config_follow.h"
 #include "common/daemon/options.h"
-#include "common/io/client.h"
-#include "common/io/history.h"
-#include "common/io/loop.h"
-#include "common/io/networks.h"
-#include "common/io/tls_client.h"
-#include "common/io/tls_server.h"
+#include "common/io/client/client.h"
+#include "common/io/history/history.h"
+#include "common/io/sys/ip_networks.h"
+#include "common/io/sys/loop.h"
+#include "common/io/tls/tls_client.h"
+#include "common/io/tls/tls_server.h"
 
 #define DAEMON_STOP_MS 5000        /* for HTTP requests being answered */
 #define DAEMON_STOP_SENDS_MS 10000 /* for notifications being sent */

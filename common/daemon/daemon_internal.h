@@ -7,12 +7,12 @@
 #include "common/daemon/history_notes.h"
 #include "common/daemon/rejected_posts.h"
 #include "common/daemon/secret_watch.h"
-#include "common/io/http_server.h"
-#include "common/io/load_state.h"
-#include "common/io/log_out.h"
-#include "common/io/recorder.h"
-#include "common/io/store.h"
-#include "common/io/web_config.h"
+#include "common/io/recorder/recorder.h"
+#include "common/io/server/http_server.h"
+#include "common/io/server/web_config.h"
+#include "common/io/store/store.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/reload_status.h"
 
 /* An input that came while an output was being carried out; it is given after that. Its texts are
  * static, the request's (see daemon_step), or lie in `error` and `body`. */

@@ -1,7 +1,7 @@
 #include "common/daemon/events.h"
 
 #include "common/daemon/daemon_internal.h"
-#include "common/io/log_out.h"
+#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "events"
 

@@ -1,7 +1,7 @@
 #include "common/daemon/exchanges.h"
 
 #include "common/base/vec.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 
 #include <assert.h>
 #include <unistd.h>

@@ -1,9 +1,9 @@
 /* The files that a daemon reads at start and reload, and how what is wrong with them is said. */
-#include "common/io/files.h"
 #include "common/base/vec.h"
 #include "common/daemon/daemon.h"
-#include "common/io/identity.h"
-#include "common/io/log_out.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/tls/peer_identity.h"
 
 #include <openssl/pem.h>
 

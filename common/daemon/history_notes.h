@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/io/history.h"
+#include "common/io/history/history.h"
 
 #define HISTORY_PATH "/api/tocsin/v1/history"
 

@@ -2,10 +2,10 @@
  * metrics. */
 #include "common/daemon/daemon_internal.h"
 #include "common/daemon/loads.h"
-#include "common/io/files.h"
-#include "common/io/log_out.h"
-#include "common/io/resolver.h"
-#include "common/io/transport.h"
+#include "common/io/cluster/resolver.h"
+#include "common/io/cluster/transport.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
 
 #include <dirent.h>
 #include <sys/resource.h>

@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/daemon/daemon_internal.h"
-#include "common/io/transport.h"
+#include "common/io/cluster/transport.h"
 
 struct row {
     const char *name;

@@ -2,7 +2,7 @@
  * /metrics and for tocsinctl config files. */
 #pragma once
 
-#include "common/io/load_state.h"
+#include "common/io/sys/reload_status.h"
 
 struct buf;
 struct daemon;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/io/http_server.h"
+#include "common/io/server/http_server.h"
 
 struct daemon;
 

@@ -6,7 +6,7 @@
 #include "common/daemon/daemon_internal.h"
 #include "common/daemon/loads.h"
 #include "common/daemon/login.h"
-#include "common/io/log_out.h"
+#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"
 

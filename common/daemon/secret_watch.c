@@ -5,10 +5,10 @@
 #include "common/core/integrations/integration.h"
 #include "common/core/receivers/receivers.h"
 #include "common/core/schema/schema_walk.h"
-#include "common/io/file_mark.h"
-#include "common/io/files.h"
-#include "common/io/log_out.h"
-#include "common/io/loop.h"
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/loop.h"
 
 #define LOG_COMPONENT "receivers"
 #define NEXT_SLICE_MS 20

@@ -5,7 +5,7 @@
 
 #include "common/base/err.h"
 #include "common/core/integrations/secret_files.h"
-#include "common/io/load_state.h"
+#include "common/io/sys/reload_status.h"
 
 struct loop;
 struct receivers;

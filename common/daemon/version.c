@@ -1,7 +1,7 @@
 #include "common/daemon/version.h"
 
-#include "common/io/history_file.h"
-#include "common/io/store.h"
+#include "common/io/history/db.h"
+#include "common/io/store/store.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* Reports problems of the web listener to the engine, which raises alarms for them. */
 #include "common/daemon/daemon_internal.h"
 
-#include "common/io/log_out.h"
+#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"
 

@@ -1,8 +1,8 @@
 #include "edge/io/import_files.h"
 
 #include "common/core/gossip/snapshot_import.h"
-#include "common/io/files.h"
-#include "common/io/log_out.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
 #include "edge/core/edge.h"
 
 #include <unistd.h>

@@ -1,6 +1,6 @@
 #include "global/io/postgres_dsn.h"
 
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
 #include <libpq-fe.h>
 

@@ -1,6 +1,6 @@
 #include "global/io/postgres_link.h"
 
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 #include "global/io/postgres_dsn.h"
 
 #include <libpq-fe.h>

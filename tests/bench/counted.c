@@ -7,7 +7,7 @@
  * Prints how many pieces the load has had, and what it was built with. tests/bench/count runs it.
  */
 #include "common/base/vec.h"
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 #include "edge/core/edge.h"
 
 #include <assert.h>

@@ -2,8 +2,8 @@
  * minutes since the epoch; for test_schedules.py. Prints "SCHEDULE FROM UNTIL USER" for each time
  * that one answer speaks of, "-" for nobody. Each line of OVERRIDES is "FROM TO USER INSTEAD
  * SWAP", with - for whoever it is, and 1 or 0. */
-#include "common/io/files.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/zoneinfo.h"
 #include "global/core/global_config.h"
 #include "global/core/schedule.h"
 

@@ -6,7 +6,7 @@
 #include "common/base/json/json.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/hash.h"
-#include "common/io/http_reader.h"
+#include "common/io/server/http_reader.h"
 
 static const struct http_reader_limits limits = {
     .line_bytes_max = 256, .head_bytes_max = 512, .headers_max = 16, .body_bytes_max = 1024};

@@ -2,10 +2,10 @@
  * form. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/io/client_check.h"
-#include "common/io/form.h"
-#include "common/io/networks.h"
-#include "common/io/proxy_rules.h"
+#include "common/io/client/proxy_rules.h"
+#include "common/io/client/request_check.h"
+#include "common/io/sys/ip_networks.h"
+#include "common/io/sys/url_form.h"
 
 static void check_url(struct str url, struct arena *a)
 {

@@ -3,9 +3,9 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/engine/engine.h"
-#include "common/io/smtp.h"
-#include "common/io/smtp_auth.h"
-#include "common/io/smtp_text.h"
+#include "common/io/client/smtp.h"
+#include "common/io/client/smtp_auth.h"
+#include "common/io/client/smtp_text.h"
 
 static void check_data(struct str mail)
 {

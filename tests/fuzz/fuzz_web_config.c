@@ -1,7 +1,7 @@
 /* The text of a web.config.file. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/io/web_file.h"
+#include "common/io/server/web_config_parse.h"
 
 static void check(const struct web_file *f)
 {

@@ -3,8 +3,8 @@
  */
 #pragma once
 
-#include "common/io/client.h"
-#include "common/io/loop.h"
+#include "common/io/client/client.h"
+#include "common/io/sys/loop.h"
 
 #define ASKER_PATIENCE_MS 30000
 #define ASKER_RESULTS_MAX 64

@@ -144,7 +144,7 @@ static void write_row(struct driver *d, const struct row_op *op)
         (struct driver_row){.kind = op->kind, .key = text(op->key), .value = text(op->value)};
 }
 
-/* As common/io/store.c counts. */
+/* As common/io/store/store.c counts. */
 static void enqueue(struct driver *d, const struct engine_output *o)
 {
     struct driver_txn t = {.txn = o->txn, .bytes = 64, .n = o->rows_n};

@@ -1,7 +1,7 @@
 #include "tests/lib/store_bench.h"
 
 #include "common/base/vec.h"
-#include "common/io/store_db.h"
+#include "common/io/store/db.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 

@@ -2,7 +2,7 @@
  * contents of rows are derived from numbers, so that a test can say what must be there. */
 #pragma once
 
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 
 #define STORE_BENCH_TXNS 4096
 

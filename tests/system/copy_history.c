@@ -1,7 +1,7 @@
 /* Copies a folder's history.db into PostgreSQL as tocsin-global does, for tests that kill it often.
  * usage: copy_history FOLDER NODE DSN_FILE [RETENTION_S]. For each line on stdin it prints its
  * metrics and an empty line; it ends with stdin. */
-#include "common/io/log_out.h"
+#include "common/io/sys/log_writer.h"
 #include "global/io/history_copy.h"
 
 #include <signal.h>

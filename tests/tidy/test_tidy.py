@@ -78,7 +78,7 @@ def main():
         archive(build, "libcore.a", "long base_now(void); long f(void) { return base_now(); }")
         archive(build, "libbase.a", "long clock_gettime(); long base_now(void) { return clock_gettime(0, 0); }")
         expect("base wraps a clock", "purity", tree, build, "calls clock_gettime")
-        write(os.path.join(core, "x.c"), '#include "common/io/loop.h"\n')
+        write(os.path.join(core, "x.c"), '#include "common/io/sys/loop.h"\n')
         expect("core includes io", "includes", tree, build, "must not include common/io")
         expect("a file nobody builds", "unbuilt", tree, build, "nobody builds")
         write(os.path.join(core, "x.c"), "int x; /* TO" + "DO later */\n")

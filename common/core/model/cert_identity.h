@@ -5,7 +5,7 @@
  *     spiffe://<trust-domain>/user/<name>                          a person or tool at an API
  * Sites, groups and nodes match [a-z0-9-]{1,63}. Rules after SPIFFE-ID 2.1-2.4: no port, user,
  * query, fragment, percent-encoding, empty or dot segment, trailing slash; at most 2048 bytes.
- * Pure; common/io/identity.h takes the URI from a certificate. */
+ * Pure; common/io/tls/peer_identity.h takes the URI from a certificate. */
 #pragma once
 
 #include "common/base/buf.h"

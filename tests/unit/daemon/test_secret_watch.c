@@ -3,8 +3,8 @@
 
 #include "common/core/config/am_config.h"
 #include "common/core/integrations/secret_files.h"
-#include "common/io/files.h"
-#include "common/io/loop.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/loop.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
 /* The thread that writes to PostgreSQL hears of each new configuration. */
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 #include "global/io/history_copy.h"
 
 #include "tests/lib/folder.h"

@@ -1,6 +1,6 @@
 /* What the history says of a row is right, whatever people call their labels and alerts. */
 #include "common/core/model/labels_json.h"
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 #include "global/core/global_rows.h"
 #include "global/core/incident_json.h"
 #include "global/core/member_row.h"

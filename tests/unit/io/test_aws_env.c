@@ -4,8 +4,8 @@
 
 #include "common/core/integrations/integration.h"
 #include "common/core/receivers/receivers.h"
-#include "common/io/aws_env.h"
-#include "common/io/files.h"
+#include "common/io/sys/aws_env.h"
+#include "common/io/sys/files.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Bundles: what goes in comes out, and nothing else does. */
-#include "common/io/bundle.h"
+#include "common/io/sys/tar_bundle.h"
 
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 

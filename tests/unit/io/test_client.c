@@ -1,8 +1,8 @@
 /* The HTTP client against a server on loopback that misbehaves on demand. */
-#include "common/io/client.h"
+#include "common/io/client/client.h"
 
 #include "common/base/now.h"
-#include "common/io/loop.h"
+#include "common/io/sys/loop.h"
 #include "tests/lib/raw_server.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* What an http_config does to a request, against servers on loopback. */
 #include "common/core/schema/http_config.h"
-#include "common/io/files.h"
-#include "common/io/networks.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/ip_networks.h"
 #include "tests/lib/asker.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"

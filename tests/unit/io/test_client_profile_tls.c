@@ -1,6 +1,6 @@
 /* What a tls_config does to a request, against servers on loopback. */
 #include "common/core/schema/http_config.h"
-#include "common/io/client_transport.h"
+#include "common/io/client/transport.h"
 #include "tests/lib/asker.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/folder.h"

@@ -1,6 +1,6 @@
 /* Connections that servers close while nobody uses them. */
 #include "common/core/schema/http_config.h"
-#include "common/io/client_socket.h"
+#include "common/io/client/sockets.h"
 #include "tests/lib/asker.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/raw_server.h"

@@ -1,6 +1,6 @@
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 
-#include "common/io/clock.h"
+#include "common/io/sys/clock.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 

@@ -1,8 +1,8 @@
 /* What happened is written beside everything else, found again, and bounded. */
 #include "common/base/rand.h"
-#include "common/io/clock.h"
-#include "common/io/history.h"
-#include "common/io/history_file.h"
+#include "common/io/history/db.h"
+#include "common/io/history/history.h"
+#include "common/io/sys/clock.h"
 
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"

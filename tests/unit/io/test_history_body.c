@@ -1,4 +1,4 @@
-#include "common/io/history_body.h"
+#include "common/io/history/block_compression.h"
 
 #include "tests/lib/test.h"
 

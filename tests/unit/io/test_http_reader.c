@@ -1,6 +1,6 @@
 /* Framing: what is one request, what is refused, and that neither depends on how the bytes were cut
  * into reads. The second table holds what libevent's evhttp 2.1.12 lets through. */
-#include "common/io/http_reader.h"
+#include "common/io/server/http_reader.h"
 
 #include "tests/lib/test.h"
 

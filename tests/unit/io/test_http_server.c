@@ -1,4 +1,4 @@
-#include "common/io/http_server.h"
+#include "common/io/server/http_server.h"
 
 #include "tests/lib/test.h"
 

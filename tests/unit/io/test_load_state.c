@@ -1,5 +1,5 @@
 /* Files that can't be taken: told once, for as long as the same is wrong. */
-#include "common/io/load_state.h"
+#include "common/io/sys/reload_status.h"
 
 #include "tests/lib/test.h"
 

@@ -1,4 +1,4 @@
-#include "common/io/log_out.h"
+#include "common/io/sys/log_writer.h"
 
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
-#include "common/io/loop.h"
-#include "common/io/worker.h"
+#include "common/io/sys/loop.h"
+#include "common/io/sys/worker.h"
 
 #include "tests/lib/test.h"
 

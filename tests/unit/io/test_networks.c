@@ -1,6 +1,6 @@
 /* Networks, destinations, and which proxy leads where. */
-#include "common/io/networks.h"
-#include "common/io/proxy_rules.h"
+#include "common/io/client/proxy_rules.h"
+#include "common/io/sys/ip_networks.h"
 #include "tests/lib/test.h"
 
 #include <arpa/inet.h>

@@ -4,9 +4,9 @@
 
 #include "common/base/buf.h"
 #include "common/base/now.h"
-#include "common/io/files.h"
-#include "common/io/identity.h"
-#include "common/io/pki.h"
+#include "common/io/sys/files.h"
+#include "common/io/tls/peer_identity.h"
+#include "common/io/tls/pki.h"
 
 #include <errno.h>
 #include <openssl/pem.h>

@@ -1,7 +1,7 @@
 /* Which receivers' clients can't be made, as Alertmanager finds out when it loads a configuration.
  */
 #include "common/core/config/am_config.h"
-#include "common/io/receivers_check.h"
+#include "common/io/client/receivers_check.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/config_text.h"
 #include "tests/lib/folder.h"

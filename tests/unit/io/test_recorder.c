@@ -1,9 +1,9 @@
 /* Events into files and webhooks: whole, in order, bounded, and never waited for. */
-#include "common/io/recorder.h"
+#include "common/io/recorder/recorder.h"
 
-#include "common/io/files.h"
-#include "common/io/log_out.h"
-#include "common/io/recorder_webhook.h"
+#include "common/io/recorder/webhook_output.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
 #include "tests/lib/test.h"

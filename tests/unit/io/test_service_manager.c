@@ -1,4 +1,4 @@
-#include "common/io/service_manager.h"
+#include "common/io/sys/systemd.h"
 
 #include "common/base/buf.h"
 #include "tests/lib/folder.h"

@@ -1,8 +1,8 @@
 /* The store on a healthy disk, and with bytes changed behind its back. */
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 
 #include "common/base/rand.h"
-#include "common/io/files.h"
+#include "common/io/sys/files.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/store_bench.h"
 #include "tests/lib/test.h"

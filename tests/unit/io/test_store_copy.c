@@ -1,5 +1,5 @@
 /* Copies of a database while its daemon writes. */
-#include "common/io/store_copy.h"
+#include "common/io/store/copy.h"
 
 #include "tests/lib/folder.h"
 #include "tests/lib/store_bench.h"

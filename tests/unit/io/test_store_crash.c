@@ -2,7 +2,7 @@
  * transaction whole, and nothing stands in the store that was not put. The same test must find a
  * loss where syncs are left out, else it could not see one.
  * CRASH_SEED and CRASH_ROUNDS in the environment repeat or prolong it. */
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 
 #include "common/base/rand.h"
 #include "tests/lib/crash_vfs.h"

@@ -1,5 +1,5 @@
 /* The store on a disk that fills up, fails, forgets. */
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 
 #include "common/base/rand.h"
 #include "tests/lib/crash_vfs.h"

@@ -1,6 +1,6 @@
 /* The store among people: files that are not ours to write, deleted, held by somebody else, and
  * damage when the disk has no room. */
-#include "common/io/store.h"
+#include "common/io/store/store.h"
 
 #include "tests/lib/crash_vfs.h"
 #include "tests/lib/folder.h"

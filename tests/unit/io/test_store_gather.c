@@ -2,7 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"
-#include "common/io/store_gather.h"
+#include "common/io/store/write_coalescing.h"
 
 #define FILE_BYTES KIB(512)
 

@@ -1,8 +1,8 @@
 /* The listener's TLS, by handshakes in memory and over the HTTP server. */
-#include "common/io/clock.h"
-#include "common/io/http_server.h"
-#include "common/io/identity.h"
-#include "common/io/tls_server.h"
+#include "common/io/server/http_server.h"
+#include "common/io/sys/clock.h"
+#include "common/io/tls/peer_identity.h"
+#include "common/io/tls/tls_server.h"
 
 #include "tests/lib/certs.h"
 #include "tests/lib/folder.h"

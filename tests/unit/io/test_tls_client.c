@@ -1,10 +1,10 @@
 /* The uplink's TLS: who is let in, and what a change of the files does. */
-#include "common/io/tls_client.h"
+#include "common/io/tls/tls_client.h"
 
-#include "common/io/client.h"
-#include "common/io/files.h"
-#include "common/io/loop.h"
-#include "common/io/pki.h"
+#include "common/io/client/client.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/loop.h"
+#include "common/io/tls/pki.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
 #include "tests/lib/test.h"

@@ -4,13 +4,13 @@
 #include "tests/lib/test.h"
 
 #include "common/base/vec.h"
-#include "common/io/clock.h"
-#include "common/io/loop.h"
-#include "common/io/net_address.h"
-#include "common/io/resolver.h"
-#include "common/io/revocations.h"
-#include "common/io/transport.h"
-#include "common/io/transport_tls.h"
+#include "common/io/cluster/resolver.h"
+#include "common/io/cluster/transport.h"
+#include "common/io/cluster/transport_tls.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/loop.h"
+#include "common/io/sys/net_address.h"
+#include "common/io/tls/revocations.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,11 +1,11 @@
 /* Both ends of the uplink as they ship: io/client with tls_client, io/http_server with tls_server.
  */
-#include "common/io/client.h"
-#include "common/io/http_server.h"
-#include "common/io/loop.h"
-#include "common/io/pki.h"
-#include "common/io/tls_client.h"
-#include "common/io/tls_server.h"
+#include "common/io/client/client.h"
+#include "common/io/server/http_server.h"
+#include "common/io/sys/loop.h"
+#include "common/io/tls/pki.h"
+#include "common/io/tls/tls_client.h"
+#include "common/io/tls/tls_server.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 

@@ -1,6 +1,6 @@
 /* web.config.file: what is accepted, and who is let in, over the HTTP server. */
-#include "common/io/web_config.h"
-#include "common/io/web_file.h"
+#include "common/io/server/web_config.h"
+#include "common/io/server/web_config_parse.h"
 
 #include "tests/lib/certs.h"
 #include "tests/lib/folder.h"

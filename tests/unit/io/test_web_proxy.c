@@ -1,6 +1,6 @@
 /* auth_proxy of the web.config.file: which settings are good, and whose name counts from where. */
-#include "common/io/http_server.h"
-#include "common/io/web_file.h"
+#include "common/io/server/http_server.h"
+#include "common/io/server/web_config_parse.h"
 
 #include "tests/lib/test.h"
 

@@ -1,8 +1,8 @@
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
-#include "common/io/files.h"
-#include "common/io/zoneinfo.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/zoneinfo.h"
 
 #include <stdlib.h>
 #include <time.h>

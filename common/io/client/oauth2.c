@@ -1,0 +1,346 @@
+#include "common/io/client/oauth2.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/io/client/http_config_walk.h"
+#include "common/io/client/profile.h"
+#include "common/io/client/request_check.h"
+#include "common/io/sys/url_form.h"
+#include "common/io/tls/jwt.h"
+
+/* How the client's id and secret are said: in the header, or as parameters. Servers take one or
+ * both; which is tried out once. */
+enum style { STYLE_UNKNOWN, STYLE_TRY_PARAMETERS, STYLE_HEADER, STYLE_PARAMETERS };
+
+struct oauth2 {
+    const struct oauth2_config *c;
+    bool jwt;
+    struct buf claims; /* JSON of an object, or empty */
+    struct client_transport *transport;
+    enum style style;
+    bool fetching;
+    struct file_mark mark; /* of the secret's file, when the token was fetched */
+    struct buf token;      /* with its type; empty: none */
+    int64_t until_mono_ms;
+};
+
+struct oauth2 *oauth2_new(const struct oauth2_config *c, const struct yaml_node *claims, bool http2,
+                          struct client_transports *transports)
+{
+    struct oauth2 *o = xcalloc(1, sizeof(*o));
+
+    o->c = c;
+    o->jwt = str_eq_c(c->grant_type, OAUTH2_JWT_BEARER);
+    buf_init(&o->claims, 0);
+    if (claims != NULL)
+        yaml_to_json(claims, &o->claims);
+    buf_init(&o->token, 0);
+    o->transport = client_transport_get(transports, &c->tls, &c->proxy, http2);
+    return o;
+}
+
+void oauth2_free(struct oauth2 *o)
+{
+    if (o == NULL)
+        return;
+    client_transport_unref(o->transport);
+    buf_clear(&o->claims);
+    buf_clear(&o->token);
+    free(o);
+}
+
+struct client_transport *oauth2_transport(const struct oauth2 *o)
+{
+    return o->transport;
+}
+
+/* ---- the token ---- */
+
+static const char *secret_path(const struct oauth2 *o)
+{
+    struct str file = o->jwt ? o->c->key_file : o->c->client_secret_file;
+
+    return file.n > 0 ? file.p : NULL;
+}
+
+bool oauth2_token(struct oauth2 *o, int64_t now_mono_ms, struct str *ret)
+{
+    struct file_mark mark;
+
+    if (o->token.n == 0 || now_mono_ms >= o->until_mono_ms)
+        return false;
+    file_mark_take(secret_path(o), &mark);
+    if (!file_mark_eq(&mark, &o->mark)) {
+        oauth2_discard(o);
+        return false;
+    }
+    *ret = buf_str(&o->token);
+    return true;
+}
+
+void oauth2_discard(struct oauth2 *o)
+{
+    buf_reset(&o->token);
+}
+
+bool oauth2_fetching(const struct oauth2 *o)
+{
+    return o->fetching;
+}
+
+/* ---- the request ---- */
+
+/* endpoint_params may replace the grant's type, and nothing else that is set. */
+static int add_params(struct form *f, const struct labels *params, struct err *err)
+{
+    LABELS_EACH (params, it) {
+        if (!str_eq_c(it->name, "grant_type") && form_has(f, it->name))
+            return err_set(err, -EINVAL, "oauth2: cannot overwrite parameter \"" STR_FMT "\"",
+                           STR_ARG(it->name));
+        form_set(f, it->name, it->value);
+    }
+    return 0;
+}
+
+static struct str scope(const struct oauth2_config *c, struct arena *a)
+{
+    struct str all = STR_EMPTY;
+
+    for (size_t i = 0; i < c->scopes.n; i++)
+        all = i == 0 ? c->scopes.v[0]
+                     : arena_fmt(a, STR_FMT " " STR_FMT, STR_ARG(all), STR_ARG(c->scopes.v[i]));
+    return all;
+}
+
+static int ask_with_credentials(struct oauth2 *o, struct form *f, struct arena *a,
+                                struct oauth2_request *ret, struct err *err)
+{
+    struct str secret = STR_EMPTY;
+    int r;
+
+    if (o->c->client_secret_ref.n > 0)
+        return err_set(err, -ENOTSUP, "oauth2: there is no secret store for a client_secret_ref");
+    r = client_secret(o->c->client_secret, o->c->client_secret_file, "oauth2: client_secret_file",
+                      a, &secret, err);
+    if (r < 0)
+        return r;
+    if (o->style == STYLE_UNKNOWN || o->style == STYLE_HEADER) {
+        ret->authorization =
+            client_basic(form_escape(o->c->client_id, a), form_escape(secret, a), a);
+        return 0;
+    }
+    form_set(f, STR("client_id"), o->c->client_id);
+    if (secret.n > 0)
+        form_set(f, STR("client_secret"), secret);
+    return 0;
+}
+
+static int ask_with_assertion(struct oauth2 *o, struct form *f, int64_t now_wall_ms,
+                              struct arena *a, struct err *err)
+{
+    const struct oauth2_config *c = o->c;
+    struct jwt jwt = {.algorithm = c->signature_algorithm,
+                      .key_id = c->key_id,
+                      .iss = c->iss.n > 0 ? c->iss : c->client_id,
+                      .sub = c->client_id,
+                      .aud = c->audience.n > 0 ? c->audience : c->token_url,
+                      .scope = scope(c, a),
+                      .claims = buf_str(&o->claims),
+                      .now_s = now_wall_ms / MS_PER_S};
+    struct str assertion = STR_EMPTY;
+    int r;
+
+    if (c->key_ref.n > 0)
+        return err_set(err, -ENOTSUP,
+                       "oauth2: there is no secret store for a client_certificate_key_ref");
+    r = client_secret(c->key, c->key_file, "oauth2: client_certificate_key_file", a, &jwt.key_pem,
+                      err);
+    if (r == 0)
+        r = jwt_sign(&jwt, a, &assertion, err);
+    if (r == 0)
+        form_set(f, STR("assertion"), assertion);
+    return r;
+}
+
+int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a, struct oauth2_request *ret,
+               struct err *err)
+{
+    struct form f;
+    struct str all_scopes = scope(o->c, a);
+    int r = 0;
+
+    *ret = (struct oauth2_request){.url = o->c->token_url, .authorization = STR_EMPTY};
+    form_init(&f, a);
+    form_set(&f, STR("grant_type"), o->jwt ? STR(OAUTH2_JWT_BEARER) : STR("client_credentials"));
+    if (all_scopes.n > 0)
+        form_set(&f, STR("scope"), all_scopes);
+    file_mark_take(secret_path(o), &o->mark); /* before reading: a later change is seen */
+    if (o->jwt)
+        r = ask_with_assertion(o, &f, now_wall_ms, a, err);
+    if (r == 0)
+        r = add_params(&f, &o->c->endpoint_params, err);
+    if (r == 0 && !o->jwt)
+        r = ask_with_credentials(o, &f, a, ret, err);
+    if (r == 0 && f.overflow)
+        r = err_set(err, -EINVAL, "oauth2: more than %d parameters", FORM_PAIRS_MAX);
+    if (r < 0)
+        return r;
+    ret->body = form_text(&f);
+    o->fetching = true;
+    return 0;
+}
+
+/* ---- the answer ---- */
+
+struct token {
+    struct str access, type, error;
+    int64_t expires_in_s;
+};
+
+/* Servers send the number as text, too. */
+static int64_t seconds(struct json_object *o)
+{
+    struct json_object *v = json_find_nocase(o, "expires_in");
+    int64_t s = 0;
+
+    if (v == NULL)
+        return 0;
+    if (json_object_is_type(v, json_type_string)) {
+        if (!str_to_i64(json_str(v), &s))
+            return 0;
+    } else {
+        s = json_object_get_int64(v);
+    }
+    return clamp_i64(s, 0, INT32_MAX);
+}
+
+static int read_json(struct str body, struct arena *a, struct token *ret, struct err *err)
+{
+    struct json_object *o = NULL;
+    int r = json_parse(body, (struct json_opt){.ignore_trailing = true}, &o, NULL);
+
+    if (r == 0 && (!json_object_is_type(o, json_type_object) ||
+                   JSON_GET(o, NULL, INTO("access_token", &ret->access),
+                            INTO("token_type", &ret->type), INTO("error", &ret->error)) < 0))
+        r = -EINVAL;
+    if (r == 0) {
+        ret->expires_in_s = seconds(o);
+        ret->access = arena_str(a, ret->access);
+        ret->type = arena_str(a, ret->type);
+        ret->error = arena_str(a, ret->error);
+    }
+    json_object_put(o);
+    return r < 0 ? err_set(err, -EINVAL, "oauth2: the answer can't be read") : 0;
+}
+
+static int read_form(struct str body, struct arena *a, struct token *ret)
+{
+    struct str s = form_find(body, STR("expires_in"), a);
+
+    ret->access = form_find(body, STR("access_token"), a);
+    ret->type = form_find(body, STR("token_type"), a);
+    ret->error = form_find(body, STR("error"), a);
+    if (!str_to_i64(s, &ret->expires_in_s))
+        ret->expires_in_s = 0;
+    ret->expires_in_s = clamp_i64(ret->expires_in_s, 0, INT32_MAX);
+    return 0;
+}
+
+static int read_answer(const struct client_result *r, struct arena *a, struct token *ret,
+                       struct err *err)
+{
+    struct str type = str_trim(str_sub(r->content_type, 0, str_find_char(r->content_type, ';')));
+
+    if (str_eq_nocase(type, STR("application/x-www-form-urlencoded")) ||
+        str_eq_nocase(type, STR("text/plain")))
+        return read_form(r->body, a, ret);
+    return read_json(r->body, a, ret, err);
+}
+
+static struct str normal_type(struct str type)
+{
+    static const struct str known[] = {STR_INIT("Bearer"), STR_INIT("MAC"), STR_INIT("Basic")};
+
+    for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
+        if (str_eq_nocase(type, known[i]))
+            return known[i];
+    }
+    return type.n > 0 ? type : known[0];
+}
+
+/* The error code of RFC 6749 §5.2 is a word for people; anything else the server says is not
+ * repeated. */
+static bool is_error_word(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if (!((s.p[i] >= 'a' && s.p[i] <= 'z') || s.p[i] == '_'))
+            return false;
+    }
+    return s.n > 0 && s.n <= 40;
+}
+
+static int refused(const struct client_result *r, const struct token *t, struct err *err)
+{
+    if (is_error_word(t->error))
+        return err_set(err, -EACCES, "oauth2: the request for a token was answered %d: " STR_FMT,
+                       r->status, STR_ARG(t->error));
+    return err_set(err, -EACCES, "oauth2: the request for a token was answered %d", r->status);
+}
+
+static int take_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
+                      struct arena *a, struct err *err)
+{
+    struct token t = {.access = STR_EMPTY, .type = STR_EMPTY, .error = STR_EMPTY};
+    struct client_header h = {.name = STR("Authorization")};
+    int64_t left_ms;
+    int rc;
+
+    if (r->outcome != CLIENT_OK)
+        return err_set(err, -EIO, "oauth2: the request for a token: %s", r->error);
+    rc = read_answer(r, a, &t, err);
+    if (r->status < 200 || r->status > 299 || t.error.n > 0)
+        return refused(r, &t, err);
+    if (rc < 0)
+        return rc;
+    if (t.access.n == 0)
+        return err_set(err, -EINVAL, "oauth2: the answer has no access_token");
+    if (t.access.n > OAUTH2_TOKEN_BYTES_MAX)
+        return err_set(err, -EINVAL, "oauth2: the token is longer than %zu bytes",
+                       OAUTH2_TOKEN_BYTES_MAX);
+    h.value = arena_fmt(a, STR_FMT " " STR_FMT, STR_ARG(normal_type(t.type)), STR_ARG(t.access));
+    if (client_check_header(&h, NULL) < 0)
+        return err_set(err, -EINVAL, "oauth2: the token holds control characters");
+    buf_reset(&o->token);
+    buf_add_str(&o->token, h.value);
+    left_ms = max_i64(t.expires_in_s * MS_PER_S - OAUTH2_EARLY_MS, OAUTH2_SHORTEST_MS);
+    o->until_mono_ms = t.expires_in_s > 0 ? now_mono_ms + left_ms : TIME_NEVER;
+    return 0;
+}
+
+void oauth2_give_up(struct oauth2 *o)
+{
+    o->fetching = false;
+}
+
+enum oauth2_verdict oauth2_answer(struct oauth2 *o, const struct client_result *r,
+                                  int64_t now_mono_ms, struct err *err)
+{
+    struct arena *a = arena_new(0);
+    int rc = take_token(o, r, now_mono_ms, a, err);
+
+    arena_free(a);
+    o->fetching = false;
+    if (rc == 0) {
+        if (o->style == STYLE_UNKNOWN)
+            o->style = STYLE_HEADER;
+        if (o->style == STYLE_TRY_PARAMETERS)
+            o->style = STYLE_PARAMETERS;
+        return OAUTH2_FETCHED;
+    }
+    if (o->style == STYLE_UNKNOWN && !o->jwt && r->outcome == CLIENT_OK) {
+        o->style = STYLE_TRY_PARAMETERS;
+        return OAUTH2_AGAIN;
+    }
+    if (o->style == STYLE_TRY_PARAMETERS)
+        o->style = STYLE_UNKNOWN;
+    return OAUTH2_FAILED;
+}

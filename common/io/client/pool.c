@@ -1,0 +1,853 @@
+#include "common/io/client/pool.h"
+
+#include "common/base/queue.h"
+#include "common/io/client/sockets.h"
+#include "common/io/tls/tls_client.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <event2/event.h>
+#include <event2/event_struct.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* A transfer's buffer is kept for the next one up to this size. */
+#define BODY_KEPT_BYTES KIB(64)
+
+/* How soon a receiver's connection counts as dead when nothing acknowledges what was sent on it, as
+ * after a network's failover. One that is slow to answer acknowledges all the same. */
+#define UNACKNOWLEDGED_MS (20 * MS_PER_S)
+/* Linux counts a window that stays shut as such silence, too, though each probe is answered. So the
+ * limit is for what a receiver's system takes while the receiver itself is busy. */
+#define TAKEN_UNREAD_BYTES KIB(32)
+#define KEEPALIVE_S 15L
+#define KEEPALIVE_PROBES 2 /* where there is no such limit */
+#define CONNECT_RETRIES 3  /* likewise; the system waits for 1 s at first, then twice as long */
+/* Most servers close idle connections after 5 seconds or more, and what lies between may forget one
+ * without a word. A request that crosses with that is lost more often than it can be proved; a new
+ * handshake costs a page little. libcurl counts whole seconds. */
+#define RECEIVER_IDLE_S 3L
+/* Until then its idle connections hold their descriptors. */
+#define RECEIVER_POOL_MS MS_PER_MIN
+
+struct client_transfer {
+    TAILQ_ENTRY(client_transfer) link; /* in pool.free or pool.busy */
+    struct client_pool *pool;
+    CURL *easy;
+    struct curl_slist *headers, *proxy_headers, *connect_to;
+    void *call_arg;
+    struct buf body;
+    size_t header_bytes;
+    const char *too_large; /* NULL, or what of the answer was */
+    bool idempotent;
+    struct client_socket_use use; /* of the connection, once the request has begun */
+    bool begun;                   /* a connection stands, and the request was about to be written */
+    long unsent_bytes;            /* of libcurl's count, those written before: a proxy's CONNECT */
+    bool resend_refused;          /* libcurl wanted to send a second time */
+    char refused[128];            /* "", or why its destination is */
+    bool connect_only;
+    bool may_stall;  /* sends more than is taken unread */
+    bool downgraded; /* does not offer HTTP/2, though it is switched on */
+    bool wants_http2;
+    bool unresolved;
+    int socket; /* of connect_only, while on_end runs; -1: none, or taken */
+    struct tls_client_check check;
+    char error[CURL_ERROR_SIZE];
+};
+
+TAILQ_HEAD(transfer_list, client_transfer);
+
+struct client_pool {
+    struct loop *loop;
+    CURLM *multi;
+    struct client_sockets *sockets;
+    struct loop_timer timer;
+    struct event kick; /* in place of timer when it is due at once: saves two system calls */
+    struct tls_client *tls;
+    char *peer;
+    struct client_transport *transport;
+    const struct destinations *destinations;
+    uint64_t generation; /* of tls or transport, when the pool was made */
+    long patience_s;
+    char *user_agent;
+    struct transfer_list free, busy;
+    size_t busy_n;
+    int64_t used_mono_ms;
+    uint64_t connections;
+    client_on_end on_end;
+    void (*on_idle)(void *arg);
+    void *arg;
+};
+
+static void dispatch(struct client_pool *p, curl_socket_t fd, int what);
+
+static void on_socket(curl_socket_t fd, int what, void *arg)
+{
+    dispatch(arg, fd, what);
+}
+
+static void on_timer(void *arg)
+{
+    dispatch(arg, CURL_SOCKET_TIMEOUT, 0);
+}
+
+static void on_kick(evutil_socket_t fd UNUSED, short events UNUSED, void *arg)
+{
+    struct client_pool *p = arg;
+
+    loop_enter(p->loop);
+    dispatch(p, CURL_SOCKET_TIMEOUT, 0);
+}
+
+static int on_curl_timer(CURLM *multi UNUSED, long timeout_ms, void *arg)
+{
+    struct client_pool *p = arg;
+
+    if (timeout_ms == 0)
+        event_active(&p->kick, EV_TIMEOUT, 1);
+    if (timeout_ms <= 0)
+        loop_timer_cancel(&p->timer);
+    else
+        loop_timer_set(&p->timer, loop_now(p->loop).mono_ms + timeout_ms);
+    return 0;
+}
+
+static size_t on_body(char *data, size_t size, size_t n, void *arg)
+{
+    struct client_transfer *t = arg;
+
+    buf_add(&t->body, data, size * n);
+    if (t->body.overflow) {
+        t->too_large = "the answer is longer than allowed";
+        return CURL_WRITEFUNC_ERROR;
+    }
+    return size * n;
+}
+
+/* A body may be shorter than announced, and the connection stay open. Most receivers have said all
+ * by their status, so the rest is not waited for as long as the answer itself. */
+static void expect_body(struct client_transfer *t)
+{
+    long status = 0;
+
+    curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    if (t->pool->transport == NULL || status < 200)
+        return;
+    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, t->pool->patience_s);
+}
+
+/* libcurl keeps every header of an answer; without a bound a receiver could go on for ever. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
+static size_t on_header(char *data, size_t size, size_t n, void *arg)
+{
+    struct client_transfer *t = arg;
+
+    if (size * n <= 2 && (data[0] == '\r' || data[0] == '\n')) /* behind the last one */
+        expect_body(t);
+    t->header_bytes += size * n;
+    if (t->header_bytes > CLIENT_ANSWER_HEADER_BYTES_MAX) {
+        t->too_large = "the answer's headers are longer than allowed";
+        return CURL_WRITEFUNC_ERROR;
+    }
+    return size * n;
+}
+
+/* Without these a lost connection is only noticed later. */
+static void bound_silence(int fd, bool may_stall)
+{
+    unsigned unacknowledged_ms = UNACKNOWLEDGED_MS, probes = KEEPALIVE_PROBES;
+    int retries = CONNECT_RETRIES;
+
+    if (may_stall) {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_SYNCNT, &retries, sizeof(retries));
+    } else {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms,
+                         sizeof(unacknowledged_ms));
+    }
+}
+
+/* Each address that a name has led to comes here, and so does a proxy's. */
+static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
+                                    struct curl_sockaddr *address)
+{
+    struct client_transfer *t = arg;
+    const struct client_pool *p = t->pool;
+    struct ip ip;
+    struct err err;
+    int fd;
+
+    if (!ip_from_sockaddr(&ip, &address->addr))
+        return CURL_SOCKET_BAD;
+    if (p->transport != NULL && destinations_check(p->destinations, &ip, &err) < 0) {
+        (void)snprintf(t->refused, sizeof(t->refused), "%s", err.text);
+        return CURL_SOCKET_BAD;
+    }
+    fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    if (fd < 0)
+        return CURL_SOCKET_BAD;
+    if (p->transport != NULL)
+        bound_silence(fd, t->may_stall);
+    client_socket_opened(p->sockets, fd, &t->use);
+    return fd;
+}
+
+/* libcurl is about to write the request. It comes here a second time when a reused connection died
+ * without an answer; by then the receiver may have acted on the first. */
+static int on_prerequest(void *arg, char *peer_ip, char *our_ip UNUSED, int peer_port, int our_port)
+{
+    struct client_transfer *t = arg;
+    long written = 0;
+
+    curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &written);
+    if (t->begun && written > t->unsent_bytes && !t->use.unread && !t->idempotent) {
+        t->resend_refused = true;
+        return CURL_PREREQFUNC_ABORT;
+    }
+    if (!t->begun || t->use.unread)
+        t->unsent_bytes = written;
+    t->begun = true;
+    return client_socket_begin(t->pool->sockets, &t->use, peer_ip, peer_port, our_port)
+               ? CURL_PREREQFUNC_OK
+               : CURL_PREREQFUNC_ABORT;
+}
+
+static CURLcode on_ssl_ctx(CURL *easy UNUSED, void *ctx, void *arg)
+{
+    struct client_transfer *t = arg;
+
+    t->check.error[0] = '\0';
+    if (t->pool->transport != NULL)
+        return client_transport_apply(t->pool->transport, ctx) < 0 ? CURLE_SSL_CERTPROBLEM
+                                                                   : CURLE_OK;
+    return tls_client_apply(ctx, &t->check) < 0 ? CURLE_SSL_CERTPROBLEM : CURLE_OK;
+}
+
+#define SET(option, value) \
+    do { \
+        if (rc == CURLE_OK) \
+            rc = curl_easy_setopt(t->easy, option, value); \
+    } while (0)
+
+static CURLcode set_uplink(struct client_transfer *t)
+{
+    CURLcode rc = CURLE_OK;
+
+    SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
+    SET(CURLOPT_SSL_VERIFYPEER, 1L);
+    SET(CURLOPT_SSL_VERIFYHOST, 0L); /* identity is the URI SAN: io/tls_client.h */
+    SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    SET(CURLOPT_CAINFO, NULL);
+    SET(CURLOPT_CAPATH, NULL);
+    return rc;
+}
+
+/* The TLS of a proxy is that of the receiver behind it, as in Go: same CA, same certificate. A
+ * server name that is asked for is verified by OpenSSL itself, for libcurl knows the URL's only. */
+static CURLcode set_transport(struct client_transfer *t)
+{
+    const struct client_transport *tr = t->pool->transport;
+    bool verifies = client_transport_verifies(tr);
+    bool named = client_transport_server_name(tr).n > 0;
+    CURLcode rc = CURLE_OK;
+
+    SET(CURLOPT_SSL_VERIFYPEER, verifies ? 1L : 0L);
+    SET(CURLOPT_SSL_VERIFYHOST, verifies && !named ? 2L : 0L);
+    SET(CURLOPT_PROXY_SSL_VERIFYPEER, verifies ? 1L : 0L);
+    SET(CURLOPT_PROXY_SSL_VERIFYHOST, verifies && !named ? 2L : 0L);
+    SET(CURLOPT_CAINFO, NULL); /* client_transport_apply brings the CAs */
+    SET(CURLOPT_CAPATH, NULL);
+    SET(CURLOPT_PROXY_CAINFO, NULL);
+    SET(CURLOPT_PROXY_CAPATH, NULL);
+    SET(CURLOPT_HEADEROPT, (long)CURLHEADER_SEPARATE);
+    SET(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+    SET(CURLOPT_TCP_KEEPIDLE, KEEPALIVE_S);
+    SET(CURLOPT_TCP_KEEPINTVL, KEEPALIVE_S);
+    SET(CURLOPT_MAXAGE_CONN, RECEIVER_IDLE_S);
+    return rc;
+}
+
+/* Options that no request changes. */
+static CURLcode set_fixed(struct client_transfer *t)
+{
+    const struct client_pool *p = t->pool;
+    CURLcode rc = CURLE_OK;
+
+    SET(CURLOPT_PRIVATE, t);
+    SET(CURLOPT_ERRORBUFFER, t->error);
+    SET(CURLOPT_WRITEFUNCTION, on_body);
+    SET(CURLOPT_WRITEDATA, t);
+    SET(CURLOPT_HEADERFUNCTION, on_header);
+    SET(CURLOPT_HEADERDATA, t);
+    SET(CURLOPT_PREREQFUNCTION, on_prerequest);
+    SET(CURLOPT_PREREQDATA, t);
+    SET(CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
+    SET(CURLOPT_OPENSOCKETDATA, t);
+    SET(CURLOPT_CLOSESOCKETFUNCTION, client_socket_close);
+    SET(CURLOPT_CLOSESOCKETDATA, p->sockets);
+    SET(CURLOPT_USERAGENT, p->user_agent);
+    SET(CURLOPT_PROTOCOLS_STR, "http,https");
+    SET(CURLOPT_FOLLOWLOCATION, 0L);
+    SET(CURLOPT_PROXY, "");
+    SET(CURLOPT_NOPROXY, "*");
+    SET(CURLOPT_NOSIGNAL, 1L);
+    /* Otherwise giving up on a name that does not resolve waits for the resolver's thread. */
+    SET(CURLOPT_QUICK_EXIT, 1L);
+    SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    SET(CURLOPT_TCP_NODELAY, 1L);
+    SET(CURLOPT_TCP_KEEPALIVE, 1L);
+    SET(CURLOPT_MAXAGE_CONN, CLIENT_CONNECTION_AGE_S);
+    SET(CURLOPT_MAXLIFETIME_CONN, CLIENT_CONNECTION_AGE_S);
+    SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    if (p->tls != NULL && rc == CURLE_OK)
+        rc = set_uplink(t);
+    if (p->transport != NULL && rc == CURLE_OK)
+        rc = set_transport(t);
+    if (p->tls != NULL || p->transport != NULL) {
+        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* it would put an earlier store in place of ours */
+        SET(CURLOPT_SSL_CTX_FUNCTION, on_ssl_ctx);
+        SET(CURLOPT_SSL_CTX_DATA, t);
+    }
+    return rc;
+}
+
+static void transfer_free(struct client_transfer *t)
+{
+    curl_slist_free_all(t->headers);
+    curl_slist_free_all(t->proxy_headers);
+    curl_slist_free_all(t->connect_to);
+    if (t->easy != NULL)
+        curl_easy_cleanup(t->easy);
+    buf_clear(&t->body);
+    free(t);
+}
+
+static struct client_transfer *transfer_get(struct client_pool *p)
+{
+    struct client_transfer *t = TAILQ_FIRST(&p->free);
+
+    if (t != NULL) {
+        TAILQ_REMOVE(&p->free, t, link);
+        return t;
+    }
+    t = xcalloc(1, sizeof(*t));
+    t->pool = p;
+    t->check.tls = p->tls;
+    t->check.peer = p->peer;
+    buf_init(&t->body, 0);
+    t->easy = curl_easy_init();
+    if (t->easy == NULL || set_fixed(t) != CURLE_OK) {
+        transfer_free(t);
+        return NULL;
+    }
+    return t;
+}
+
+/* Back to the free ones; the easy handle must be off the multi handle. */
+static void transfer_put(struct client_transfer *t)
+{
+    curl_slist_free_all(t->headers);
+    curl_slist_free_all(t->proxy_headers);
+    curl_slist_free_all(t->connect_to);
+    t->headers = t->proxy_headers = t->connect_to = NULL;
+    if (t->body.cap > BODY_KEPT_BYTES)
+        buf_clear(&t->body);
+    TAILQ_INSERT_HEAD(&t->pool->free, t, link);
+}
+
+static int add_header(struct curl_slist **list, const char *line)
+{
+    struct curl_slist *longer = curl_slist_append(*list, line);
+
+    if (longer == NULL)
+        return -ENOMEM;
+    *list = longer;
+    return 0;
+}
+
+static int add_line(struct curl_slist **list, struct str name, struct str value)
+{
+    struct buf line CLEARED = BUF_EMPTY;
+
+    buf_add_str(&line, name);
+    if (value.n == 0) {
+        buf_add_char(&line, ';'); /* libcurl's way to send a header without a value */
+    } else {
+        buf_add(&line, ": ", 2);
+        buf_add_str(&line, value);
+    }
+    return add_header(list, line.p);
+}
+
+static bool has_header(const struct client_call_spec *spec, struct str name)
+{
+    for (size_t i = 0; i < spec->headers_n; i++) {
+        if (str_eq_nocase(spec->headers[i].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* Ours first: no Expect, and nothing about content types that the caller did not choose. */
+static int make_headers(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    int rc = add_header(&t->headers, "Expect:");
+
+    for (size_t i = 0; rc == 0 && i < spec->headers_n; i++)
+        rc = add_line(&t->headers, spec->headers[i].name, spec->headers[i].value);
+    if (rc == 0 && !has_header(spec, STR("Content-Type")))
+        rc = add_header(&t->headers, "Content-Type:");
+    if (rc == 0 && t->pool->transport != NULL && !has_header(spec, STR("Accept")))
+        rc = add_header(&t->headers, "Accept:");
+    return rc;
+}
+
+/* For the proxy alone, so only of requests that go through it by CONNECT. */
+static int make_proxy_headers(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    const struct config_map *m;
+    const struct str_list *v;
+    int rc = 0;
+
+    if (spec->proxy.url == NULL || strncasecmp(spec->url, "https:", 6) != 0)
+        return 0;
+    m = &client_transport_proxy_config(t->pool->transport)->connect_header;
+    v = m->v;
+    for (size_t i = 0; rc == 0 && i < m->n; i++)
+        for (size_t j = 0; rc == 0 && j < v[i].n; j++)
+            rc = add_line(&t->proxy_headers, m->keys[i], v[i].v[j]);
+    return rc;
+}
+
+/* Any host and port, to that address and the same port. */
+static int make_connect_to(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    bool v6 = spec->address != NULL && strchr(spec->address, ':') != NULL;
+    char text[IP_TEXT_BYTES + 8];
+
+    if (spec->address == NULL)
+        return 0;
+    (void)snprintf(text, sizeof(text), "::%s%s%s:", v6 ? "[" : "", spec->address, v6 ? "]" : "");
+    return add_header(&t->connect_to, text);
+}
+
+static bool is_idempotent(const char *method)
+{
+    static const char *const names[] = {"GET", "HEAD", "PUT", "DELETE", "OPTIONS"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (strcmp(method, names[i]) == 0)
+            return true;
+    return false;
+}
+
+static CURLcode set_method(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    bool body = spec->body.n > 0 || strcmp(spec->method, "POST") == 0 ||
+                strcmp(spec->method, "PUT") == 0 || strcmp(spec->method, "PATCH") == 0;
+    const char *implied = body ? "POST" : "GET";
+    CURLcode rc;
+
+    t->idempotent = is_idempotent(spec->method);
+    if (body) {
+        rc = curl_easy_setopt(t->easy, CURLOPT_POST, 1L);
+        if (rc == CURLE_OK)
+            rc = curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body.n);
+        if (rc == CURLE_OK)
+            rc =
+                curl_easy_setopt(t->easy, CURLOPT_POSTFIELDS, spec->body.n > 0 ? spec->body.p : "");
+    } else {
+        rc = curl_easy_setopt(t->easy, CURLOPT_HTTPGET, 1L); /* takes NOBODY back, too */
+        if (rc == CURLE_OK && strcmp(spec->method, "HEAD") == 0) {
+            implied = "HEAD";
+            rc = curl_easy_setopt(t->easy, CURLOPT_NOBODY, 1L);
+        }
+    }
+    if (rc == CURLE_OK)
+        rc = curl_easy_setopt(t->easy, CURLOPT_CUSTOMREQUEST,
+                              strcmp(spec->method, implied) == 0 ? NULL : spec->method);
+    return rc;
+}
+
+static CURLcode set_proxy(struct client_transfer *t, const struct proxy *proxy)
+{
+    CURLcode rc = CURLE_OK;
+
+    SET(CURLOPT_PROXY, proxy->url != NULL ? proxy->url : "");
+    SET(CURLOPT_NOPROXY, proxy->url != NULL ? "" : "*");
+    SET(CURLOPT_PROXYUSERNAME, proxy->user);
+    SET(CURLOPT_PROXYPASSWORD, proxy->password);
+    SET(CURLOPT_PROXYHEADER, t->proxy_headers);
+    return rc;
+}
+
+/* What may stall goes out on a connection of its own: an old one may be dead, which would not be
+ * noticed for long. A mail's is one already. It speaks HTTP/1.1, for libcurl 7.88 loses an HTTP/2
+ * answer that comes before the body has been taken. */
+static CURLcode set_connection(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    bool own = t->pool->transport != NULL && spec->body.n > TAKEN_UNREAD_BYTES;
+    CURLcode rc = CURLE_OK;
+
+    t->may_stall = own || spec->connect_only;
+    t->downgraded =
+        own && spec->way != CLIENT_WAY_HTTP2 && client_transport_http2(t->pool->transport);
+    t->wants_http2 = false;
+    SET(CURLOPT_FRESH_CONNECT, own || spec->way == CLIENT_WAY_FRESH ? 1L : 0L);
+    SET(CURLOPT_FORBID_REUSE, own ? 1L : 0L);
+    if (t->pool->transport != NULL && client_transport_http2(t->pool->transport))
+        SET(CURLOPT_HTTP_VERSION,
+            (long)(t->downgraded ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
+    return rc;
+}
+
+static CURLcode set_request(struct client_transfer *t, const struct client_call_spec *spec)
+{
+    CURLcode rc = set_method(t, spec);
+
+    t->call_arg = spec->arg;
+    t->too_large = NULL;
+    t->header_bytes = 0;
+    t->begun = t->resend_refused = false;
+    t->use = (struct client_socket_use){0};
+    t->unsent_bytes = 0;
+    t->error[0] = t->refused[0] = t->check.error[0] = '\0';
+    buf_reset(&t->body);
+    t->body.max = spec->response_bytes_max;
+    if (make_headers(t, spec) < 0 || make_proxy_headers(t, spec) < 0 ||
+        make_connect_to(t, spec) < 0)
+        return CURLE_OUT_OF_MEMORY;
+    SET(CURLOPT_LOW_SPEED_LIMIT, 0L);
+    SET(CURLOPT_LOW_SPEED_TIME, 0L);
+    SET(CURLOPT_URL, spec->url);
+    SET(CURLOPT_CONNECT_TO, t->connect_to);
+    SET(CURLOPT_HTTPHEADER, t->headers);
+    SET(CURLOPT_TIMEOUT_MS, (long)spec->timeout_ms);
+    SET(CURLOPT_CONNECTTIMEOUT_MS, (long)spec->connect_timeout_ms);
+    t->connect_only = spec->connect_only;
+    SET(CURLOPT_CONNECT_ONLY, spec->connect_only ? 1L : 0L);
+    if (rc == CURLE_OK && t->pool->transport != NULL)
+        rc = set_proxy(t, &spec->proxy);
+    if (rc == CURLE_OK)
+        rc = set_connection(t, spec);
+    return rc;
+}
+
+#undef SET
+
+int client_pool_start(struct client_pool *p, const struct client_call_spec *spec,
+                      struct client_transfer **ret, struct err *err)
+{
+    struct client_transfer *t = transfer_get(p);
+    CURLcode rc;
+    CURLMcode mrc;
+
+    if (t == NULL)
+        return err_set(err, -ENOMEM, "libcurl gives no handle");
+    rc = set_request(t, spec);
+    if (rc != CURLE_OK) {
+        transfer_put(t);
+        return err_set(err, -EINVAL, "%s", curl_easy_strerror(rc));
+    }
+    mrc = curl_multi_add_handle(p->multi, t->easy);
+    if (mrc != CURLM_OK) {
+        transfer_put(t);
+        return err_set(err, -EIO, "%s", curl_multi_strerror(mrc));
+    }
+    TAILQ_INSERT_TAIL(&p->busy, t, link);
+    p->busy_n++;
+    p->used_mono_ms = loop_now(p->loop).mono_ms;
+    *ret = t;
+    return 0;
+}
+
+static void take_off(struct client_pool *p, struct client_transfer *t)
+{
+    curl_multi_remove_handle(p->multi, t->easy);
+    TAILQ_REMOVE(&p->busy, t, link);
+    p->busy_n--;
+}
+
+void client_pool_abort(struct client_pool *p, struct client_transfer *t)
+{
+    take_off(p, t);
+    client_socket_end(&t->use, false);
+    transfer_put(t);
+}
+
+static enum client_outcome judge(const struct client_transfer *t, CURLcode rc, long sent)
+{
+    if (rc == CURLE_OK)
+        return CLIENT_OK;
+    if (t->too_large != NULL)
+        return CLIENT_TOO_LARGE;
+    if (t->begun && sent > t->unsent_bytes)
+        return t->use.unread ? CLIENT_CONNECT : CLIENT_SENT_UNKNOWN;
+    if (t->check.error[0] != '\0')
+        return CLIENT_TLS;
+    switch ((int)rc) {
+    case CURLE_OPERATION_TIMEDOUT:
+        return CLIENT_TIMEOUT;
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_RESOLVE_PROXY:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_PROXY:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+        return CLIENT_CONNECT;
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_SSL_CERTPROBLEM:
+    case CURLE_SSL_CIPHER:
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_SSL_ISSUER_ERROR:
+        return CLIENT_TLS;
+    default:
+        return CLIENT_FAILED;
+    }
+}
+
+static void explain(const struct client_transfer *t, CURLcode rc, struct client_result *r)
+{
+    const char *why = t->error[0] != '\0' ? t->error : curl_easy_strerror(rc);
+
+    if (r->outcome == CLIENT_OK)
+        return;
+    if (t->check.error[0] != '\0')
+        why = t->check.error;
+    else if (t->too_large != NULL)
+        why = t->too_large;
+    else if (t->resend_refused)
+        why = "the connection closed before an answer came";
+    else if (t->refused[0] != '\0' && rc == CURLE_COULDNT_CONNECT)
+        why = t->refused;
+    snprintf(r->error, sizeof(r->error), "%s", why);
+}
+
+static int dup_socket(const struct client_transfer *t)
+{
+    curl_socket_t fd = CURL_SOCKET_BAD;
+
+    if (curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd) != CURLE_OK || fd == CURL_SOCKET_BAD)
+        return -1;
+    return fcntl(fd, F_DUPFD_CLOEXEC, 0);
+}
+
+/* Its connection was an old one, closed before any of the request had got there. */
+static bool missed(const struct client_transfer *t)
+{
+    return t->use.reused && t->use.unread;
+}
+
+static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc)
+{
+    struct client_result r = {0};
+    long sent = 0, status = 0, opened = 0;
+    curl_off_t retry_after_s = 0;
+    char *type = NULL;
+
+    curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &sent);
+    curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &opened);
+    curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &retry_after_s);
+    curl_easy_getinfo(t->easy, CURLINFO_CONTENT_TYPE, &type);
+    p->connections += (uint64_t)opened;
+    client_socket_end(&t->use, rc == CURLE_OK);
+    if (rc == CURLE_OPERATION_TIMEDOUT) /* nobody has closed it */
+        t->use.unread = false;
+    if (rc == CURLE_HTTP2 && t->error[0] == '\0') /* a GOAWAY that leaves this request out */
+        t->use.unread = true;
+    t->wants_http2 = t->downgraded && rc == CURLE_SSL_CONNECT_ERROR;
+    if (rc == CURLE_OK && missed(t)) /* a 408 to an idle connection */
+        rc = CURLE_RECV_ERROR;
+    t->unresolved = rc == CURLE_COULDNT_RESOLVE_HOST;
+    r.outcome = judge(t, rc, sent);
+    r.timed_out = rc == CURLE_OPERATION_TIMEDOUT;
+    r.status = t->begun ? (int)status : 0; /* else a proxy's */
+    r.body = buf_str(&t->body);
+    r.content_type = type != NULL ? str_from(type) : STR_EMPTY;
+    r.retry_after_ms = clamp_i64(retry_after_s, 0, MS_PER_DAY / MS_PER_S) * MS_PER_S;
+    explain(t, rc, &r);
+    t->socket = rc == CURLE_OK && t->connect_only ? dup_socket(t) : -1;
+    take_off(p, t); /* closes libcurl's descriptor of a connection that was only made */
+    p->on_end(t->call_arg, t, &r, p->arg);
+    if (t->socket >= 0)
+        close(t->socket);
+    transfer_put(t);
+}
+
+const char *client_transfer_redirect(const struct client_transfer *t)
+{
+    char *url = NULL;
+
+    curl_easy_getinfo(t->easy, CURLINFO_REDIRECT_URL, &url);
+    return url;
+}
+
+enum client_way client_transfer_again(const struct client_transfer *t)
+{
+    return missed(t) ? CLIENT_WAY_FRESH : t->wants_http2 ? CLIENT_WAY_HTTP2 : CLIENT_WAY_ANY;
+}
+
+const char *client_transfer_address(const struct client_transfer *t)
+{
+    char *ip = NULL;
+
+    curl_easy_getinfo(t->easy, CURLINFO_PRIMARY_IP, &ip);
+    return ip != NULL ? ip : "";
+}
+
+bool client_transfer_unresolved(const struct client_transfer *t)
+{
+    return t->unresolved;
+}
+
+bool client_transfer_refused(const struct client_transfer *t)
+{
+    return t->refused[0] != '\0';
+}
+
+int client_transfer_take_socket(struct client_transfer *t)
+{
+    int fd = t->socket;
+
+    t->socket = -1;
+    return fd;
+}
+
+/* libcurl 7.88 goes on to a name's next address only when it looks at the transfer again, and asks
+ * for neither a socket nor a timer until half of the time-out has passed. It looks at once when a
+ * pause is over. */
+static void try_next_address(struct client_pool *p)
+{
+    struct client_transfer *t;
+
+    TAILQ_FOREACH (t, &p->busy, link) {
+        if (t->begun)
+            continue;
+        (void)curl_easy_pause(t->easy, CURLPAUSE_ALL);
+        (void)curl_easy_pause(t->easy, CURLPAUSE_CONT);
+    }
+}
+
+static void dispatch(struct client_pool *p, curl_socket_t fd, int what)
+{
+    CURLMsg *msg;
+    int left, running;
+    void *t = NULL;
+
+    curl_multi_socket_action(p->multi, fd, what, &running);
+    while ((msg = curl_multi_info_read(p->multi, &left)) != NULL) {
+        if (msg->msg != CURLMSG_DONE)
+            continue;
+        curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
+        finish(p, t, msg->data.result);
+    }
+    if (client_sockets_take_missed(p->sockets))
+        try_next_address(p);
+    p->on_idle(p->arg); /* may free p */
+}
+
+bool client_pool_hurry(struct client_pool *p)
+{
+    if (!event_pending(&p->kick, EV_TIMEOUT, NULL))
+        return false;
+    event_del(&p->kick);
+    dispatch(p, CURL_SOCKET_TIMEOUT, 0);
+    return true;
+}
+
+int client_pool_new(const struct client_pool_options *opt, struct client_pool **ret,
+                    struct err *err)
+{
+    struct client_pool *p;
+    CURLM *multi = curl_multi_init();
+
+    if (multi == NULL)
+        return err_set(err, -ENOMEM, "libcurl gives no multi handle");
+    p = xcalloc(1, sizeof(*p));
+    p->multi = multi;
+    p->loop = opt->loop;
+    p->tls = opt->tls != NULL ? tls_client_ref(opt->tls) : NULL;
+    p->transport = opt->transport != NULL ? client_transport_ref(opt->transport) : NULL;
+    p->destinations = opt->destinations;
+    p->patience_s = (long)max_i64(opt->patience_ms / MS_PER_S, 1);
+    p->generation = opt->tls != NULL         ? tls_client_generation(opt->tls)
+                    : opt->transport != NULL ? client_transport_generation(opt->transport)
+                                             : 0;
+    p->peer = xstrndup(opt->peer.n > 0 ? opt->peer.p : "", opt->peer.n);
+    p->user_agent = xstrdup(opt->user_agent);
+    p->on_end = opt->on_end;
+    p->on_idle = opt->on_idle;
+    p->arg = opt->arg;
+    p->used_mono_ms = loop_now(opt->loop).mono_ms;
+    TAILQ_INIT(&p->free);
+    TAILQ_INIT(&p->busy);
+    loop_timer_init(&p->timer, opt->loop, on_timer, p);
+    event_assign(&p->kick, loop_base(opt->loop), -1, 0, on_kick, p);
+    p->sockets = client_sockets_new(opt->loop, multi, on_socket, p);
+    curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
+    curl_multi_setopt(multi, CURLMOPT_TIMERDATA, p);
+    curl_multi_setopt(multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)opt->idle_max);
+    *ret = p;
+    return 0;
+}
+
+void client_pool_free(struct client_pool *p)
+{
+    struct client_transfer *t;
+
+    if (p == NULL)
+        return;
+    while ((t = TAILQ_FIRST(&p->busy)) != NULL)
+        client_pool_abort(p, t);
+    curl_multi_cleanup(p->multi); /* closes the connections, whose checks lie in transfers */
+    client_sockets_free(p->sockets);
+    while ((t = TAILQ_FIRST(&p->free)) != NULL) {
+        TAILQ_REMOVE(&p->free, t, link);
+        transfer_free(t);
+    }
+    loop_timer_cancel(&p->timer);
+    event_del(&p->kick);
+    if (p->tls != NULL)
+        tls_client_free(p->tls);
+    client_transport_unref(p->transport);
+    free(p->peer);
+    free(p->user_agent);
+    free(p);
+}
+
+bool client_pool_fits(const struct client_pool *p, const struct tls_client *tls, struct str peer,
+                      const struct client_transport *transport)
+{
+    return p->tls == tls && str_eq_c(peer, p->peer) && p->transport == transport;
+}
+
+bool client_pool_stale(const struct client_pool *p)
+{
+    if (p->transport != NULL)
+        return p->generation != client_transport_generation(p->transport);
+    return p->tls != NULL && p->generation != tls_client_generation(p->tls);
+}
+
+size_t client_pool_busy(const struct client_pool *p)
+{
+    return p->busy_n;
+}
+
+int64_t client_pool_kept_until_mono_ms(const struct client_pool *p)
+{
+    return p->used_mono_ms +
+           (p->transport != NULL ? RECEIVER_POOL_MS : CLIENT_CONNECTION_AGE_S * MS_PER_S);
+}
+
+uint64_t client_pool_connections(const struct client_pool *p)
+{
+    return p->connections;
+}

@@ -1,0 +1,386 @@
+/* One request after the other of a call: what each carries, and where an answer leads. */
+#include "common/io/client/client_internal.h"
+
+#include <curl/curl.h>
+
+#define LEAST_MS 1
+
+/* ---- starting ---- */
+
+/* Behind a proxy libcurl connects to that alone. A literal address is known all the same, in any
+ * of the spellings that libcurl takes for one; a name is the proxy's to resolve and to refuse. */
+static int check_literal(const struct client *c, const char *url, struct err *err)
+{
+    CURLU *u = curl_url();
+    char *host = NULL;
+    struct ip ip;
+    int r = 0;
+
+    if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+        curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK && ip_from_text(&ip, str_from(host)))
+        r = destinations_check(c->opt.destinations, &ip, err);
+    curl_free(host);
+    curl_url_cleanup(u);
+    return r;
+}
+
+static int set_proxy(struct client *c, const struct call *call, struct client_call_spec *spec,
+                     enum client_outcome *ret_outcome, struct err *err)
+{
+    struct client_origin o;
+    int r = client_check_url(str_from(spec->url), &o, err);
+
+    if (r == 0)
+        r = client_transport_proxy(call->queue->transport, o.https, o.host, o.port, &spec->proxy,
+                                   err);
+    if (r < 0 || spec->proxy.url == NULL)
+        return r;
+    r = check_literal(c, spec->url, err);
+    if (r < 0) {
+        c->stats.refused_destinations++;
+        *ret_outcome = CLIENT_CONNECT;
+    }
+    return r;
+}
+
+static int set_headers(struct client *c, const struct call *call, struct client_call_spec *spec,
+                       struct client_headers *headers, struct err *err)
+{
+    struct client_profile *p = call->queue->profile;
+    struct client_hop hop = {
+        .credentials = !call->left_host, .body = !call->is_get, .token = STR_EMPTY};
+    struct client_origin o;
+    int r = client_check_url(str_from(spec->url), &o, err);
+
+    if (r < 0)
+        return r;
+    hop.authorized = o.user;
+    if (client_profile_oauth2(p) != NULL && hop.credentials)
+        (void)oauth2_token(client_profile_oauth2(p), loop_now(c->loop).mono_ms, &hop.token);
+    r = client_profile_headers(p, call->spec.headers, call->spec.headers_n, &hop, headers, err);
+    spec->headers = headers->v;
+    spec->headers_n = headers->n;
+    return r;
+}
+
+/* Of the call's next request; "" behind a redirect. */
+static struct str host_of(const struct call *call)
+{
+    if (call->redirects > 0)
+        return STR_EMPTY;
+    return call->mail != NULL ? call->mail->host : call->host;
+}
+
+static void set_mail(const struct call *call, struct client_call_spec *spec, struct arena *a)
+{
+    const struct engine_mail *m = call->mail;
+    bool v6 = str_find_char(m->host, ':') < m->host.n;
+
+    spec->connect_only = true;
+    spec->method = "GET";
+    spec->body = STR_EMPTY;
+    if (m->step_ms > 0)
+        spec->connect_timeout_ms = min_i64(spec->connect_timeout_ms, m->step_ms);
+    spec->url = arena_fmt(a, "http://%s" STR_FMT "%s:" STR_FMT "/", v6 ? "[" : "", STR_ARG(m->host),
+                          v6 ? "]" : "", STR_ARG(m->port))
+                    .p;
+}
+
+/* What this request has of its own: less time than the call had, and behind a redirect another URL,
+ * fewer credentials, perhaps another proxy. */
+static int prepare(struct client *c, const struct call *call, struct client_call_spec *spec,
+                   struct client_headers *headers, enum client_outcome *ret_outcome,
+                   struct err *err)
+{
+    struct request_queue *l = call->queue;
+    int64_t left_ms = call->due_mono_ms - loop_now(c->loop).mono_ms;
+    int r = 0;
+
+    if (left_ms <= 0 && call->redirects > 0) {
+        *ret_outcome = CLIENT_TIMEOUT;
+        return err_set(err, -ETIMEDOUT, "time ran out while being redirected");
+    }
+    spec->timeout_ms = max_i64(left_ms, LEAST_MS);
+    spec->connect_timeout_ms = min_i64(spec->connect_timeout_ms, spec->timeout_ms);
+    *ret_outcome = CLIENT_TLS;
+    if (l->transport != NULL)
+        r = client_transport_check(l->transport, err);
+    *ret_outcome = r < 0 ? CLIENT_TLS : CLIENT_FAILED;
+    if (r == 0 && call->mail != NULL) {
+        set_mail(call, spec, headers->arena);
+        return 0;
+    }
+    spec->way = call->way;
+    if (call->url != NULL)
+        spec->url = call->url;
+    if (call->is_get) {
+        spec->method = "GET";
+        spec->body = STR_EMPTY;
+    }
+    if (r == 0 && l->profile != NULL)
+        r = set_headers(c, call, spec, headers, err);
+    if (r == 0 && l->transport != NULL)
+        r = set_proxy(c, call, spec, ret_outcome, err);
+    return r;
+}
+
+int client_hop_start(struct client *c, struct call *call, enum client_outcome *ret_outcome,
+                     struct err *err)
+{
+    struct client_call_spec spec = call->spec;
+    struct client_headers headers = {.arena = arena_new(KIB(1))};
+    int r = prepare(c, call, &spec, &headers, ret_outcome, err);
+
+    call->direct = spec.proxy.url == NULL;
+    if (r == 0 && call->direct)
+        spec.address =
+            client_address_instead(&c->addresses, host_of(call), loop_now(c->loop).mono_ms);
+    if (r == 0) {
+        call->pool = client_pool_for(c, call->queue, err);
+        r = call->pool != NULL ? client_pool_start(call->pool, &spec, &call->transfer, err) : -EIO;
+    }
+    free(headers.v);
+    arena_free(headers.arena);
+    return r;
+}
+
+/* ---- redirects ---- */
+
+static bool redirects(int status)
+{
+    return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+/* Sub-domains are the same host, as for Go; an address has none. */
+static bool is_same_host(struct str first, struct str other)
+{
+    struct ip ip;
+
+    if (str_eq_nocase(first, other))
+        return true;
+    return !ip_from_text(&ip, other) && other.n > first.n &&
+           other.p[other.n - first.n - 1] == '.' &&
+           str_eq_nocase(str_sub(other, other.n - first.n, other.n), first);
+}
+
+/* Who listens on the way would see in the clear what was meant to be encrypted. */
+static bool is_downgrade(const struct call *call, const struct client_origin *to)
+{
+    return str_eq_nocase(str_sub(str_from(call->spec.url), 0, 8), STR("https://")) && !to->https;
+}
+
+/* A path and its query, without the slash that servers add to the path's end. */
+struct place {
+    struct str path, query;
+};
+
+static struct place place_of(struct str url)
+{
+    struct place p;
+    struct str rest = str_sub(url, str_find_char(url, ':') + 3, url.n);
+    size_t n;
+
+    rest = str_sub(rest, str_find_char(rest, '/'), str_find_char(rest, '#'));
+    n = str_find_char(rest, '?');
+    p = (struct place){.path = str_sub(rest, 0, n), .query = str_sub(rest, n, rest.n)};
+    if (str_ends(p.path, STR("/")))
+        p.path.n--;
+    return p;
+}
+
+static bool is_same_place(struct place a, struct place b)
+{
+    return str_eq(a.path, b.path) && str_eq(a.query, b.query);
+}
+
+/* Whether the receiver is elsewhere, for good or under the same path, as when http leads to https:
+ * then nobody has read the message, and who gets a GET there may well say 200. Otherwise 302 and
+ * 303 are the answer of one who has read it. */
+static bool has_moved(const struct call *call, const char *to, int status)
+{
+    const char *from = call->url != NULL ? call->url : call->spec.url;
+    struct place a = place_of(str_from(from)), b = place_of(str_from(to));
+
+    return status == 301 || (status == 302 && is_same_place(a, b));
+}
+
+static int follow(struct client *c, struct call *call, const char *to, int status,
+                  enum client_outcome *ret_outcome, struct err *err)
+{
+    struct client_origin o;
+
+    *ret_outcome = CLIENT_FAILED;
+    if (call->redirects == CLIENT_REDIRECTS_MAX)
+        return err_set(err, -ELOOP, "stopped after %d redirects", CLIENT_REDIRECTS_MAX);
+    if (client_check_url(str_from(to), &o, err) < 0)
+        return err_wrap(err, "redirected");
+    if (!is_same_host(call->host, o.host) || is_downgrade(call, &o))
+        call->left_host = true;
+    if (status < 307 && strcmp(call->spec.method, "HEAD") != 0 && !has_moved(call, to, status))
+        call->is_get = true;
+    free(call->url);
+    call->url = xstrdup(to);
+    call->redirects++;
+    c->stats.redirects++;
+    return client_hop_start(c, call, ret_outcome, err);
+}
+
+/* A GET without the message, or a page that the receiver's URL does not name. */
+static bool is_elsewhere(const struct call *call)
+{
+    struct place asked, there;
+
+    if (call->url == NULL)
+        return false;
+    asked = place_of(str_from(call->spec.url));
+    there = place_of(str_from(call->url));
+    return call->is_get || !is_same_place(asked, there);
+}
+
+/* What answered with a redirect may have done its work, so nothing that comes after it can promise
+ * that nothing was sent. */
+static enum client_outcome after_redirect(const struct call *call, enum client_outcome o)
+{
+    return call->redirects > 0 && o != CLIENT_OK && o != CLIENT_TOO_LARGE ? CLIENT_SENT_UNKNOWN : o;
+}
+
+/* ---- addresses ---- */
+
+/* True when the request is to go again, to where its host was before. */
+static bool learn_address(struct client *c, const struct call *call,
+                          const struct client_transfer *t, enum client_outcome outcome)
+{
+    int64_t now_mono_ms = loop_now(c->loop).mono_ms;
+    struct str host = host_of(call);
+
+    if (!call->direct)
+        return false;
+    if (client_transfer_unresolved(t))
+        return now_mono_ms < call->due_mono_ms &&
+               client_address_lost(&c->addresses, host, now_mono_ms);
+    if (outcome == CLIENT_OK)
+        client_address_reached(&c->addresses, host, client_transfer_address(t));
+    else
+        client_address_missed(&c->addresses, host);
+    return false;
+}
+
+/* ---- ends ---- */
+
+static void on_smtp_end(struct client_result *r, void *arg);
+
+struct mail_end {
+    struct client *client;
+    struct call *call;
+};
+
+static bool begin_mail(struct client *c, struct call *call, struct client_transfer *t)
+{
+    int fd = client_transfer_take_socket(t);
+    struct mail_end *end = ARENA_NEW(call->mail_arena, struct mail_end);
+    struct smtp_options o = {.loop = c->loop,
+                             .sessions = c->sessions,
+                             .transport = call->queue->transport,
+                             .mail = call->mail,
+                             .body = call->spec.body,
+                             .fd = fd,
+                             .due_mono_ms = call->due_mono_ms,
+                             .on_end = on_smtp_end,
+                             .arg = end};
+
+    if (fd < 0)
+        return false;
+    *end = (struct mail_end){.client = c, .call = call};
+    call->transfer = NULL;
+    call->smtp = smtp_new(&o);
+    return true;
+}
+
+static void on_smtp_end(struct client_result *r, void *arg)
+{
+    struct mail_end end = *(struct mail_end *)arg;
+
+    end.call->smtp = NULL;
+    client_end_call(end.client, end.call, r);
+}
+
+static void on_mail_connected(struct client *c, struct call *call, struct client_transfer *t,
+                              struct client_result *r)
+{
+    if (r->outcome == CLIENT_OK && begin_mail(c, call, t))
+        return;
+    if (r->outcome == CLIENT_OK) {
+        r->outcome = CLIENT_FAILED;
+        (void)snprintf(r->error, sizeof(r->error), "no descriptor for the connection");
+    }
+    client_end_call(c, call, r);
+}
+
+static void fail(struct client_result *r, enum client_outcome outcome, const struct err *why,
+                 bool timed_out)
+{
+    *r = (struct client_result){
+        .outcome = outcome, .timed_out = timed_out, .body = STR_EMPTY, .content_type = STR_EMPTY};
+    (void)snprintf(r->error, sizeof(r->error), "%s", why->text);
+}
+
+/* The engine redacts the secrets that it knows. Credentials from the files of an http_config and
+ * OAuth 2.0 tokens are only known here. A successful response is data, and stays unchanged. */
+static void redact_error_body(struct client *c, const struct call *call, struct client_result *r,
+                              struct arena *a)
+{
+    struct client_call_spec spec = call->spec;
+    struct client_headers headers = {.arena = a};
+    struct redactor secrets = {.arena = a};
+    struct err err;
+
+    if (call->queue->profile == NULL || r->status / 100 == 2 || r->body.n == 0)
+        return;
+    (void)set_headers(c, call, &spec, &headers, &err); /* after an error, it uses those it has */
+    client_profile_secrets(call->queue->profile, &headers, &secrets);
+    if (secrets.n > 0)
+        r->body = redactor_apply(&secrets, r->body, a);
+    free(headers.v);
+}
+
+void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct client_result *r,
+                            void *arg)
+{
+    struct client *c = arg;
+    struct call *call = call_arg;
+    struct client_profile *p = call->queue->profile;
+    const char *to = client_transfer_redirect(t);
+    enum client_outcome outcome;
+    struct arena *a;
+    struct err err;
+
+    call->transfer = NULL;
+    call->way = client_transfer_again(t);
+    if (learn_address(c, call, t, r->outcome) || call->way != CLIENT_WAY_ANY) {
+        if (client_hop_start(c, call, &outcome, &err) == 0)
+            return;
+        fail(r, after_redirect(call, outcome), &err, outcome == CLIENT_TIMEOUT);
+        client_end_call(c, call, r);
+        return;
+    }
+    if (client_transfer_refused(t) && r->outcome == CLIENT_CONNECT)
+        c->stats.refused_destinations++;
+    if (call->mail != NULL) {
+        on_mail_connected(c, call, t, r);
+        return;
+    }
+    if (p != NULL && r->outcome == CLIENT_OK && redirects(r->status) && to != NULL &&
+        client_profile_follows_redirects(p)) {
+        if (follow(c, call, to, r->status, &outcome, &err) == 0)
+            return;
+        fail(r, CLIENT_SENT_UNKNOWN, &err, outcome == CLIENT_TIMEOUT);
+    }
+    a = arena_new(KIB(1));
+    redact_error_body(c, call, r, a);
+    if (p != NULL && r->status == 401 && client_profile_oauth2(p) != NULL)
+        oauth2_discard(client_profile_oauth2(p)); /* it may have been revoked */
+    r->outcome = after_redirect(call, r->outcome);
+    r->elsewhere = is_elsewhere(call);
+    client_end_call(c, call, r);
+    arena_free(a);
+}

@@ -1,0 +1,103 @@
+#include "common/io/client/request_check.h"
+
+#include "common/base/ascii.h"
+
+bool client_has_control(struct str s, unsigned char lowest)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        unsigned char ch = (unsigned char)s.p[i];
+
+        if ((ch < lowest && ch != '\t') || ch == 0x7f)
+            return true;
+    }
+    return false;
+}
+
+int client_check_header(const struct client_header *h, struct err *err)
+{
+    static const struct str ours[] = {
+        STR_INIT("Content-Length"),
+        STR_INIT("Transfer-Encoding"),
+        STR_INIT("Expect"),
+        STR_INIT("Connection"),
+    };
+
+    if (!ascii_is_token(h->name))
+        return err_set(err, -EINVAL, "a header's name is no token");
+    for (size_t i = 0; i < ARRAY_SIZE(ours); i++)
+        if (str_eq_nocase(h->name, ours[i]))
+            return err_set(err, -EINVAL, "the header " STR_FMT " is not the caller's to set",
+                           STR_ARG(h->name));
+    if (client_has_control(h->value, 0x20))
+        return err_set(err, -EINVAL, "the value of header " STR_FMT " holds control characters",
+                       STR_ARG(h->name));
+    return 0;
+}
+
+/* Splits host:port or [address]:port. */
+static int split_authority(struct client_origin *o, struct err *err)
+{
+    struct str a = o->authority;
+    size_t colon = a.n;
+    uint64_t port = o->https ? 443 : 80;
+
+    while (colon > 0 && a.p[colon - 1] != ':' && a.p[colon - 1] != ']')
+        colon--;
+    if (colon > 0 && a.p[colon - 1] == ':') {
+        o->host = str_sub(a, 0, colon - 1);
+        if (colon < a.n && (!str_to_u64(str_sub(a, colon, a.n), &port) || port > 65535))
+            return err_set(err, -EINVAL, "the URL's port is none");
+    } else {
+        o->host = a;
+    }
+    if (o->host.n > 2 && o->host.p[0] == '[' && o->host.p[o->host.n - 1] == ']')
+        o->host = str_sub(o->host, 1, o->host.n - 1);
+    o->port = (unsigned)port;
+    return o->host.n > 0 ? 0 : err_set(err, -EINVAL, "the URL names no host");
+}
+
+int client_check_url(struct str url, struct client_origin *ret, struct err *err)
+{
+    struct str http = STR("http://"), https = STR("https://"), rest;
+    size_t end;
+
+    *ret = (struct client_origin){0};
+    if (url.n > CLIENT_URL_BYTES_MAX)
+        return err_set(err, -EINVAL, "the URL is longer than %zu bytes", CLIENT_URL_BYTES_MAX);
+    ret->https = str_eq_nocase(str_sub(url, 0, https.n), https);
+    if (!ret->https && !str_eq_nocase(str_sub(url, 0, http.n), http))
+        return err_set(err, -EINVAL, "the URL does not start with http:// or https://");
+    if (client_has_control(url, 0x21) || memchr(url.p, '\t', url.n) != NULL)
+        return err_set(err, -EINVAL, "the URL holds white space or control characters");
+    rest = str_sub(url, ret->https ? https.n : http.n, url.n);
+    for (end = 0; end < rest.n && strchr("/?#", rest.p[end]) == NULL; end++)
+        continue;
+    rest.n = end;
+    for (size_t i = rest.n; i > 0; i--) {
+        if (rest.p[i - 1] == '@') {
+            rest = str_sub(rest, i, rest.n);
+            ret->user = true;
+            break;
+        }
+    }
+    ret->authority = rest;
+    if (rest.n == 0)
+        return err_set(err, -EINVAL, "the URL names no host");
+    return split_authority(ret, err);
+}
+
+void client_escape_url(struct str url, struct buf *b)
+{
+    size_t from = str_find_char(url, ':') + strlen("://");
+
+    while (from < url.n && strchr("/?#", url.p[from]) == NULL)
+        from++;
+    for (size_t i = 0; i < url.n; i++) {
+        unsigned char ch = (unsigned char)url.p[i];
+
+        if (i >= from && (ch >= 0x80 || (ch != '\0' && strchr(" \"<>\\^`{|}", ch) != NULL)))
+            buf_add_fmt(b, "%%%02X", ch);
+        else
+            buf_add_char(b, (char)ch);
+    }
+}

@@ -1,0 +1,636 @@
+#include "common/io/client/smtp.h"
+
+#include "common/base/queue.h"
+#include "common/core/engine/engine.h"
+#include "common/io/client/smtp_auth.h"
+#include "common/io/client/smtp_implicit_tls.h"
+#include "common/io/client/smtp_rejections.h"
+#include "common/io/client/smtp_text.h"
+#include "common/io/client/smtp_tls.h"
+#include "common/io/sys/ip_networks.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/loop.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/event.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+#define LOG_COMPONENT "smtp"
+
+/* What the answer that comes next answers. */
+enum step {
+    STEP_GREETING,
+    STEP_EHLO,
+    STEP_HELO,
+    STEP_STARTTLS,
+    STEP_HANDSHAKE, /* no answer: TLS begins or has begun */
+    STEP_AUTH,
+    STEP_MAIL,
+    STEP_RCPT,
+    STEP_DATA,
+    STEP_END, /* of the data */
+    STEP_QUIT
+};
+
+struct smtp {
+    TAILQ_ENTRY(smtp) link; /* in sessions->all */
+    struct smtp_options o;
+    struct bufferevent *bev;
+    struct loop_timer deadline;
+    enum step step;
+    bool encrypted;
+    bool guessed;     /* TLS, for nobody has spoken in the clear */
+    bool recalled;    /* TLS, for it was guessed before */
+    bool known;       /* the server has taken the credentials */
+    bool by_address;  /* it is greeted so, for it does not like the name */
+    bool handed_over; /* the mail's last byte has left: it may have arrived */
+    bool ended;       /* on_end has been called */
+    bool dead; /* to be freed when the timer comes: never from within a callback of its own */
+    char failed[200]; /* before it began */
+    int64_t step_ms, end_ms;
+    size_t rcpt;  /* of o.mail->to, the one being told */
+    size_t taken; /* of those before it */
+    struct smtp_refusals refusals;
+    struct smtp_answer answer;
+    struct smtp_offer offer; /* of the last EHLO */
+    struct smtp_auth auth;
+};
+
+struct smtp_sessions {
+    TAILQ_HEAD(, smtp) all;
+    struct smtp_silent *silent;
+};
+
+static void on_read(struct bufferevent *bev, void *arg);
+static void on_event(struct bufferevent *bev, short what, void *arg);
+
+struct smtp_sessions *smtp_sessions_new(void)
+{
+    struct smtp_sessions *all = xcalloc(1, sizeof(*all));
+
+    TAILQ_INIT(&all->all);
+    return all;
+}
+
+void smtp_sessions_free(struct smtp_sessions *all)
+{
+    if (all == NULL)
+        return;
+    while (!TAILQ_EMPTY(&all->all))
+        smtp_abort(TAILQ_FIRST(&all->all));
+    smtp_silent_free(&all->silent);
+    free(all);
+}
+
+void smtp_abort(struct smtp *s)
+{
+    if (s == NULL)
+        return;
+    TAILQ_REMOVE(&s->o.sessions->all, s, link);
+    loop_timer_cancel(&s->deadline);
+    if (s->bev != NULL)
+        bufferevent_free(s->bev);
+    client_transport_unref(s->o.transport);
+    smtp_answer_clear(&s->answer);
+    smtp_refusals_clear(&s->refusals);
+    free(s);
+}
+
+/* 0: as long as the whole may take. */
+static void wait_for(struct smtp *s, int64_t ms)
+{
+    int64_t due = s->o.due_mono_ms;
+
+    if (ms > 0)
+        due = min_i64(due, loop_now(s->o.loop).mono_ms + ms);
+    loop_timer_set(&s->deadline, due);
+}
+
+/* ---- the end ---- */
+
+static void say(struct smtp *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static void say(struct smtp *s, const char *fmt, ...)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    va_list ap;
+
+    va_start(ap, fmt);
+    buf_add_vfmt(&b, fmt, ap);
+    va_end(ap);
+    buf_add_str(&b, STR("\r\n"));
+    evbuffer_add(bufferevent_get_output(s->bev), b.p, b.n);
+    wait_for(s, s->step_ms);
+}
+
+static void bury(struct smtp *s)
+{
+    s->dead = true;
+    if (s->bev != NULL)
+        bufferevent_disable(s->bev, EV_READ | EV_WRITE);
+    loop_timer_set(&s->deadline, loop_now(s->o.loop).mono_ms);
+}
+
+/* The session says QUIT after that and goes on by itself, if there is still somebody to say it to.
+ */
+static void end(struct smtp *s, enum client_outcome outcome, const char *error, bool alive)
+{
+    struct client_result r = {.outcome = outcome,
+                              .timed_out = false,
+                              .status = s->answer.code,
+                              .body = smtp_answer_text(&s->answer),
+                              .content_type = STR_EMPTY};
+
+    if (outcome != CLIENT_OK) {
+        r.status = 0;
+        r.body = STR_EMPTY;
+        if (s->handed_over)
+            r.outcome = CLIENT_SENT_UNKNOWN;
+    } else if (s->refusals.n > 0) {
+        r.body = smtp_refusals_end(&s->refusals, &s->answer);
+        r.content_type = STR("application/json");
+    }
+    if (s->recalled && s->step == STEP_GREETING && outcome != CLIENT_OK)
+        smtp_silent_remove(&s->o.sessions->silent, s->o.mail); /* it may have changed */
+    r.timed_out = outcome == CLIENT_TIMEOUT;
+    (void)snprintf(r.error, sizeof(r.error), "%s", error);
+    s->ended = true;
+    s->o.on_end(&r, s->o.arg);
+    if (!alive) {
+        bury(s);
+        return;
+    }
+    s->step = STEP_QUIT;
+    say(s, "QUIT");
+    loop_timer_set(&s->deadline, loop_now(s->o.loop).mono_ms + SMTP_QUIT_MS);
+}
+
+static void refused(struct smtp *s) /* or taken: the code says it */
+{
+    end(s, CLIENT_OK, "", true);
+}
+
+/* An answer that would read as success where there is none. */
+static void confused(struct smtp *s)
+{
+    char text[100];
+
+    (void)snprintf(text, sizeof(text), "smtp: the server answered %d where it makes no sense",
+                   s->answer.code);
+    end(s, CLIENT_FAILED, text, true);
+}
+
+static void not_wanted(struct smtp *s)
+{
+    if (s->answer.code >= 400)
+        refused(s);
+    else
+        confused(s);
+}
+
+static void begin_tls(struct smtp *s);
+
+/* A server that wants TLS from the first byte waits for us, as we do for it. */
+static bool guess_tls(struct smtp *s)
+{
+    if (s->step != STEP_GREETING || s->encrypted || s->answer.code != 0 ||
+        loop_now(s->o.loop).mono_ms >= s->o.due_mono_ms)
+        return false;
+    s->guessed = true;
+    begin_tls(s);
+    if (s->step == STEP_HANDSHAKE)
+        s->step = STEP_GREETING;
+    return true;
+}
+
+static void remember_silence(struct smtp *s)
+{
+    const struct engine_mail *m = s->o.mail;
+
+    log_info("mail server waits for TLS: force_implicit_tls saves the first mail the wait",
+             KV("host", m->host), KV("port", m->port));
+    smtp_silent_add(&s->o.sessions->silent, m);
+}
+
+static void out_of_time(struct smtp *s)
+{
+    static const char *const waited_for[] = {
+        [STEP_GREETING] = "its greeting",   [STEP_EHLO] = "the answer to EHLO",
+        [STEP_HELO] = "the answer to HELO", [STEP_STARTTLS] = "the answer to STARTTLS",
+        [STEP_HANDSHAKE] = "TLS",           [STEP_AUTH] = "the answer to AUTH",
+        [STEP_MAIL] = "the answer to MAIL", [STEP_RCPT] = "the answer to RCPT",
+        [STEP_DATA] = "the answer to DATA", [STEP_END] = "the mail to be taken",
+    };
+    char text[100];
+
+    (void)snprintf(text, sizeof(text), "smtp: time ran out waiting for %s", waited_for[s->step]);
+    end(s, CLIENT_TIMEOUT, text, false);
+}
+
+static void on_deadline(void *arg)
+{
+    struct smtp *s = arg;
+
+    if (s->ended)
+        smtp_abort(s);
+    else if (s->failed[0] != '\0')
+        end(s, CLIENT_TLS, s->failed, false);
+    else if (!guess_tls(s))
+        out_of_time(s);
+}
+
+/* ---- steps ---- */
+
+static struct str own_name(const struct smtp *s)
+{
+    return s->o.mail->hello.n > 0 ? s->o.mail->hello : STR("localhost");
+}
+
+/* "" when the system does not tell it. */
+static const char *own_address(const struct smtp *s, char ret[IP_TEXT_BYTES])
+{
+    struct sockaddr_storage a = {0};
+    socklen_t n = sizeof(a);
+    struct ip ip;
+
+    if (getsockname(bufferevent_getfd(s->bev), (struct sockaddr *)&a, &n) < 0 ||
+        !ip_from_sockaddr(&ip, (struct sockaddr *)&a))
+        return "";
+    return ip_text(&ip, ret);
+}
+
+static void hello(struct smtp *s, enum step step)
+{
+    const char *verb = step == STEP_EHLO ? "EHLO" : "HELO";
+    char text[IP_TEXT_BYTES];
+
+    s->step = step;
+    s->offer = (struct smtp_offer){0};
+    if (s->by_address) {
+        const char *address = own_address(s, text);
+
+        say(s, "%s [%s%s]", verb, strchr(address, ':') != NULL ? "IPv6:" : "", address);
+    } else {
+        say(s, "%s " STR_FMT, verb, STR_ARG(own_name(s)));
+    }
+}
+
+static bool speaks_of_greeting(struct str text)
+{
+    for (size_t i = 0; i + 4 <= text.n; i++) {
+        struct str word = str_sub(text, i, i + 4);
+
+        if (str_eq_nocase(word, STR("helo")) || str_eq_nocase(word, STR("ehlo")))
+            return true;
+    }
+    return false;
+}
+
+/* Many servers want to hear the name of a host, which the usual "localhost" is not, and say so only
+ * at the first recipient. An address is as good (RFC 5321 §4.1.3). */
+static bool greet_by_address(struct smtp *s)
+{
+    char address[IP_TEXT_BYTES];
+
+    if (s->by_address || s->answer.code < 400 || s->answer.code == 421 ||
+        !str_eq_c(own_name(s), "localhost") || own_address(s, address)[0] == '\0' ||
+        (s->step != STEP_HELO && !speaks_of_greeting(smtp_answer_text(&s->answer))))
+        return false;
+    s->by_address = true;
+    s->rcpt = s->taken = 0;
+    smtp_refusals_clear(&s->refusals);
+    smtp_refusals_init(&s->refusals);
+    hello(s, STEP_EHLO);
+    return true;
+}
+
+static bool is_ascii(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((unsigned char)s.p[i] >= 0x80)
+            return false;
+    }
+    return true;
+}
+
+/* A relay bounces what is marked so when the next server does not know it, needed or not (RFC 6531
+ * §3.4). */
+static bool needs_utf8(const struct smtp *s)
+{
+    bool ascii = is_ascii(s->o.mail->from) && is_ascii(s->o.body);
+
+    for (size_t i = 0; i < s->o.mail->to_n; i++)
+        ascii = ascii && is_ascii(s->o.mail->to[i]);
+    return !ascii;
+}
+
+static void mail_from(struct smtp *s)
+{
+    s->step = STEP_MAIL;
+    say(s, "MAIL FROM:<" STR_FMT ">%s%s", STR_ARG(s->o.mail->from),
+        s->offer.eight_bit ? " BODY=8BITMIME" : "",
+        s->offer.utf8 && needs_utf8(s) ? " SMTPUTF8" : "");
+}
+
+static void rcpt_to(struct smtp *s)
+{
+    s->step = STEP_RCPT;
+    say(s, "RCPT TO:<" STR_FMT ">", STR_ARG(s->o.mail->to[s->rcpt]));
+}
+
+/* Without the line that ends it a mail is none, so that it can be sent again without doubling it.
+ */
+static void on_output(struct evbuffer *out, const struct evbuffer_cb_info *info, void *arg)
+{
+    struct smtp *s = arg;
+
+    if (s->step != STEP_END || s->ended || info->n_deleted == 0)
+        return;
+    loop_enter(s->o.loop);
+    s->handed_over = evbuffer_get_length(out) == 0;
+    wait_for(s, s->handed_over ? s->end_ms : s->step_ms);
+}
+
+static void send_body(struct smtp *s)
+{
+    struct evbuffer *out = bufferevent_get_output(s->bev);
+    struct buf b;
+
+    buf_init(&b, SIZE_MAX / 4);
+    smtp_put_data(s->o.body, &b);
+    s->step = STEP_END;
+    evbuffer_add_cb(out, on_output, s);
+    evbuffer_add(out, b.p, b.n);
+    buf_clear(&b);
+    wait_for(s, s->step_ms);
+}
+
+/* One that is refused is no reason to keep the mail from the others. */
+static void on_recipient(struct smtp *s, int code)
+{
+    if (code ==
+        552) /* more recipients than it takes at once, as old servers say it (§4.5.3.1.10) */
+        code = s->answer.code = 452;
+    if (code < 400 && code / 10 != 25) {
+        confused(s);
+        return;
+    }
+    if (code == 421) { /* the server closes the connection */
+        refused(s);
+        return;
+    }
+    if (greet_by_address(s))
+        return;
+    if (code < 400)
+        s->taken++;
+    else
+        smtp_refusals_add(&s->refusals, s->rcpt, &s->answer);
+    if (++s->rcpt < s->o.mail->to_n) {
+        rcpt_to(s);
+    } else if (s->taken == 0) {
+        refused(s);
+    } else {
+        s->step = STEP_DATA;
+        say(s, "DATA");
+    }
+}
+
+/* One line of the exchange; it ends in 235, or in a refusal. */
+static void continue_auth(struct smtp *s, struct str challenge)
+{
+    struct buf line CLEARED = BUF_EMPTY;
+    struct err err;
+
+    if (smtp_auth_next(&s->auth, challenge, &line, &err) < 0)
+        end(s, CLIENT_FAILED, err.text, true);
+    else
+        say(s, STR_FMT, STR_ARG(buf_str(&line)));
+    if (line.n > 0)
+        memset(line.p, 0, line.n);
+}
+
+static void begin_auth(struct smtp *s)
+{
+    struct err err;
+
+    if (!s->offer.auth_offered || s->o.mail->username.n == 0 || s->known) {
+        mail_from(s);
+        return;
+    }
+    s->step = STEP_AUTH;
+    if (smtp_auth_choose(&s->auth, s->o.mail, smtp_offer_auth(&s->offer), s->encrypted, &err) < 0)
+        end(s, CLIENT_FAILED, err.text, true);
+    else
+        continue_auth(s, STR_EMPTY);
+}
+
+static void on_offer(struct smtp *s)
+{
+    const struct engine_mail *m = s->o.mail;
+
+    if (!m->require_tls || s->encrypted) {
+        begin_auth(s);
+        return;
+    }
+    if (!s->offer.starttls) {
+        end(s, CLIENT_TLS, "smtp: TLS is required, but the server does not offer STARTTLS", true);
+        return;
+    }
+    s->step = STEP_STARTTLS;
+    say(s, "STARTTLS");
+}
+
+static struct bufferevent *new_bufferevent(struct smtp *s, int fd, bool tls, struct err *err)
+{
+    struct event_base *base = loop_base(s->o.loop);
+    struct bufferevent *bev = tls ? smtp_tls_new(base, fd, s->o.transport, s->o.mail->host, err)
+                                  : bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
+
+    if (bev == NULL)
+        return NULL;
+    bufferevent_setcb(bev, on_read, NULL, on_event, s);
+    bufferevent_enable(bev, EV_READ | EV_WRITE);
+    return bev;
+}
+
+/* What came in the clear behind the answer to STARTTLS was not said by whom TLS will show: such
+ * commands and answers have been slipped in before. */
+static void begin_tls(struct smtp *s)
+{
+    struct err err = {.text = "smtp: no descriptor for TLS"};
+    int fd;
+
+    if (evbuffer_get_length(bufferevent_get_input(s->bev)) > 0) {
+        end(s, CLIENT_TLS, "smtp: the server went on in the clear after STARTTLS", false);
+        return;
+    }
+    fd = fcntl(bufferevent_getfd(s->bev), F_DUPFD_CLOEXEC, 0);
+    bufferevent_free(s->bev); /* with its own descriptor */
+    s->step = STEP_HANDSHAKE;
+    s->encrypted = true;
+    s->bev = fd >= 0 ? new_bufferevent(s, fd, true, &err) : NULL;
+    if (s->bev == NULL)
+        end(s, CLIENT_TLS, err.text, false);
+    else
+        wait_for(s, s->step_ms);
+}
+
+static void on_mail_answer(struct smtp *s, int code)
+{
+    switch (s->step) {
+    case STEP_MAIL:
+        if (code == 250)
+            rcpt_to(s);
+        else if (!greet_by_address(s))
+            not_wanted(s);
+        return;
+    case STEP_RCPT:
+        on_recipient(s, code);
+        return;
+    case STEP_DATA:
+        if (code == 354)
+            send_body(s);
+        else
+            not_wanted(s);
+        return;
+    default:
+        refused(s);
+        return;
+    }
+}
+
+static void on_answer(struct smtp *s)
+{
+    int code = s->answer.code;
+
+    switch (s->step) {
+    case STEP_GREETING:
+        if (s->guessed)
+            remember_silence(s);
+        if (code == 220)
+            hello(s, STEP_EHLO);
+        else
+            not_wanted(s);
+        return;
+    case STEP_EHLO:
+        if (code == 250) {
+            smtp_offer_read(&s->offer, smtp_answer_text(&s->answer));
+            on_offer(s);
+        } else {
+            hello(s, STEP_HELO);
+        }
+        return;
+    case STEP_HELO:
+        if (code == 250)
+            on_offer(s);
+        else if (!greet_by_address(s))
+            not_wanted(s);
+        return;
+    case STEP_STARTTLS:
+        if (code == 220)
+            begin_tls(s);
+        else
+            not_wanted(s);
+        return;
+    case STEP_AUTH:
+        s->known = code == 235;
+        if (s->known)
+            mail_from(s);
+        else if (code == 334)
+            continue_auth(s, smtp_answer_text(&s->answer));
+        else
+            not_wanted(s);
+        return;
+    case STEP_QUIT:
+        bury(s);
+        return;
+    case STEP_HANDSHAKE:
+        return;
+    default:
+        on_mail_answer(s, code);
+        return;
+    }
+}
+
+/* ---- the connection ---- */
+
+static void on_bad(struct smtp *s, const char *error)
+{
+    if (s->ended)
+        bury(s);
+    else
+        end(s, CLIENT_FAILED, error, false);
+}
+
+static void on_read(struct bufferevent *bev, void *arg)
+{
+    struct smtp *s = arg;
+    struct evbuffer *in = bufferevent_get_input(bev);
+    char *line;
+    size_t n;
+
+    loop_enter(s->o.loop);
+    while (s->bev == bev && !s->dead && (line = evbuffer_readln(in, &n, EVBUFFER_EOL_LF)) != NULL) {
+        enum smtp_line what = smtp_answer_add(&s->answer, (struct str){.p = line, .n = n});
+
+        free(line);
+        if (what == SMTP_LINE_LAST)
+            on_answer(s);
+        else if (what == SMTP_LINE_BAD)
+            on_bad(s, "smtp: the server's answer is none");
+    }
+    if (s->bev == bev && !s->dead && evbuffer_get_length(in) > SMTP_LINE_BYTES_MAX)
+        on_bad(s, "smtp: the server's answer is too long");
+}
+
+static void on_event(struct bufferevent *bev, short what, void *arg)
+{
+    struct smtp *s = arg;
+    char text[200];
+
+    loop_enter(s->o.loop);
+    if (s->dead)
+        return;
+    if (what & BEV_EVENT_CONNECTED) {
+        if (s->step == STEP_HANDSHAKE)
+            hello(s, STEP_EHLO);
+        return;
+    }
+    if (!(what & (BEV_EVENT_EOF | BEV_EVENT_ERROR | BEV_EVENT_TIMEOUT)))
+        return;
+    if (s->ended)
+        bury(s);
+    else if (s->guessed && s->step == STEP_GREETING)
+        out_of_time(s);
+    else if (s->encrypted && smtp_tls_failed(bev, text, sizeof(text)))
+        end(s, CLIENT_TLS, text, false);
+    else
+        end(s, CLIENT_CONNECT, "smtp: the connection broke", false);
+}
+
+struct smtp *smtp_new(const struct smtp_options *o)
+{
+    struct smtp *s = xcalloc(1, sizeof(*s));
+    struct err err = {.text = "smtp: libevent gives no buffers"};
+
+    s->o = *o;
+    client_transport_ref(o->transport);
+    smtp_answer_init(&s->answer);
+    smtp_refusals_init(&s->refusals);
+    s->step_ms = o->mail->step_ms;
+    s->end_ms = o->mail->end_ms;
+    loop_timer_init(&s->deadline, o->loop, on_deadline, s);
+    wait_for(s, s->step_ms);
+    TAILQ_INSERT_TAIL(&o->sessions->all, s, link);
+    s->recalled = !o->mail->implicit_tls && smtp_silent_has(&o->sessions->silent, o->mail);
+    s->encrypted = o->mail->implicit_tls || s->recalled;
+    s->step = STEP_GREETING;
+    s->bev = new_bufferevent(s, o->fd, s->encrypted, &err);
+    if (s->bev == NULL) {
+        (void)snprintf(s->failed, sizeof(s->failed), "%s", err.text);
+        loop_timer_set(&s->deadline, loop_now(o->loop).mono_ms);
+    }
+    return s;
+}

@@ -1,0 +1,168 @@
+#include "common/io/client/smtp_auth.h"
+
+#include "common/base/ascii.h"
+#include "common/core/engine/engine.h"
+
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#define CHALLENGE_BYTES_MAX KIB(3)
+
+/* Where there is no one to listen between us and the server. */
+static bool is_here(struct str host)
+{
+    return str_eq_c(host, "localhost") || str_eq_c(host, "127.0.0.1") || str_eq_c(host, "::1");
+}
+
+static void add_reason(struct buf *b, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static void add_reason(struct buf *b, const char *fmt, ...)
+{
+    va_list ap;
+
+    if (b->n > 0)
+        buf_add_str(b, STR("; "));
+    va_start(ap, fmt);
+    buf_add_vfmt(b, fmt, ap);
+    va_end(ap);
+}
+
+/* Whether the mechanism is one for us. What is missing goes into *why. */
+static bool fits(struct smtp_auth *ret, struct str word, struct buf *why)
+{
+    const struct engine_mail *m = ret->mail;
+
+    if (str_eq_nocase(word, STR("CRAM-MD5"))) {
+        ret->mechanism = SMTP_CRAM_MD5;
+        if (m->secret.n > 0)
+            return true;
+        add_reason(why, "missing secret for CRAM-MD5 auth mechanism");
+    } else if (str_eq_nocase(word, STR("PLAIN")) || str_eq_nocase(word, STR("LOGIN"))) {
+        bool plain = word.p[0] == 'P' || word.p[0] == 'p';
+
+        ret->mechanism = plain ? SMTP_PLAIN : SMTP_LOGIN;
+        if (m->password.n > 0)
+            return true;
+        add_reason(why, "missing password for %s auth mechanism", plain ? "PLAIN" : "LOGIN");
+    } else {
+        add_reason(why, "unknown auth mechanism: " STR_FMT, STR_ARG(str_sub(word, 0, 40)));
+    }
+    return false;
+}
+
+int smtp_auth_choose(struct smtp_auth *ret, const struct engine_mail *mail, struct str offered,
+                     bool encrypted, struct err *err)
+{
+    struct str word;
+    struct buf why CLEARED = BUF_UP_TO(400);
+    bool found = false;
+    int r = 0;
+
+    *ret = (struct smtp_auth){.mail = mail};
+    while (!found && offered.n > 0 && str_split(&offered, ' ', &word))
+        found = word.n > 0 && fits(ret, word, &why);
+    if (!found)
+        r = err_set(err, -EACCES, "smtp: find auth mechanism: " STR_FMT, STR_ARG(buf_str(&why)));
+    else if (ret->mechanism == SMTP_PLAIN && !encrypted && !is_here(mail->host))
+        r = err_set(err, -EACCES, "smtp: PLAIN authentication on an unencrypted connection");
+    return r;
+}
+
+static int decode(struct str text, struct buf *ret, struct err *err)
+{
+    unsigned char *bytes;
+    int n;
+
+    text = str_trim(text);
+    if (text.n > CHALLENGE_BYTES_MAX)
+        return err_set(err, -EINVAL, "smtp: the challenge is too long");
+    bytes = xmalloc(text.n + 1);
+    n = EVP_DecodeBlock(bytes, (const unsigned char *)text.p, (int)text.n);
+    if (n >= 0) {
+        for (size_t i = text.n; i > 0 && text.p[i - 1] == '=' && n > 0; i--)
+            n--;
+        buf_add(ret, bytes, (size_t)n);
+    }
+    free(bytes);
+    ERR_clear_error();
+    return n >= 0 ? 0 : err_set(err, -EINVAL, "smtp: the challenge is no base64");
+}
+
+static void plain(const struct engine_mail *m, struct buf *ret)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    buf_add_str(&b, m->identity);
+    buf_add_char(&b, '\0');
+    buf_add_str(&b, m->username);
+    buf_add_char(&b, '\0');
+    buf_add_str(&b, m->password);
+    buf_add_str(ret, STR("AUTH PLAIN "));
+    base64_add(ret, buf_str(&b), false);
+    OPENSSL_cleanse(b.p, b.n);
+}
+
+/* Servers ask for "Username:" and "Password:", or, as the draft of LOGIN has it, for "User Name"
+ * and "Password", a NUL behind each. */
+static bool asks_for(struct str question, const char *what)
+{
+    while (question.n > 0 &&
+           (question.p[question.n - 1] == '\0' || question.p[question.n - 1] == ':' ||
+            question.p[question.n - 1] == ' '))
+        question.n--;
+    return str_eq_nocase(question, str_from(what));
+}
+
+static int login(const struct engine_mail *m, struct str question, struct buf *ret, struct err *err)
+{
+    if (asks_for(question, "Username") || asks_for(question, "User Name"))
+        base64_add(ret, m->username, false);
+    else if (asks_for(question, "Password"))
+        base64_add(ret, m->password, false);
+    else
+        return err_set(err, -EINVAL, "smtp: LOGIN authentication asks for something else");
+    return 0;
+}
+
+static int cram(const struct engine_mail *m, struct str challenge, struct buf *ret, struct err *err)
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned n = 0;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (HMAC(EVP_md5(), m->secret.p, (int)m->secret.n, (const unsigned char *)challenge.p,
+             challenge.n, digest, &n) == NULL) {
+        ERR_clear_error();
+        return err_set(err, -ENOTSUP, "smtp: OpenSSL has no MD5 for CRAM-MD5 authentication");
+    }
+    buf_add_str(&b, m->username);
+    buf_add_char(&b, ' ');
+    hex_add(&b, (struct str){.p = (const char *)digest, .n = n});
+    base64_add(ret, buf_str(&b), false);
+    return 0;
+}
+
+/* Which of our lines this is decides; a server that asks for more than there is to say is refused.
+ */
+int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret, struct err *err)
+{
+    unsigned turn = a->turn++;
+    struct buf question CLEARED = BUF_EMPTY;
+    int r;
+
+    if (turn == 0 && a->mechanism == SMTP_PLAIN) {
+        plain(a->mail, ret);
+        return 0;
+    }
+    if (turn == 0) {
+        buf_add_fmt(ret, "AUTH %s", a->mechanism == SMTP_LOGIN ? "LOGIN" : "CRAM-MD5");
+        return 0;
+    }
+    if (turn > (a->mechanism == SMTP_LOGIN ? 2U : 1U) || a->mechanism == SMTP_PLAIN)
+        return err_set(err, -EINVAL, "smtp: the server asks for more than its mechanism has");
+    r = decode(challenge, &question, err);
+    if (r == 0)
+        r = a->mechanism == SMTP_LOGIN ? login(a->mail, buf_str(&question), ret, err)
+                                       : cram(a->mail, buf_str(&question), ret, err);
+    return r;
+}

@@ -1,0 +1,35 @@
+#include "common/io/client/smtp_rejections.h"
+
+#define TEXT_BYTES 200 /* of what the server says about one recipient */
+
+void smtp_refusals_init(struct smtp_refusals *r)
+{
+    *r = (struct smtp_refusals){0};
+    buf_init(&r->body, 0);
+}
+
+void smtp_refusals_clear(struct smtp_refusals *r)
+{
+    buf_clear(&r->body);
+}
+
+void smtp_refusals_add(struct smtp_refusals *r, size_t to, const struct smtp_answer *answer)
+{
+    struct json_writer *w = &r->writer;
+
+    if (r->n++ == 0) {
+        json_writer_init(w, &r->body);
+        json_open_object(w);
+        json_key_array(w, "refused");
+    }
+    JSON_OBJECT(w, KV("to", to), KV("code", answer->code),
+                KV("text", str_sub(smtp_answer_text(answer), 0, TEXT_BYTES)));
+}
+
+struct str smtp_refusals_end(struct smtp_refusals *r, const struct smtp_answer *last)
+{
+    json_close_array(&r->writer);
+    json_put_str(&r->writer, "answer", smtp_answer_text(last));
+    json_close_object(&r->writer);
+    return buf_str(&r->body);
+}

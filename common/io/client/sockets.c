@@ -1,0 +1,394 @@
+#include "common/io/client/sockets.h"
+
+#include "common/base/map.h"
+#include "common/base/queue.h"
+#include "common/io/sys/ip_networks.h"
+#include "common/io/sys/loop.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <event2/event_struct.h>
+#include <fcntl.h>
+#include <linux/sockios.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define STATE_CLOSE_WAIT 8 /* TCP_CLOSE_WAIT of netinet/tcp.h, which linux/tcp.h excludes */
+
+/* What tells a connection from the others. */
+struct ends {
+    struct ip peer;
+    uint16_t peer_port, our_port;
+};
+
+struct client_socket {
+    UT_hash_handle hh;               /* in set->all, by fd */
+    UT_hash_handle hh_ends;          /* in set->connected, by ends */
+    TAILQ_ENTRY(client_socket) link; /* in set->connecting */
+    struct client_sockets *set;
+    int fd;
+    struct event ev;
+    short events; /* those watched for; 0: none */
+    enum {
+        SOCKET_OTHER /* of libcurl's resolver */,
+        SOCKET_CONNECTING,
+        SOCKET_CONNECTED,
+        SOCKET_DEAD
+    } state;
+    bool wanted; /* by libcurl */
+    bool used;
+    struct ends ends;
+    const struct client_socket_use *opener; /* SOCKET_CONNECTING; compared only */
+    struct client_socket_use *use;          /* or NULL */
+    uint64_t written, received;             /* bytes on the connection before use's request */
+    uint32_t resent;                        /* segments, likewise */
+};
+
+struct client_sockets {
+    struct loop *loop;
+    struct client_socket *all, *connected;
+    TAILQ_HEAD(, client_socket) connecting;
+    bool missed; /* one of `connecting` is gone */
+    client_socket_fn on_ready;
+    void *arg;
+};
+
+/* ---- what the far end has got ---- */
+
+static bool tcp_info(const struct client_socket *s, struct tcp_info *ret)
+{
+    socklen_t n = sizeof(*ret);
+
+    return getsockopt(s->fd, IPPROTO_TCP, TCP_INFO, ret, &n) == 0 &&
+           n >= offsetof(struct tcp_info, tcpi_bytes_received) + sizeof(ret->tcpi_bytes_received);
+}
+
+static void mark(struct client_socket *s)
+{
+    struct tcp_info info;
+    int queued = 0;
+
+    s->written = 0;
+    if (!tcp_info(s, &info) || ioctl(s->fd, SIOCOUTQ, &queued) < 0)
+        return;
+    s->written = info.tcpi_bytes_acked + (uint64_t)queued;
+    s->received = info.tcpi_bytes_received;
+    s->resent = info.tcpi_total_retrans;
+}
+
+/* After something was resent an acknowledgement may have been lost, unless the far end's last word
+ * (its FIN) has come, which acknowledges all that was there. Without a mark (a system that does not
+ * count) nothing is known. */
+static bool nothing_arrived(const struct client_socket *s)
+{
+    struct tcp_info info;
+
+    return s->written > 0 && tcp_info(s, &info) && info.tcpi_bytes_acked <= s->written &&
+           (info.tcpi_total_retrans == s->resent || info.tcpi_state == STATE_CLOSE_WAIT);
+}
+
+/* ---- watching ---- */
+
+static void on_event(evutil_socket_t fd, short events, void *arg);
+
+static bool watch(struct client_socket *s, short events)
+{
+    if (events == s->events)
+        return true;
+    if (s->events != 0)
+        event_del(&s->ev);
+    s->events = events;
+    return events == 0 || (event_assign(&s->ev, loop_base(s->set->loop), s->fd,
+                                        (short)(events | EV_PERSIST), on_event, s) == 0 &&
+                           event_add(&s->ev, NULL) == 0);
+}
+
+static void forget_ends(struct client_socket *s)
+{
+    if (s->state == SOCKET_CONNECTING)
+        TAILQ_REMOVE(&s->set->connecting, s, link);
+    if (s->state == SOCKET_CONNECTED)
+        HASH_DELETE(hh_ends, s->set->connected, s);
+}
+
+/* Closes the connection and leaves libcurl a descriptor at whose end it sees, when it looks for one
+ * to reuse, that nobody is there. */
+static void kill_idle(struct client_socket *s)
+{
+    int pair[2];
+
+    watch(s, 0);
+    forget_ends(s);
+    s->state = SOCKET_DEAD;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0) {
+        (void)shutdown(s->fd, SHUT_RDWR);
+        return;
+    }
+    close(pair[1]);
+    (void)dup3(pair[0], s->fd, O_CLOEXEC);
+    close(pair[0]);
+}
+
+static void on_event(evutil_socket_t fd, short events, void *arg)
+{
+    struct client_socket *s = arg;
+    int what =
+        (events & EV_READ ? CURL_CSELECT_IN : 0) | (events & EV_WRITE ? CURL_CSELECT_OUT : 0);
+
+    loop_enter(s->set->loop);
+    if (!s->wanted) {
+        kill_idle(s);
+        return;
+    }
+    if (s->use != NULL && (events & EV_READ))
+        s->use->unread = nothing_arrived(s);
+    s->set->on_ready(fd, what, s->set->arg); /* may free s */
+}
+
+/* A connection that neither libcurl nor a request needs is idle. */
+static void settle(struct client_socket *s)
+{
+    if (!s->wanted && s->use == NULL && s->state != SOCKET_DEAD)
+        (void)watch(s, EV_READ);
+}
+
+/* ---- told by libcurl ---- */
+
+static struct client_socket *find(struct client_sockets *set, int fd)
+{
+    struct client_socket *s;
+
+    HASH_FIND_INT(set->all, &fd, s);
+    return s;
+}
+
+static struct client_socket *add(struct client_sockets *set, int fd)
+{
+    struct client_socket *s = xcalloc(1, sizeof(*s));
+
+    s->set = set;
+    s->fd = fd;
+    HASH_ADD_INT(set->all, fd, s);
+    return s;
+}
+
+static void forget(struct client_socket *s)
+{
+    if (s->use != NULL)
+        s->use->socket = NULL;
+    s->set->missed |= s->state == SOCKET_CONNECTING;
+    watch(s, 0);
+    forget_ends(s);
+    HASH_DEL(s->set->all, s);
+    free(s);
+}
+
+static int on_curl_socket(CURL *easy UNUSED, curl_socket_t fd, int what, void *arg,
+                          void *socket_arg UNUSED)
+{
+    struct client_sockets *set = arg;
+    struct client_socket *s = find(set, fd);
+    short events = 0;
+
+    if (s == NULL)
+        s = add(set, fd);
+    s->wanted = what != CURL_POLL_REMOVE;
+    if (!s->wanted) {
+        /* One that did not get to be a connection may be closed already: libcurl closes it without
+         * a word. */
+        if (s->state == SOCKET_OTHER || s->state == SOCKET_CONNECTING)
+            forget(s);
+        else
+            settle(s);
+        return 0;
+    }
+    if (what & CURL_POLL_IN)
+        events |= EV_READ;
+    if (what & CURL_POLL_OUT)
+        events |= EV_WRITE;
+    return watch(s, events) ? 0 : -1; /* libcurl fails its transfers */
+}
+
+void client_socket_opened(struct client_sockets *set, int fd, const struct client_socket_use *use)
+{
+    struct client_socket *s = find(set, fd);
+    short events = 0;
+
+    if (s != NULL) { /* closed without a word; libcurl need not say again what it waits for */
+        events = s->events;
+        forget(s);
+    }
+    s = add(set, fd);
+    s->state = SOCKET_CONNECTING;
+    s->opener = use;
+    s->wanted = events != 0;
+    TAILQ_INSERT_TAIL(&set->connecting, s, link);
+    (void)watch(s, events);
+}
+
+/* libcurl may have read TLS's close_notify before we were told that something had come, and before
+ * the end of the connection that follows it. */
+static bool has_come(const struct client_socket *s)
+{
+    struct pollfd p = {.fd = s->fd, .events = POLLRDHUP};
+    struct tcp_info info;
+
+    return poll(&p, 1, 0) == 1 || (tcp_info(s, &info) && info.tcpi_bytes_received > s->received);
+}
+
+int client_socket_close(void *set, curl_socket_t fd)
+{
+    struct client_socket *s = find(set, fd);
+
+    if (s != NULL) {
+        if (s->use != NULL && !s->use->unread)
+            s->use->unread = has_come(s) && nothing_arrived(s);
+        forget(s);
+    }
+    return close(fd);
+}
+
+bool client_sockets_take_missed(struct client_sockets *set)
+{
+    bool missed = set->missed;
+
+    set->missed = false;
+    return missed;
+}
+
+/* ---- requests ---- */
+
+/* Zeroed first: it is compared as bytes. */
+static struct ends *ends_clear(struct ends *e)
+{
+    return memset(e, 0, sizeof(*e));
+}
+
+static uint16_t port_of(const struct sockaddr_storage *a)
+{
+    struct sockaddr_in v4; /* IPv6 has it in the same place */
+
+    memcpy(&v4, a, sizeof(v4));
+    return ntohs(v4.sin_port);
+}
+
+static bool ends_of(int fd, struct ends *ret)
+{
+    struct sockaddr_storage peer = {0}, our = {0};
+    socklen_t peer_n = sizeof(peer), our_n = sizeof(our);
+
+    if (getpeername(fd, (struct sockaddr *)&peer, &peer_n) < 0 ||
+        getsockname(fd, (struct sockaddr *)&our, &our_n) < 0 ||
+        !ip_from_sockaddr(&ends_clear(ret)->peer, (struct sockaddr *)&peer))
+        return false;
+    ret->peer_port = port_of(&peer);
+    ret->our_port = port_of(&our);
+    return true;
+}
+
+static struct client_socket *find_connected(struct client_sockets *set,
+                                            const struct client_socket_use *use,
+                                            const struct ends *ends)
+{
+    struct client_socket *s;
+
+    HASH_FIND(hh_ends, set->connected, ends, sizeof(*ends), s);
+    if (s != NULL)
+        return s;
+    TAILQ_FOREACH (s, &set->connecting, link) {
+        if (s->opener != use || !ends_of(s->fd, &s->ends) ||
+            memcmp(&s->ends, ends, sizeof(*ends)) != 0)
+            continue;
+        TAILQ_REMOVE(&set->connecting, s, link);
+        s->state = SOCKET_CONNECTED;
+        HASH_ADD(hh_ends, set->connected, ends, sizeof(s->ends), s);
+        return s;
+    }
+    return NULL;
+}
+
+static bool is_quiet(int fd)
+{
+    char byte;
+
+    return recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+}
+
+static void let_go(struct client_socket *s, bool answered)
+{
+    /* What had come unasked may have been followed by the answer. */
+    s->use->unread = s->use->unread && (!answered || nothing_arrived(s));
+    s->use->socket = NULL;
+    s->use = NULL;
+}
+
+bool client_socket_begin(struct client_sockets *set, struct client_socket_use *use,
+                         const char *peer_ip, int peer_port, int our_port)
+{
+    struct client_socket *s = NULL;
+    struct ends ends;
+
+    if (ip_from_text(&ends_clear(&ends)->peer, str_from(peer_ip))) {
+        ends.peer_port = (uint16_t)peer_port;
+        ends.our_port = (uint16_t)our_port;
+        s = find_connected(set, use, &ends);
+    }
+    if (use->socket != NULL) /* of a try before */
+        use->socket->use = NULL;
+    *use = (struct client_socket_use){.socket = s};
+    if (s == NULL)
+        return true;
+    if (s->use != NULL) /* answered, though libcurl has not yet said so */
+        let_go(s, true);
+    s->use = use;
+    use->reused = s->used;
+    s->used = true;
+    if (use->reused && !is_quiet(s->fd)) {
+        use->unread = true;
+        return false;
+    }
+    mark(s);
+    return true;
+}
+
+void client_socket_end(struct client_socket_use *use, bool answered)
+{
+    struct client_socket *s = use->socket;
+
+    if (s == NULL)
+        return;
+    let_go(s, answered);
+    if (!answered || use->unread)
+        kill_idle(s);
+    else
+        settle(s);
+}
+
+/* ---- the set ---- */
+
+struct client_sockets *client_sockets_new(struct loop *loop, CURLM *multi,
+                                          client_socket_fn on_ready, void *arg)
+{
+    struct client_sockets *set = xcalloc(1, sizeof(*set));
+
+    set->loop = loop;
+    set->on_ready = on_ready;
+    set->arg = arg;
+    TAILQ_INIT(&set->connecting);
+    curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
+    curl_multi_setopt(multi, CURLMOPT_SOCKETDATA, set);
+    return set;
+}
+
+void client_sockets_free(struct client_sockets *set)
+{
+    struct client_socket *s, *next;
+
+    HASH_ITER (hh, set->all, s, next)
+        forget(s);
+    free(set);
+}

@@ -1,0 +1,94 @@
+/* Requests that need a token of oauth2 wait in their queues while it is fetched; one fetch at a
+ * time for a profile. */
+#include "common/io/client/client_internal.h"
+
+/* The client's own request, beside all bounds: there is one for each profile at most. */
+static int fetch(struct client *c, struct client_profile *p, struct err *err)
+{
+    struct oauth2 *o = client_profile_oauth2(p);
+    struct arena *a = arena_new(0);
+    struct now now = loop_now(c->loop);
+    struct oauth2_request ask;
+    struct client_header headers[2] = {
+        {STR_INIT("Content-Type"), STR_INIT("application/x-www-form-urlencoded")}};
+    struct client_request r = {.id = UINT64_MAX - c->own_ids++,
+                               .method = "POST",
+                               .headers = headers,
+                               .headers_n = 1,
+                               .timeout_ms = OAUTH2_TIMEOUT_MS,
+                               .response_bytes_max = OAUTH2_ANSWER_BYTES_MAX,
+                               .queue = STR("oauth2")};
+    struct client_origin origin = {0};
+    struct call *call;
+    int rc = oauth2_ask(o, now.wall_ms, a, &ask, err);
+
+    if (rc == 0) {
+        r.url = ask.url;
+        r.body = ask.body;
+        if (ask.authorization.n > 0)
+            headers[r.headers_n++] =
+                (struct client_header){.name = STR("Authorization"), .value = ask.authorization};
+        rc = client_check_request(&r, err);
+        if (rc == 0)
+            rc = client_check_url(r.url, &origin, err);
+        if (rc < 0) {
+            err_wrap(err, "oauth2: token_url");
+            oauth2_give_up(o);
+        }
+    }
+    if (rc == 0) {
+        call = client_call_new(&r, now.mono_ms);
+        call->token_of = client_profile_ref(p);
+        client_enqueue(c, call,
+                       client_queue_for(c, &r, origin.authority, NULL, oauth2_transport(o)));
+    }
+    arena_free(a);
+    return rc;
+}
+
+bool client_token_ready(struct client *c, struct request_queue *l)
+{
+    struct oauth2 *o = l->profile != NULL ? client_profile_oauth2(l->profile) : NULL;
+    struct str token;
+    struct err err;
+
+    if (o == NULL || oauth2_token(o, loop_now(c->loop).mono_ms, &token))
+        return true;
+    if (oauth2_fetching(o) || fetch(c, l->profile, &err) == 0) {
+        l->waits_for_token = true;
+        return false;
+    }
+    c->stats.tokens_failed++;
+    client_fail_queued(c, l, CLIENT_FAILED, err.text);
+    return false;
+}
+
+static void release(struct client *c, const struct client_profile *p, const char *error)
+{
+    struct request_queue *l, *next;
+
+    HASH_ITER (hh, c->queues, l, next) {
+        if (l->profile != p || !l->waits_for_token)
+            continue;
+        l->waits_for_token = false;
+        if (error != NULL)
+            client_fail_queued(c, l, CLIENT_FAILED, error);
+        client_queue_refile(c, l);
+    }
+}
+
+void client_on_token(struct client *c, struct call *call, const struct client_result *r)
+{
+    struct client_profile *p = call->token_of;
+    struct err err;
+    enum oauth2_verdict v =
+        oauth2_answer(client_profile_oauth2(p), r, loop_now(c->loop).mono_ms, &err);
+
+    if (v == OAUTH2_AGAIN && fetch(c, p, &err) == 0)
+        return;
+    if (v == OAUTH2_FETCHED)
+        c->stats.tokens++;
+    else
+        c->stats.tokens_failed++;
+    release(c, p, v == OAUTH2_FETCHED ? NULL : err.text);
+}

@@ -1,0 +1,838 @@
+#include "common/io/cluster/transport.h"
+
+#include "common/base/map.h"
+#include "common/base/queue.h"
+#include "common/core/gossip/wire/tls_frame.h"
+#include "common/io/cluster/transport_sockets.h"
+#include "common/io/cluster/transport_tls.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/loop.h"
+#include "common/io/sys/net_address.h"
+#include "common/io/tls/tls_server.h"
+
+#include <errno.h>
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/event.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
+#define LOG_COMPONENT "cluster"
+
+#define PACKET_BYTES_MAX 65536
+#define PACKETS_PER_WAKE 128 /* then others have their turn */
+#define ACCEPTS_PER_WAKE 32  /* the same */
+#define ACCEPT_PAUSE_MS 100  /* when there are no descriptors left */
+#define CHUNK_BYTES KIB(64)  /* of a stream, given at once */
+#define LOG_EVERY_MS (10 * MS_PER_S)
+
+enum conn_kind {
+    CONN_STREAM,     /* one of gossip's */
+    CONN_NEW,        /* TLS, accepted: its first frame says what it becomes */
+    CONN_PACKETS_IN, /* TLS, accepted: datagrams, for ever */
+    CONN_PACKETS_OUT /* TLS: kept for an address */
+};
+
+/* A connection. A stream has its id from the moment it is dialled, or when the engine has taken an
+ * accepted one; an accepted one is known by its number until then, and is not read. */
+struct conn {
+    TAILQ_ENTRY(conn) link;
+    UT_hash_handle by_conn, by_number, by_address;
+    struct transport *t;
+    struct bufferevent *bev;
+    struct tls_peer *client; /* TLS, accepted: the peer's certificate, or NULL */
+    enum conn_kind kind;
+    uint64_t conn_id, number;
+    struct gossip_address address; /* accepted: whose; CONN_PACKETS_OUT: the key, zeroed behind n */
+    bool incoming;
+    bool opened;                /* outgoing: it has been connected */
+    bool closing;               /* nothing is read or told any more; it ends when all is written */
+    bool reset;                 /* the other side is to hear that it did not end in order */
+    struct loop_timer deadline; /* for its first frame, or for the last bytes to be read: however
+                                   busy it is, a byte at a time */
+};
+
+/* A dial that failed before there was anything to wait for: told from the loop. */
+struct failure {
+    STAILQ_ENTRY(failure) link;
+    uint64_t conn_id;
+    int error;
+};
+
+struct transport {
+    struct loop *loop;
+    struct transport_options o;
+    struct event *on_accept, *on_packet;
+    struct loop_timer again, failed;
+    TAILQ_HEAD(, conn) conns;
+    struct conn *by_conn, *by_number, *by_address;
+    STAILQ_HEAD(, failure) failures;
+    uint64_t next_number;
+    int udp_family;
+    int64_t log_again_ms;
+    struct transport_stats stats;
+    char packet[PACKET_BYTES_MAX];
+    char chunk[CHUNK_BYTES];
+};
+
+/* ---- connections ---- */
+
+static void conn_free(struct conn *c)
+{
+    struct transport *t = c->t;
+
+    TAILQ_REMOVE(&t->conns, c, link);
+    loop_timer_cancel(&c->deadline);
+    if (c->conn_id != 0)
+        HASH_DELETE(by_conn, t->by_conn, c);
+    if (c->number != 0)
+        HASH_DELETE(by_number, t->by_number, c);
+    if (c->kind == CONN_PACKETS_OUT)
+        HASH_DELETE(by_address, t->by_address, c);
+    if (c->incoming)
+        t->stats.incoming--;
+    else
+        t->stats.outgoing--;
+    if (c->reset)
+        socket_reset_at_close(bufferevent_getfd(c->bev));
+    else if (t->o.tls != NULL)
+        transport_tls_close(c->bev);
+    bufferevent_free(c->bev);
+    tls_peer_free(c->client);
+    free(c);
+}
+
+/* Whoever has written to it knows that it was not read. */
+static void conn_drop(struct conn *c)
+{
+    c->reset = true;
+    conn_free(c);
+}
+
+static struct conn *conn_find(const struct transport *t, uint64_t conn_id)
+{
+    struct conn *c;
+
+    HASH_FIND(by_conn, t->by_conn, &conn_id, sizeof(conn_id), c);
+    return c;
+}
+
+static void conn_set_id(struct conn *c, uint64_t conn_id)
+{
+    c->conn_id = conn_id;
+    HASH_ADD(by_conn, c->t->by_conn, conn_id, sizeof(c->conn_id), c);
+}
+
+static void tell(struct transport *t, const struct engine_cluster_input *in)
+{
+    (void)loop_enter(t->loop);
+    t->o.on_event(in, t->o.arg);
+}
+
+static void tell_closed(struct transport *t, uint64_t conn_id, const char *why)
+{
+    tell(t, &(struct engine_cluster_input){
+                .what = CLUSTER_CLOSED, .conn_id = conn_id, .bytes = str_from(why)});
+}
+
+/* Wrong certificates are met with every attempt. */
+static void log_once(struct transport *t, const char *msg, const char *why)
+{
+    int64_t now_ms = loop_now(t->loop).mono_ms;
+
+    if (now_ms < t->log_again_ms)
+        return;
+    t->log_again_ms = now_ms + LOG_EVERY_MS;
+    log_warn(msg, KV("err", why));
+}
+
+static void log_refused(const struct conn *c, const char *why)
+{
+    log_once(c->t,
+             c->incoming ? "a peer's connection is not let in"
+                         : "a peer does not let us in, or is not who it should be",
+             why);
+}
+
+/* It has ended by itself. */
+static void conn_over(struct conn *c, const char *why)
+{
+    struct transport *t = c->t;
+    uint64_t conn_id = c->closing ? 0 : c->conn_id;
+
+    conn_free(c);
+    if (conn_id != 0)
+        tell_closed(t, conn_id, why);
+}
+
+/* A connection for datagrams stays open indefinitely, so the peer's certificate is checked each
+ * time a connection is used. Returns true if c was closed and freed. */
+static bool close_if_untrusted(struct conn *c)
+{
+    struct err err;
+
+    if (c->t->o.tls == NULL || transport_tls_check(c->t->o.tls, c->bev, c->client, &err) == 0)
+        return false;
+    log_refused(c, err.text);
+    c->reset = true;
+    conn_over(c, err.text);
+    return true;
+}
+
+static void bad_conn(struct conn *c)
+{
+    c->t->stats.tls_read_errors++;
+    conn_free(c);
+}
+
+/* The engine says whether it wants it. */
+static void offer(struct conn *c)
+{
+    struct transport *t = c->t;
+
+    c->number = ++t->next_number;
+    HASH_ADD(by_number, t->by_number, number, sizeof(c->number), c);
+    tell(t, &(struct engine_cluster_input){
+                .what = CLUSTER_ACCEPTED, .number = c->number, .address = c->address});
+}
+
+/* ---- TLS: frames ---- */
+
+static void free_frame(const void *p UNUSED, size_t n UNUSED, void *arg)
+{
+    free(arg);
+}
+
+/* A chain of its own in the buffer, so that libevent writes it by itself: a TLS record of its own,
+ * since Alertmanagers lose what stands behind a frame in one record. */
+static bool write_frame(struct conn *c, enum tls_frame_kind kind, struct str packet)
+{
+    struct arena *a = arena_new(0);
+    struct tls_frame f = {.kind = kind, .from = STR_EMPTY, .packet = packet};
+    struct buf b = BUF_EMPTY;
+    bool ok;
+
+    if (kind == TLS_FRAME_PACKET)
+        f.from = gossip_address_text(&c->t->o.advertised, a);
+    tls_frame_add(&b, &f);
+    arena_free(a);
+    ok = evbuffer_add_reference(bufferevent_get_output(c->bev), b.p, b.n, free_frame, b.p) == 0;
+    if (!ok)
+        buf_clear(&b);
+    return ok;
+}
+
+/* The host that a frame names is often of no use ([::]): then it is the connection's. */
+static struct gossip_address sender_of(const struct conn *c, struct str from)
+{
+    struct gossip_address named, a = c->address;
+    char text[128];
+    struct err err;
+
+    (void)snprintf(text, sizeof(text), STR_FMT, STR_ARG(str_sub(from, 0, sizeof(text) - 1)));
+    if (net_address_parse(text, &named, &err) == 0)
+        a.port = named.port;
+    return a;
+}
+
+static void become_stream(struct conn *c)
+{
+    c->t->stats.tls_streams_in++;
+    c->kind = CONN_STREAM;
+    loop_timer_cancel(&c->deadline);
+    (void)bufferevent_disable(c->bev, EV_READ);
+    offer(c);
+}
+
+static void take_packet(struct conn *c, const struct tls_frame *f)
+{
+    struct transport *t = c->t;
+
+    loop_timer_cancel(&c->deadline);
+    c->kind = CONN_PACKETS_IN;
+    t->stats.tls_bytes_in += f->packet.n;
+    tell(t, &(struct engine_cluster_input){
+                .what = CLUSTER_PACKET, .address = sender_of(c, f->from), .bytes = f->packet});
+}
+
+/* Nothing that is told can end a connection for datagrams: it has no stream's id. */
+static void read_frames(struct conn *c)
+{
+    struct evbuffer *in = bufferevent_get_input(c->bev);
+
+    for (;;) {
+        size_t have = evbuffer_get_length(in);
+        char *p = have > 0 ? (char *)evbuffer_pullup(in, -1) : NULL;
+        struct tls_frame f;
+        struct err err;
+        int64_t n = p != NULL ? tls_frame_read((struct str){.p = p, .n = have}, &f, &err) : 0;
+
+        if (n == 0)
+            return;
+        if (n < 0 || (f.kind == TLS_FRAME_STREAM && c->kind != CONN_NEW)) {
+            bad_conn(c);
+            return;
+        }
+        if (f.kind == TLS_FRAME_STREAM) {
+            (void)evbuffer_drain(in, (size_t)n);
+            become_stream(c);
+            return;
+        }
+        take_packet(c, &f);
+        (void)evbuffer_drain(in, (size_t)n);
+    }
+}
+
+/* ---- what libevent tells ---- */
+
+static void read_conn(struct conn *c)
+{
+    struct transport *t = c->t;
+    uint64_t conn_id = c->conn_id;
+
+    if (conn_id == 0)
+        return;                        /* the engine has not taken it yet */
+    while (c != NULL && !c->closing) { /* what is told may end it */
+        int n = evbuffer_remove(bufferevent_get_input(c->bev), t->chunk, sizeof(t->chunk));
+
+        if (n <= 0)
+            break;
+        tell(t, &(struct engine_cluster_input){.what = CLUSTER_BYTES,
+                                               .conn_id = conn_id,
+                                               .bytes = {.p = t->chunk, .n = (size_t)n}});
+        c = conn_find(t, conn_id);
+    }
+}
+
+static void on_read(struct bufferevent *bev, void *arg)
+{
+    struct conn *c = arg;
+
+    if (close_if_untrusted(c))
+        return;
+    if (c->kind == CONN_STREAM)
+        read_conn(c);
+    else if (c->kind == CONN_PACKETS_OUT) /* nobody has anything to say there */
+        (void)evbuffer_drain(bufferevent_get_input(bev), SIZE_MAX);
+    else
+        read_frames(c);
+}
+
+static void on_written(struct bufferevent *bev, void *arg)
+{
+    struct conn *c = arg;
+
+    if (c->closing && evbuffer_get_length(bufferevent_get_output(bev)) == 0)
+        conn_free(c);
+}
+
+static void on_connected(struct conn *c)
+{
+    struct transport *t = c->t;
+    struct err err;
+
+    if (c->incoming) { /* TLS only: its handshake is done */
+        if (transport_tls_admit(t->o.tls, c->bev, &c->client, &err) < 0) {
+            log_refused(c, err.text);
+            bad_conn(c);
+        }
+        return;
+    }
+    if (close_if_untrusted(c))
+        return;
+    c->opened = true;
+    (void)bufferevent_enable(c->bev, EV_READ);
+    if (c->kind == CONN_PACKETS_OUT) /* read, to see it end */
+        return;
+    if (t->o.tls != NULL) {
+        t->stats.tls_streams_out++;
+        if (!write_frame(c, TLS_FRAME_STREAM, STR_EMPTY)) {
+            conn_over(c, "no memory");
+            return;
+        }
+    }
+    tell(t, &(struct engine_cluster_input){.what = CLUSTER_OPENED, .conn_id = c->conn_id});
+}
+
+static void count_end(struct conn *c, bool by_error)
+{
+    struct transport_stats *s = &c->t->stats;
+
+    if (!c->incoming && !c->opened)
+        s->dials_failed++;
+    if (c->t->o.tls == NULL || !by_error)
+        return;
+    if (c->incoming)
+        s->tls_read_errors++;
+    else if (c->kind == CONN_PACKETS_OUT)
+        s->tls_write_errors_packet++;
+    else
+        s->tls_write_errors_stream++;
+}
+
+static size_t waiting(const struct conn *c) /* bytes to be written */
+{
+    return evbuffer_get_length(bufferevent_get_output(c->bev));
+}
+
+static void on_change(struct bufferevent *bev, short what, void *arg)
+{
+    struct conn *c = arg;
+    int error = EVUTIL_SOCKET_ERROR();
+    char why[256] = "";
+
+    if ((what & BEV_EVENT_CONNECTED) != 0) {
+        on_connected(c);
+        return;
+    }
+    count_end(c, (what & BEV_EVENT_EOF) == 0);
+    if (c->t->o.tls != NULL)
+        transport_tls_why(bev, why, sizeof(why));
+    if (why[0] != '\0')
+        log_refused(c, why);
+    else if ((what & BEV_EVENT_EOF) != 0)
+        (void)snprintf(why, sizeof(why), "%s", waiting(c) == 0 ? "" : "closed before it was read");
+    else if ((what & BEV_EVENT_TIMEOUT) != 0)
+        (void)snprintf(why, sizeof(why), "timed out");
+    else
+        (void)snprintf(why, sizeof(why), "%s", error != 0 ? strerrordesc_np(error) : "broken");
+    conn_over(c, why);
+}
+
+static void on_deadline(void *arg)
+{
+    struct conn *c = arg;
+
+    if (c->kind == CONN_NEW)
+        c->t->stats.tls_read_errors++;
+    conn_drop(c);
+}
+
+/* Takes bev; NULL gives NULL. */
+static struct conn *conn_new(struct transport *t, struct bufferevent *bev, bool incoming)
+{
+    struct conn *c;
+
+    if (bev == NULL)
+        return NULL;
+    c = xcalloc(1, sizeof(*c));
+    c->t = t;
+    c->bev = bev;
+    c->incoming = incoming;
+    loop_timer_init(&c->deadline, t->loop, on_deadline, c);
+    bufferevent_setcb(bev, on_read, on_written, on_change, c);
+    TAILQ_INSERT_TAIL(&t->conns, c, link);
+    if (incoming)
+        t->stats.incoming++;
+    else
+        t->stats.outgoing++;
+    return c;
+}
+
+/* ---- accepting ---- */
+
+static struct bufferevent *incoming_bev(struct transport *t, int fd)
+{
+    struct event_base *base = loop_base(t->loop);
+    struct bufferevent *bev;
+
+    if (t->o.tls != NULL)
+        return transport_tls_accept(t->o.tls, base, fd);
+    bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
+    if (bev == NULL)
+        close(fd);
+    return bev;
+}
+
+static bool is_from(const struct conn *c, const struct gossip_address *host)
+{
+    return c->incoming && c->address.n == host->n &&
+           memcmp(c->address.bytes, host->bytes, host->n) == 0;
+}
+
+static bool has_place(const struct transport *t, const struct gossip_address *host)
+{
+    const struct conn *c;
+    size_t n = 0;
+
+    TAILQ_FOREACH (c, &t->conns, link)
+        n += is_from(c, host);
+    return n < TRANSPORT_SOURCE_MAX && t->stats.incoming < TRANSPORT_INCOMING_MAX;
+}
+
+static void accepted(struct transport *t, int fd, const struct sockaddr_storage *from)
+{
+    struct gossip_address address = net_address_of((const struct sockaddr *)from);
+    struct conn *c;
+
+    if (!has_place(t, &address)) {
+        t->stats.refused++;
+        socket_reset_at_close(fd);
+        close(fd);
+        return;
+    }
+    socket_set(fd, TCP_NODELAY, 1);
+    socket_notice_lost(fd);
+    c = conn_new(t, incoming_bev(t, fd), true);
+    if (c == NULL) {
+        t->stats.refused++;
+        return;
+    }
+    t->stats.accepted++;
+    c->address = address;
+    if (t->o.tls == NULL) {
+        offer(c);
+        return;
+    }
+    c->kind = CONN_NEW;
+    loop_timer_set(&c->deadline, loop_now(t->loop).mono_ms + TRANSPORT_FIRST_FRAME_MS);
+    (void)bufferevent_enable(c->bev, EV_READ | EV_WRITE);
+}
+
+static void on_again(void *arg)
+{
+    struct transport *t = arg;
+
+    (void)event_add(t->on_accept, NULL);
+}
+
+static void on_accept(evutil_socket_t listener, short what, void *arg)
+{
+    struct transport *t = arg;
+
+    (void)what;
+    for (int i = 0; i < ACCEPTS_PER_WAKE; i++) {
+        struct sockaddr_storage from = {0};
+        socklen_t n = sizeof(from);
+        int fd = accept4(listener, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+        if (fd >= 0) {
+            accepted(t, fd, &from);
+            continue;
+        }
+        if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+            (void)event_del(t->on_accept);
+            loop_timer_set(&t->again, loop_enter(t->loop).mono_ms + ACCEPT_PAUSE_MS);
+        }
+        if (errno != ECONNABORTED && errno != EINTR)
+            break;
+    }
+}
+
+/* ---- dialling ---- */
+
+/* NULL: *ret_error says why. Connecting by hand: libevent may call back from within
+ * bufferevent_socket_connect. */
+static struct conn *dial(struct transport *t, const struct gossip_address *to, int *ret_error)
+{
+    struct event_base *base = loop_base(t->loop);
+    struct sockaddr_storage at;
+    int family = net_address_family(to), fd = -1;
+    socklen_t n = net_address_to(to, family, &at);
+    struct bufferevent *bev;
+    struct err err;
+
+    t->stats.dialled++;
+    *ret_error = n == 0 ? EAFNOSUPPORT : EMFILE;
+    if (n == 0 || t->stats.outgoing >= TRANSPORT_OUTGOING_MAX)
+        return NULL;
+    fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || (connect(fd, (struct sockaddr *)&at, n) < 0 && errno != EINPROGRESS)) {
+        *ret_error = errno;
+        if (fd >= 0)
+            close(fd);
+        return NULL;
+    }
+    socket_set(fd, TCP_NODELAY, 1);
+    *ret_error = EPROTO;
+    if (t->o.tls != NULL) {
+        bev = transport_tls_dial(t->o.tls, base, fd, to, &err);
+        if (bev == NULL)
+            log_once(t, "TLS to a peer is not possible", err.text);
+        return conn_new(t, bev, false);
+    }
+    bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
+    if (bev != NULL)
+        (void)bufferevent_socket_connect(bev, NULL, 0); /* waits for what is under way */
+    else
+        close(fd);
+    return conn_new(t, bev, false);
+}
+
+static void fail_later(struct transport *t, uint64_t conn_id, int error)
+{
+    struct failure *f = xcalloc(1, sizeof(*f));
+
+    *f = (struct failure){.conn_id = conn_id, .error = error};
+    STAILQ_INSERT_TAIL(&t->failures, f, link);
+    loop_timer_set(&t->failed, loop_now(t->loop).mono_ms);
+}
+
+static void on_failed(void *arg)
+{
+    struct transport *t = arg;
+    struct failure *f;
+
+    while ((f = STAILQ_FIRST(&t->failures)) != NULL) {
+        STAILQ_REMOVE_HEAD(&t->failures, link);
+        tell_closed(t, f->conn_id, strerrordesc_np(f->error));
+        free(f);
+    }
+}
+
+static void open_conn(struct transport *t, uint64_t conn_id, const struct gossip_address *to)
+{
+    int error;
+    struct conn *c = dial(t, to, &error);
+
+    if (c != NULL) {
+        conn_set_id(c, conn_id);
+        return;
+    }
+    t->stats.dials_failed++;
+    fail_later(t, conn_id, error);
+}
+
+/* The connection for an address's datagrams, dialled when there is none. */
+static struct conn *packets_to(struct transport *t, const struct gossip_address *to)
+{
+    const struct timeval patience = {.tv_sec = TRANSPORT_CLOSE_MS / MS_PER_S};
+    struct gossip_address key;
+    struct conn *c;
+    int error;
+
+    memset(&key, 0, sizeof(key)); /* it is hashed with what lies between its members */
+    key.n = to->n;
+    key.port = to->port;
+    memcpy(key.bytes, to->bytes, to->n);
+    HASH_FIND(by_address, t->by_address, &key, sizeof(key), c);
+    if (c != NULL)
+        return c;
+    c = dial(t, to, &error);
+    if (c == NULL) {
+        t->stats.dials_failed++;
+        return NULL;
+    }
+    c->kind = CONN_PACKETS_OUT;
+    memcpy(&c->address, &key, sizeof(key));
+    HASH_ADD(by_address, t->by_address, address, sizeof(c->address), c);
+    (void)bufferevent_set_timeouts(c->bev, NULL, &patience);
+    /* After a cut the kernel would try again what was under way more and more rarely, and
+     * everything behind it would wait for minutes. */
+    socket_set(bufferevent_getfd(c->bev), TCP_USER_TIMEOUT, TRANSPORT_CLOSE_MS);
+    return c;
+}
+
+/* ---- datagrams ---- */
+
+static void on_packet(evutil_socket_t fd, short what, void *arg)
+{
+    struct transport *t = arg;
+
+    (void)what;
+    for (int i = 0; i < PACKETS_PER_WAKE; i++) {
+        struct sockaddr_storage from = {0};
+        socklen_t n = sizeof(from);
+        ssize_t got = recvfrom(fd, t->packet, sizeof(t->packet), 0, (struct sockaddr *)&from, &n);
+
+        if (got < 0)
+            break;
+        tell(t, &(struct engine_cluster_input){.what = CLUSTER_PACKET,
+                                               .address =
+                                                   net_address_of((const struct sockaddr *)&from),
+                                               .bytes = {.p = t->packet, .n = (size_t)got}});
+    }
+}
+
+static void send_frame(struct transport *t, const struct gossip_packet *p)
+{
+    struct conn *c = packets_to(t, &p->to);
+
+    if (c == NULL || (c->opened && close_if_untrusted(c)) ||
+        evbuffer_get_length(bufferevent_get_output(c->bev)) + p->bytes.n >
+            TRANSPORT_PACKET_QUEUE_MAX ||
+        !write_frame(c, TLS_FRAME_PACKET, p->bytes))
+        t->stats.packets_dropped++;
+    else
+        t->stats.tls_bytes_out += p->bytes.n;
+}
+
+static void send_packet(struct transport *t, const struct gossip_packet *p)
+{
+    struct sockaddr_storage to;
+    socklen_t n = net_address_to(&p->to, t->udp_family, &to);
+
+    if (n == 0 ||
+        sendto(t->o.sockets.udp, p->bytes.p, p->bytes.n, 0, (struct sockaddr *)&to, n) < 0)
+        t->stats.packets_dropped++;
+}
+
+/* ---- what the engine wants ---- */
+
+static void take_accepted(struct transport *t, uint64_t number, uint64_t conn_id)
+{
+    struct conn *c;
+
+    HASH_FIND(by_number, t->by_number, &number, sizeof(number), c);
+    if (c == NULL)
+        return;
+    if (conn_id == 0) {
+        t->stats.refused++;
+        conn_drop(c);
+        return;
+    }
+    HASH_DELETE(by_number, t->by_number, c);
+    c->number = 0;
+    conn_set_id(c, conn_id);
+    (void)bufferevent_enable(c->bev, EV_READ | EV_WRITE);
+    if (evbuffer_get_length(bufferevent_get_input(c->bev)) > 0) /* TLS: came with the frame */
+        bufferevent_trigger(c->bev, EV_READ, BEV_OPT_DEFER_CALLBACKS | BEV_TRIG_IGNORE_WATERMARKS);
+}
+
+static void close_conn(struct conn *c)
+{
+    struct transport *t = c->t;
+
+    if (waiting(c) == 0) {
+        conn_free(c);
+        return;
+    }
+    c->closing = true;
+    HASH_DELETE(by_conn, t->by_conn, c);
+    c->conn_id = 0;
+    (void)bufferevent_disable(c->bev, EV_READ);
+    loop_timer_set(&c->deadline, loop_now(t->loop).mono_ms +
+                                     (t->o.close_ms > 0 ? t->o.close_ms : TRANSPORT_CLOSE_MS));
+}
+
+/* Whoever asks for much and does not read it may ask on many connections. */
+static bool has_room(const struct conn *c, size_t more)
+{
+    size_t same = more, all = more;
+    const struct conn *other;
+
+    if (!c->incoming)
+        return waiting(c) + more <= TRANSPORT_CONN_BYTES_MAX;
+    TAILQ_FOREACH (other, &c->t->conns, link) {
+        all += other->incoming ? waiting(other) : 0;
+        same += is_from(other, &c->address) ? waiting(other) : 0;
+    }
+    return same <= TRANSPORT_CONN_BYTES_MAX && all <= TRANSPORT_ANSWERS_BYTES_MAX;
+}
+
+static void write_conn(struct conn *c, struct str bytes)
+{
+    if (!has_room(c, bytes.n) || bufferevent_write(c->bev, bytes.p, bytes.n) < 0) {
+        fail_later(c->t, c->conn_id, ENOBUFS);
+        conn_free(c);
+    }
+}
+
+static void do_conn(struct transport *t, const struct gossip_conn_op *op)
+{
+    struct conn *c;
+
+    if (op->what == GOSSIP_CONN_OPEN) {
+        open_conn(t, op->id, &op->to);
+        return;
+    }
+    c = conn_find(t, op->id);
+    if (c == NULL) /* it has ended meanwhile */
+        return;
+    if (op->what == GOSSIP_CONN_WRITE)
+        write_conn(c, op->bytes);
+    else if (op->what == GOSSIP_CONN_CLOSE)
+        close_conn(c);
+    else
+        conn_drop(c);
+}
+
+void transport_carry_out(struct transport *t, const struct engine_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->packets_n; i++) {
+        if (t->o.tls != NULL)
+            send_frame(t, &cluster->packets[i]);
+        else
+            send_packet(t, &cluster->packets[i]);
+    }
+    if (cluster->accepted.number != 0)
+        take_accepted(t, cluster->accepted.number, cluster->accepted.conn_id);
+    for (size_t i = 0; i < cluster->conns_n; i++)
+        do_conn(t, &cluster->conns[i]);
+}
+
+/* ---- life ---- */
+
+static bool listen_on(struct transport *t)
+{
+    struct event_base *base = loop_base(t->loop);
+    short what = EV_READ | EV_PERSIST;
+
+    t->on_accept = event_new(base, t->o.sockets.tcp, what, on_accept, t);
+    if (t->on_accept == NULL || event_add(t->on_accept, NULL) < 0)
+        return false;
+    if (t->o.sockets.udp < 0)
+        return true;
+    t->udp_family = socket_family(t->o.sockets.udp);
+    t->on_packet = event_new(base, t->o.sockets.udp, what, on_packet, t);
+    return t->on_packet != NULL && event_add(t->on_packet, NULL) == 0;
+}
+
+int transport_new(struct loop *loop, const struct transport_options *options,
+                  struct transport **ret, struct err *err)
+{
+    struct transport *t = xcalloc(1, sizeof(*t));
+
+    t->loop = loop;
+    t->o = *options;
+    TAILQ_INIT(&t->conns);
+    STAILQ_INIT(&t->failures);
+    loop_timer_init(&t->again, loop, on_again, t);
+    loop_timer_init(&t->failed, loop, on_failed, t);
+    if (!listen_on(t)) {
+        transport_free(t);
+        return err_set(err, -ENOMEM, "no event for the mesh's sockets");
+    }
+    *ret = t;
+    return 0;
+}
+
+void transport_free(struct transport *t)
+{
+    struct failure *f;
+    struct conn *c;
+
+    if (t == NULL)
+        return;
+    while ((c = TAILQ_FIRST(&t->conns)) != NULL)
+        conn_free(c);
+    while ((f = STAILQ_FIRST(&t->failures)) != NULL) {
+        STAILQ_REMOVE_HEAD(&t->failures, link);
+        free(f);
+    }
+    loop_timer_cancel(&t->again);
+    loop_timer_cancel(&t->failed);
+    if (t->on_accept != NULL)
+        event_free(t->on_accept);
+    if (t->on_packet != NULL)
+        event_free(t->on_packet);
+    transport_sockets_close(&t->o.sockets);
+    transport_tls_free(t->o.tls);
+    free(t);
+}
+
+struct transport_stats transport_stats(const struct transport *t)
+{
+    return t->stats;
+}
+
+bool transport_has_tls(const struct transport *t)
+{
+    return t->o.tls != NULL;
+}
+
+struct load_state transport_tls_state(const struct transport *t)
+{
+    return transport_tls_load(t->o.tls);
+}

@@ -1,0 +1,361 @@
+#include "common/io/history/db.h"
+
+#include "common/base/base.h"
+#include "common/io/history/block_compression.h"
+#include "common/io/sys/clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define APPLICATION_ID 0x746f6368 /* "toch" */
+#define BUSY_MS 2000
+#define TRIM_BLOCKS 16 /* at a time */
+/* Each page that is written costs four system calls. */
+#define PAGE_BYTES "16384"
+#define WAL_BYTES MIB(4)
+
+struct history_file {
+    sqlite3 *db;
+    sqlite3_stmt *add, *pages, *empty;
+    struct buf body; /* scratch */
+    int64_t page_bytes;
+    int64_t oldest_wall_ms; /* 0: there is no block */
+    char path[1024];
+};
+
+static int fail(sqlite3 *db, const char *path, int rc, struct err *err)
+{
+    int code = -EIO;
+
+    switch (rc & 0xff) {
+    case SQLITE_FULL:
+        code = -ENOSPC;
+        break;
+    case SQLITE_CORRUPT:
+    case SQLITE_NOTADB:
+        code = -EBADMSG;
+        break;
+    case SQLITE_CANTOPEN:
+    case SQLITE_PERM:
+    case SQLITE_READONLY:
+        code = -EACCES;
+        break;
+    default:
+        break;
+    }
+    return err_set(err, code, "%s: %s (%d)", path,
+                   db != NULL ? sqlite3_errmsg(db) : sqlite3_errstr(rc), rc);
+}
+
+static int run(struct history_file *f, const char *sql, struct err *err)
+{
+    int rc = sqlite3_exec(f->db, sql, NULL, NULL, NULL);
+
+    return rc == SQLITE_OK ? 0 : fail(f->db, f->path, rc, err);
+}
+
+static int number(sqlite3 *db, const char *sql, int64_t *ret)
+{
+    sqlite3_stmt *s = NULL;
+    int rc = sqlite3_prepare_v2(db, sql, -1, &s, NULL);
+
+    *ret = 0;
+    if (rc == SQLITE_OK && (rc = sqlite3_step(s)) == SQLITE_ROW) {
+        *ret = sqlite3_column_int64(s, 0);
+        rc = SQLITE_OK;
+    }
+    (void)sqlite3_finalize(s);
+    return rc;
+}
+
+/* The same with a statement that is kept: it is asked after every block. */
+static int64_t ask(struct history_file *f, sqlite3_stmt **s, const char *sql)
+{
+    int64_t v = 0;
+
+    if (*s == NULL && sqlite3_prepare_v2(f->db, sql, -1, s, NULL) != SQLITE_OK)
+        return 0;
+    if (sqlite3_step(*s) == SQLITE_ROW)
+        v = sqlite3_column_int64(*s, 0);
+    (void)sqlite3_reset(*s);
+    return v;
+}
+
+static void find_oldest(struct history_file *f)
+{
+    (void)number(f->db, "SELECT from_ms FROM blocks ORDER BY n LIMIT 1", &f->oldest_wall_ms);
+}
+
+static int check_schema(struct history_file *f, struct err *err)
+{
+    int64_t version;
+    int rc = number(f->db, "PRAGMA user_version", &version);
+
+    if (rc != SQLITE_OK)
+        return fail(f->db, f->path, rc, err);
+    if (version > HISTORY_SCHEMA)
+        return err_set(err, -ENOTSUP, "%s is of a newer version (schema %lld, this one knows %d)",
+                       f->path, (long long)version, HISTORY_SCHEMA);
+    return 0;
+}
+
+static int set_up(struct history_file *f, struct err *err)
+{
+    static const char create[] =
+        "CREATE TABLE IF NOT EXISTS blocks(n INTEGER PRIMARY KEY, from_ms INTEGER NOT NULL, "
+        "to_ms INTEGER NOT NULL, lines INTEGER NOT NULL, body BLOB NOT NULL)";
+    static const char *const steps[] = {
+        ("PRAGMA page_size=" PAGE_BYTES), /* of a new file */
+        "PRAGMA journal_mode=WAL",
+        "PRAGMA synchronous=NORMAL", /* a crash may take the last blocks, and no more */
+        "PRAGMA journal_size_limit=4194304",
+        "PRAGMA cache_size=-256", /* nothing is read again */
+        create,
+    };
+    char sql[128];
+    int rc;
+
+    if (check_schema(f, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        if (run(f, steps[i], err) < 0)
+            return err->code;
+    }
+    (void)number(f->db, "PRAGMA page_size", &f->page_bytes);
+    (void)snprintf(sql, sizeof(sql),
+                   "PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA wal_autocheckpoint=%d",
+                   APPLICATION_ID, HISTORY_SCHEMA, (int)(WAL_BYTES / max_i64(f->page_bytes, 512)));
+    if (run(f, sql, err) < 0)
+        return err->code;
+    find_oldest(f);
+    rc = sqlite3_prepare_v2(f->db,
+                            "INSERT INTO blocks(from_ms, to_ms, lines, body) VALUES(?, ?, ?, ?)",
+                            -1, &f->add, NULL);
+    return rc == SQLITE_OK ? 0 : fail(f->db, f->path, rc, err);
+}
+
+int history_file_open(const char *folder, struct history_file **ret, struct err *err)
+{
+    struct history_file *f = xcalloc(1, sizeof(*f));
+    int rc, r;
+
+    buf_init(&f->body, 0);
+    (void)snprintf(f->path, sizeof(f->path), "%s/" HISTORY_FILE, folder);
+    rc = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); /* it has what alerts say */
+    if (rc < 0) {
+        r = err_set(err, -errno, "%s: %s", f->path, strerror(errno));
+        history_file_close(f);
+        return r;
+    }
+    (void)close(rc);
+    rc = sqlite3_open_v2(f->path, &f->db,
+                         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+    (void)sqlite3_busy_timeout(f->db, BUSY_MS);
+    r = rc == SQLITE_OK ? set_up(f, err) : fail(f->db, f->path, rc, err);
+    if (r < 0) {
+        history_file_close(f);
+        return r;
+    }
+    *ret = f;
+    return 0;
+}
+
+int history_file_set_aside(const char *folder, struct err *err)
+{
+    static const char *const parts[] = {"", "-wal", "-shm"};
+    char from[1024], to[1100];
+    int64_t now_ms = clock_wall_ms();
+
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+        (void)snprintf(from, sizeof(from), "%s/" HISTORY_FILE "%s", folder, parts[i]);
+        (void)snprintf(to, sizeof(to), "%s/" HISTORY_FILE ".damaged-%lld%s", folder,
+                       (long long)now_ms, parts[i]);
+        if (rename(from, to) < 0 && errno != ENOENT)
+            return err_set(err, -errno, "%s: cannot be set aside: %s", from, strerror(errno));
+    }
+    return 0;
+}
+
+void history_file_close(struct history_file *f)
+{
+    if (f == NULL)
+        return;
+    (void)sqlite3_finalize(f->add);
+    (void)sqlite3_finalize(f->pages);
+    (void)sqlite3_finalize(f->empty);
+    (void)sqlite3_close(f->db);
+    buf_clear(&f->body);
+    free(f);
+}
+
+int history_file_add(struct history_file *f, const struct history_block *b, struct err *err)
+{
+    struct str body = history_body_pack(b->text, &f->body);
+    int rc;
+
+    (void)sqlite3_bind_int64(f->add, 1, b->from_wall_ms);
+    (void)sqlite3_bind_int64(f->add, 2, b->to_wall_ms);
+    (void)sqlite3_bind_int64(f->add, 3, (int64_t)b->lines);
+    (void)sqlite3_bind_blob64(f->add, 4, body.p, body.n, SQLITE_STATIC);
+    rc = sqlite3_step(f->add);
+    (void)sqlite3_reset(f->add);
+    (void)sqlite3_clear_bindings(f->add);
+    if (rc != SQLITE_DONE)
+        return fail(f->db, f->path, rc, err);
+    if (f->oldest_wall_ms == 0)
+        f->oldest_wall_ms = b->from_wall_ms;
+    return 0;
+}
+
+uint64_t history_file_bytes(struct history_file *f)
+{
+    return (uint64_t)((ask(f, &f->pages, "PRAGMA page_count") -
+                       ask(f, &f->empty, "PRAGMA freelist_count")) *
+                      f->page_bytes);
+}
+
+int64_t history_file_oldest_wall_ms(const struct history_file *f)
+{
+    return f->oldest_wall_ms;
+}
+
+/* The newest block stays: SQLite would begin to count anew behind it, and whoever reads on from a
+ * number would wait for ever. */
+int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t bytes_max,
+                      struct err *err)
+{
+    static const char oldest[] = "SELECT to_ms FROM blocks WHERE n < (SELECT max(n) FROM blocks) "
+                                 "ORDER BY n LIMIT 1";
+    char sql[240];
+    int64_t oldest_ms;
+
+    while (number(f->db, oldest, &oldest_ms) == SQLITE_OK && oldest_ms != 0 &&
+           (oldest_ms < before_wall_ms || history_file_bytes(f) > bytes_max)) {
+        /* The oldest always goes; with it, of the next ones, those that are too old. */
+        (void)snprintf(sql, sizeof(sql),
+                       "DELETE FROM blocks WHERE n < (SELECT max(n) FROM blocks) AND "
+                       "(n = (SELECT min(n) FROM blocks) OR (to_ms < %lld "
+                       "AND n IN (SELECT n FROM blocks ORDER BY n LIMIT %d)))",
+                       (long long)before_wall_ms, TRIM_BLOCKS);
+        if (run(f, sql, err) < 0)
+            return err->code;
+        find_oldest(f);
+    }
+    return 0;
+}
+
+int history_file_each(const char *folder, struct history_range range,
+                      bool (*on_block)(const struct history_block *b, void *arg), void *arg,
+                      struct err *err)
+{
+    char path[1024];
+    sqlite3 *db = NULL;
+    sqlite3_stmt *s = NULL;
+    struct buf text CLEARED = BUF_EMPTY;
+    int rc, r = 0;
+
+    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
+    if (access(path, F_OK) < 0 && errno == ENOENT)
+        return 0;
+    rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+    (void)sqlite3_busy_timeout(db, BUSY_MS);
+    if (rc == SQLITE_OK)
+        rc =
+            sqlite3_prepare_v2(db,
+                               "SELECT from_ms, to_ms, lines, body, n FROM blocks WHERE to_ms >= ? "
+                               "AND from_ms <= ? AND n >= ? AND n <= ? ORDER BY n DESC",
+                               -1, &s, NULL);
+    if (rc == SQLITE_OK) {
+        (void)sqlite3_bind_int64(s, 1, range.since_wall_ms);
+        (void)sqlite3_bind_int64(s, 2, range.until_wall_ms);
+        (void)sqlite3_bind_int64(s, 3, range.first);
+        (void)sqlite3_bind_int64(s, 4, range.last);
+        while ((rc = sqlite3_step(s)) == SQLITE_ROW) {
+            struct str body = {sqlite3_column_blob(s, 3), (size_t)sqlite3_column_bytes(s, 3)};
+            struct history_block b = {.n = sqlite3_column_int64(s, 4),
+                                      .from_wall_ms = sqlite3_column_int64(s, 0),
+                                      .to_wall_ms = sqlite3_column_int64(s, 1),
+                                      .lines = (size_t)sqlite3_column_int64(s, 2)};
+
+            history_body_unpack(body, &text);
+            b.text = buf_str(&text);
+            if (!on_block(&b, arg)) {
+                rc = SQLITE_DONE;
+                break;
+            }
+        }
+    }
+    if (rc != SQLITE_DONE)
+        r = fail(db, path, rc, err);
+    (void)sqlite3_finalize(s);
+    (void)sqlite3_close(db);
+    return r;
+}
+
+static void sql_unpack(sqlite3_context *c, int n, sqlite3_value **v)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+    const void *body = sqlite3_value_blob(v[0]);
+
+    (void)n;
+    history_body_unpack((struct str){body, (size_t)sqlite3_value_bytes(v[0])}, &text);
+    sqlite3_result_blob64(c, text.p, text.n, SQLITE_TRANSIENT);
+}
+
+int history_file_downgrade(const char *folder, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct history_file *f;
+    int r;
+
+    buf_add_fmt(&path, "%s/" HISTORY_FILE, folder);
+    if (access(path.p, F_OK) < 0 && errno == ENOENT)
+        return 0;
+    r = history_file_open(folder, &f, err);
+    if (r < 0)
+        return r;
+    (void)sqlite3_create_function(f->db, "unpack", 1, SQLITE_UTF8, NULL, sql_unpack, NULL, NULL);
+    r = run(f, "BEGIN; UPDATE blocks SET body = unpack(body); PRAGMA user_version=1; COMMIT", err);
+    history_file_close(f);
+    return r;
+}
+
+/* All pages in one step: one transaction reads them, and does not keep the writer waiting. */
+static int copy_pages(sqlite3 *from, sqlite3 *to)
+{
+    sqlite3_backup *b = sqlite3_backup_init(to, "main", from, "main");
+    int rc = b != NULL ? sqlite3_backup_step(b, -1) : sqlite3_errcode(to);
+
+    (void)sqlite3_backup_finish(b);
+    if (rc != SQLITE_DONE)
+        return rc;
+    /* One file, that needs no others beside it. */
+    return sqlite3_exec(to, "PRAGMA journal_mode=DELETE", NULL, NULL, NULL);
+}
+
+int history_file_copy(const char *folder, const char *to, struct err *err)
+{
+    sqlite3 *db = NULL, *copy = NULL;
+    char path[1024];
+    int rc, r = 0;
+
+    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
+    if (access(path, F_OK) < 0)
+        return err_set(err, -errno, "%s: %s", path, strerror(errno));
+    rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+    (void)sqlite3_busy_timeout(db, BUSY_MS);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_open_v2(
+            to, &copy, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+    if (rc == SQLITE_OK)
+        rc = copy_pages(db, copy);
+    if (rc != SQLITE_OK)
+        r = fail(db, path, rc, err);
+    (void)sqlite3_close(copy);
+    (void)sqlite3_close(db);
+    return r;
+}

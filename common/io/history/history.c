@@ -1,0 +1,332 @@
+#include "common/io/history/history.h"
+
+#include "common/io/history/db.h"
+#include "common/io/history/query.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/reload_status.h"
+#include "common/io/sys/worker.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <sys/statvfs.h>
+
+#define LOG_COMPONENT "history"
+#define CLOSE_MS MS_PER_S
+#define LINE_BYTES KIB(4) /* room for the last line of a block: most are shorter */
+#define TRIM_EVERY 64     /* blocks */
+#define READERS_MAX 8     /* that wait */
+
+struct history {
+    struct loop *loop;
+    struct worker_pool *writer, *reader;
+    char *folder;
+    int64_t retention_ms;
+    uint64_t bytes_max;
+    struct history_file *file;    /* the writer's */
+    uint64_t written;             /* the same: blocks, since the last look at what is too old */
+    atomic_llong give_up_mono_ms; /* 0: the daemon runs */
+
+    struct buf block; /* being gathered */
+    struct json_writer line;
+    struct {
+        struct now now;
+        struct buf text; /* of a line of that time, until behind the key "what" */
+        struct json_writer writer;
+    } head;
+    int64_t from_wall_ms, to_wall_ms;
+    size_t lines;
+    struct loop_timer due;
+    struct load_state state;
+    unsigned asking;
+    struct {
+        uint64_t lines, dropped;
+        uint64_t bytes; /* of the file */
+        int64_t oldest_wall_ms;
+    } count;
+};
+
+struct block_job {
+    struct history *history;
+    struct history_block block;
+    struct buf text;
+    struct err err;
+    bool damaged;
+    uint64_t bytes;
+    int64_t oldest_wall_ms;
+};
+
+/* ---- on the writer's thread ---- */
+
+/* The store is on the same disk, and comes first. */
+static int check_room(const struct history *h, struct err *err)
+{
+    struct statvfs vfs;
+
+    if (statvfs(h->folder, &vfs) == 0 &&
+        (uint64_t)vfs.f_bavail * vfs.f_frsize < HISTORY_SPARE_BYTES)
+        return err_set(err, -ENOSPC, "%s: less than %d MiB are free", h->folder,
+                       (int)(HISTORY_SPARE_BYTES / MIB(1)));
+    return 0;
+}
+
+static int write_once(struct history *h, struct block_job *j)
+{
+    int r = check_room(h, &j->err);
+
+    if (r == 0 && h->file == NULL)
+        r = history_file_open(h->folder, &h->file, &j->err);
+    if (r == 0)
+        r = history_file_add(h->file, &j->block, &j->err);
+    if (r == 0 && h->written++ % TRIM_EVERY == 0)
+        r = history_file_trim(h->file, j->block.to_wall_ms - h->retention_ms, h->bytes_max,
+                              &j->err);
+    if (h->file != NULL) {
+        j->bytes = history_file_bytes(h->file);
+        j->oldest_wall_ms = history_file_oldest_wall_ms(h->file);
+    }
+    if (r < 0) { /* the next block finds out what is left */
+        history_file_close(h->file);
+        h->file = NULL;
+    }
+    return r;
+}
+
+static void write_block(struct history *h, struct block_job *j)
+{
+    if (write_once(h, j) != -EBADMSG)
+        return;
+    j->err = (struct err){0};
+    if (history_file_set_aside(h->folder, &j->err) < 0)
+        return;
+    j->damaged = true;
+    (void)!write_once(h, j);
+}
+
+static void work(void *arg)
+{
+    struct block_job *j = arg;
+    long long give_up = atomic_load(&j->history->give_up_mono_ms);
+
+    if (give_up != 0 && clock_mono_ms() > give_up)
+        (void)err_set(&j->err, -ETIMEDOUT, "the disk is too slow for the daemon's stop");
+    else
+        write_block(j->history, j);
+}
+
+/* ---- on the loop ---- */
+
+static void done(void *arg)
+{
+    struct block_job *j = arg;
+    struct history *h = j->history;
+
+    if (j->damaged)
+        log_error("the history was damaged and set aside; a new one begins",
+                  KV("folder", (const char *)h->folder));
+    if (j->err.code == 0) {
+        if (load_state_fails(&h->state))
+            log_info("history is written again");
+        load_state_taken(&h->state);
+        h->count.lines += j->block.lines;
+        h->count.bytes = j->bytes;
+        h->count.oldest_wall_ms = j->oldest_wall_ms;
+    } else {
+        if (load_state_failed(&h->state, j->err.text))
+            log_error("no history is written; alerts and pages go on",
+                      KV("err", (const char *)j->err.text));
+        h->count.dropped += j->block.lines;
+    }
+    buf_clear(&j->text);
+    free(j);
+}
+
+static void hand_over(struct history *h)
+{
+    struct block_job *j;
+
+    loop_timer_cancel(&h->due);
+    if (h->lines == 0)
+        return;
+    j = xcalloc(1, sizeof(*j));
+    *j = (struct block_job){.history = h, .text = h->block};
+    j->block = (struct history_block){.from_wall_ms = h->from_wall_ms,
+                                      .to_wall_ms = h->to_wall_ms,
+                                      .lines = h->lines,
+                                      .text = buf_str(&j->text)};
+    if (worker_submit(h->writer, work, done, j) < 0) {
+        h->count.dropped += h->lines;
+        buf_clear(&j->text);
+        free(j);
+    }
+    buf_init(&h->block, 0);
+    h->lines = 0;
+}
+
+static void on_due(void *arg)
+{
+    hand_over(arg);
+}
+
+/* Many lines have one time: it is written once. */
+static void set_head(struct history *h, struct now now)
+{
+    struct json_writer *w = &h->head.writer;
+
+    buf_reset(&h->head.text);
+    json_writer_init(w, &h->head.text);
+    json_open_object(w);
+    json_put_i64(w, "at_ms", now.wall_ms);
+    json_put_i64(w, "mono_ms", now.mono_ms);
+    json_key(w, "what");
+    h->head.now = now;
+}
+
+struct json_writer *history_begin(struct history *h, const char *what, struct now now)
+{
+    if (h->lines == 0) {
+        buf_reserve(&h->block, HISTORY_BLOCK_BYTES + LINE_BYTES);
+        h->from_wall_ms = h->to_wall_ms = now.wall_ms;
+        loop_timer_set(&h->due, now.mono_ms + HISTORY_BLOCK_MS);
+    }
+    h->from_wall_ms = min_i64(h->from_wall_ms, now.wall_ms); /* the clock may be set back */
+    h->to_wall_ms = max_i64(h->to_wall_ms, now.wall_ms);
+    if (h->head.text.n == 0 || now.wall_ms != h->head.now.wall_ms ||
+        now.mono_ms != h->head.now.mono_ms)
+        set_head(h, now);
+    buf_add_str(&h->block, buf_str(&h->head.text));
+    h->line = h->head.writer;
+    h->line.out = &h->block;
+    json_add_str(&h->line, str_from(what));
+    return &h->line;
+}
+
+void history_end(struct history *h)
+{
+    json_close_object(&h->line);
+    buf_add_char(&h->block, '\n');
+    h->lines++;
+    if (h->block.n >= HISTORY_BLOCK_BYTES)
+        hand_over(h);
+}
+
+struct history *history_new(struct loop *loop, const struct history_options *o)
+{
+    struct history *h = xcalloc(1, sizeof(*h));
+
+    h->loop = loop;
+    h->folder = xstrdup(o->folder);
+    h->retention_ms = o->retention_ms;
+    h->bytes_max = o->bytes_max;
+    buf_init(&h->block, 0);
+    buf_init(&h->head.text, 0);
+    loop_timer_init(&h->due, loop, on_due, h);
+    if (worker_pool_new(loop, 1, HISTORY_WAITING_MAX, &h->writer) < 0 ||
+        worker_pool_new(loop, 1, READERS_MAX, &h->reader) < 0) {
+        log_error("no history: threads cannot be started");
+        history_free(h);
+        return NULL;
+    }
+    return h;
+}
+
+void history_free(struct history *h)
+{
+    if (h == NULL)
+        return;
+    loop_timer_cancel(&h->due);
+    if (h->writer != NULL)
+        hand_over(h);
+    atomic_store(&h->give_up_mono_ms, clock_mono_ms() + CLOSE_MS);
+    worker_pool_free(h->writer); /* which may still have something for the reader */
+    worker_pool_free(h->reader);
+    history_file_close(h->file);
+    buf_clear(&h->block);
+    buf_clear(&h->head.text);
+    free(h->folder);
+    free(h);
+}
+
+/* ---- answers ---- */
+
+struct read_job {
+    struct history *history;
+    struct history_query query;
+    struct buf text;
+    struct err err;
+    history_answer answer;
+    void *arg;
+};
+
+static void read_work(void *arg)
+{
+    struct read_job *j = arg;
+
+    (void)!history_read(j->history->folder, &j->query, &j->text, &j->err);
+}
+
+static void read_done(void *arg)
+{
+    struct read_job *j = arg;
+
+    j->history->asking--;
+    j->answer(buf_str(&j->text), &j->err, j->arg);
+    history_query_free(&j->query);
+    buf_clear(&j->text);
+    free(j);
+}
+
+static void nothing(void *arg UNUSED)
+{
+}
+
+static void begin_reading(void *arg)
+{
+    struct read_job *j = arg;
+
+    if (worker_submit(j->history->reader, read_work, read_done, j) < 0) {
+        (void)err_set(&j->err, -EAGAIN, "too many ask at once");
+        read_done(j);
+    }
+}
+
+int history_ask(struct history *h, struct history_query *q, history_answer answer, void *arg)
+{
+    struct read_job *j;
+
+    if (h->asking >= READERS_MAX)
+        return -EAGAIN;
+    j = xcalloc(1, sizeof(*j));
+    *j = (struct read_job){.history = h, .query = *q, .answer = answer, .arg = arg};
+    buf_init(&j->text, 0);
+    h->asking++;
+    hand_over(h); /* what has just happened is to be in the answer */
+    if (worker_submit(h->writer, nothing, begin_reading, j) < 0)
+        begin_reading(j);
+    return 0;
+}
+
+void history_query_free(struct history_query *q)
+{
+    matchers_clear(&q->matchers);
+    arena_free(q->arena);
+}
+
+/* ---- metrics ---- */
+
+static void add(struct buf *b, const char *name, const char *type, const char *help, uint64_t v)
+{
+    buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n%s %lu\n", name, help, name, type, name, v);
+}
+
+void history_metrics(const struct history *h, struct buf *b)
+{
+    add(b, "tocsin_history_lines_total", "counter", "Lines of the history that are on disk.",
+        h->count.lines);
+    add(b, "tocsin_history_dropped_total", "counter",
+        "Lines that were not written: the disk was full, slow or broken.", h->count.dropped);
+    add(b, "tocsin_history_bytes", "gauge", "Size of the history.", h->count.bytes);
+    add(b, "tocsin_history_oldest_timestamp_seconds", "gauge",
+        "Time of its oldest line; 0: there is none.",
+        (uint64_t)max_i64(h->count.oldest_wall_ms / MS_PER_S, 0));
+}

@@ -1,0 +1,454 @@
+#include "common/io/history/query.h"
+
+#include "common/base/map.h"
+#include "common/base/vec.h"
+#include "common/core/model/labels_json.h"
+#include "common/io/history/db.h"
+#include "common/io/history/line_format.h"
+
+#include <errno.h>
+
+#define ANSWER_BYTES_MAX MIB(8)
+#define SILENCED_MAX 100 /* alerts asked for that a silence's matchers are compared with */
+#define ALERT_HEAD ",\"what\":\"alert\",\"fp\":\""
+#define ALERT_HEAD_WITHIN 96 /* bytes of a line */
+#define INCIDENT_ID_N 24
+
+struct known { /* an alert that the question is about, or that the answer names */
+    uint64_t fp;
+    bool asked;   /* its labels are such */
+    bool named;   /* a line of the answer has it */
+    char *labels; /* JSON; NULL: not found yet */
+    UT_hash_handle hh;
+};
+
+struct known_incident { /* one that has had such an alert */
+    char id[INCIDENT_ID_N];
+    UT_hash_handle hh;
+};
+
+struct reading {
+    const struct history_query *q;
+    struct known *alerts;
+    struct known_incident *incidents;
+    size_t lacking;    /* whose labels are still to be found */
+    struct str needle; /* is in the labels of all that match; "": nothing is known of them */
+    struct json_writer w;
+    size_t lines;
+    struct history_place newest;      /* of all lines */
+    struct history_place first, last; /* of those told */
+    bool more;
+};
+
+static struct known *known_of(struct reading *r, uint64_t fp)
+{
+    struct known *k;
+
+    HASH_FIND(hh, r->alerts, &fp, sizeof(fp), k);
+    return k;
+}
+
+static struct known *know(struct reading *r, uint64_t fp)
+{
+    struct known *k = known_of(r, fp);
+
+    if (k == NULL) {
+        k = xcalloc(1, sizeof(*k));
+        k->fp = fp;
+        HASH_ADD(hh, r->alerts, fp, sizeof(fp), k);
+        r->lacking++;
+    }
+    return k;
+}
+
+/* ---- whose labels are such ---- */
+
+static bool next_line(struct str *rest, struct str *ret)
+{
+    size_t n = str_find_char(*rest, '\n');
+
+    if (rest->n == 0)
+        return false;
+    *ret = str_sub(*rest, 0, n);
+    *rest = str_sub(*rest, n + 1, rest->n);
+    return true;
+}
+
+static bool is_silence(struct str line)
+{
+    static const char what[] = ",\"what\":\"silence\"";
+    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
+
+    return memmem(head.p, head.n, what, sizeof(what) - 1) != NULL;
+}
+
+static bool is_alert(struct str line, uint64_t *ret_fp)
+{
+    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
+    const char *at = memmem(head.p, head.n, ALERT_HEAD, sizeof(ALERT_HEAD) - 1);
+    size_t from = at != NULL ? (size_t)(at - line.p) + sizeof(ALERT_HEAD) - 1 : 0;
+
+    return at != NULL && str_to_hex_u64(str_sub(line, from, from + 16), ret_fp);
+}
+
+/* At a global node an alert's line goes on with the incident that it belongs to. */
+static void know_incident(struct reading *r, struct str line)
+{
+    static const char mark[] = "\",\"incident\":\"";
+    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN + sizeof(mark) + 16 + INCIDENT_ID_N);
+    const char *at = memmem(head.p, head.n, mark, sizeof(mark) - 1);
+    struct known_incident *i;
+
+    if (at == NULL || at + sizeof(mark) - 1 + INCIDENT_ID_N > head.p + head.n)
+        return;
+    at += sizeof(mark) - 1;
+    HASH_FIND(hh, r->incidents, at, INCIDENT_ID_N, i);
+    if (i != NULL)
+        return;
+    i = xcalloc(1, sizeof(*i));
+    memcpy(i->id, at, INCIDENT_ID_N);
+    HASH_ADD(hh, r->incidents, id, INCIDENT_ID_N, i);
+}
+
+/* All matchers that are equalities say what must stand in the text: the longest one sorts out
+ * most. */
+static struct str needle_of(const struct history_query *q)
+{
+    struct str best = STR_EMPTY;
+
+    for (size_t i = 0; i < q->matchers.n; i++) {
+        const struct matcher *m = &q->matchers.v[i];
+        struct json_writer w;
+        struct buf b;
+
+        if (m->op != MATCH_EQ || m->value.n == 0)
+            continue;
+        json_begin(&w, &b);
+        json_key_str(&w, m->name);
+        json_add_str(&w, m->value);
+        (void)json_end(&w);
+        if (b.n > best.n + 2) /* without the braces */
+            best = arena_str(q->arena, str_sub(buf_str(&b), 1, b.n - 1));
+        buf_clear(&b);
+    }
+    return best;
+}
+
+static void take_labels(struct reading *r, struct str line, uint64_t fp)
+{
+    struct json_object *o = NULL, *row = NULL, *l = NULL;
+    struct arena *a = arena_new(0);
+    struct labels labels;
+    struct known *k;
+
+    if (json_parse_object(line, &o, NULL) == 0 && json_get_object(o, "row", &row, NULL) == 0 &&
+        row != NULL && json_get_object(row, "labels", &l, NULL) == 0 && l != NULL &&
+        labels_read_json(l, a, &labels, NULL) == 0) {
+        bool asked = r->q->matchers.n > 0 && matchers_match(&r->q->matchers, labels);
+
+        k = asked ? know(r, fp) : known_of(r, fp);
+        if (k != NULL) {
+            k->asked |= asked;
+            if (k->labels == NULL) {
+                k->labels = xstrdup(json_object_to_json_string_ext(
+                    l, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+                r->lacking--;
+            }
+        }
+    }
+    json_object_put(o);
+    arena_free(a);
+}
+
+static bool find_asked(const struct history_block *b, void *arg)
+{
+    struct reading *r = arg;
+    struct str rest = b->text, line;
+    const struct known *k;
+    uint64_t fp;
+
+    while (next_line(&rest, &line)) {
+        if (!is_alert(line, &fp))
+            continue;
+        k = known_of(r, fp);
+        if (k == NULL &&
+            (r->needle.n == 0 || memmem(line.p, line.n, r->needle.p, r->needle.n) != NULL)) {
+            take_labels(r, line, fp);
+            k = known_of(r, fp);
+        }
+        if (k != NULL && k->asked)
+            know_incident(r, line);
+    }
+    return true;
+}
+
+/* For the alerts that the answer names. */
+static bool find_labels(const struct history_block *b, void *arg)
+{
+    struct reading *r = arg;
+    struct str rest = b->text, line;
+    struct known *k;
+    uint64_t fp;
+
+    while (r->lacking > 0 && next_line(&rest, &line)) {
+        if (is_alert(line, &fp) && (k = known_of(r, fp)) != NULL && k->labels == NULL)
+            take_labels(r, line, fp);
+    }
+    return r->lacking > 0;
+}
+
+/* ---- the lines ---- */
+
+static bool is_asked(struct reading *r, struct json_object *fp)
+{
+    const struct known *k;
+    uint64_t v;
+
+    if (!json_object_is_type(fp, json_type_string) || !str_to_hex_u64(json_str(fp), &v))
+        return false;
+    k = known_of(r, v);
+    return k != NULL && k->asked;
+}
+
+static void name_alert(struct reading *r, struct str fp)
+{
+    uint64_t v;
+
+    if (str_to_hex_u64(fp, &v))
+        know(r, v)->named = true;
+}
+
+/* The alerts of a line that is told: its own, those of its lists, and the one that inhibits. */
+static void name_alerts(struct reading *r, struct json_object *o)
+{
+    static const char *const lists[] = {"alerts", "ended"};
+    static const struct str before = STR_INIT("inhibited:");
+    struct str cause = STR_EMPTY, fp = STR_EMPTY;
+
+    if (json_get_str(o, "fp", &fp, NULL) == 0)
+        name_alert(r, fp);
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        struct json_object *list = NULL;
+
+        (void)!json_get_array(o, lists[i], &list, NULL);
+        JSON_EACH (list, it) {
+            if (json_object_is_type(it.o, json_type_string))
+                name_alert(r, json_str(it.o));
+        }
+    }
+    if (json_get_str(o, "cause", &cause, NULL) == 0 && str_starts(cause, before))
+        name_alert(r, str_sub(cause, before.n, cause.n));
+}
+
+/* A list of thousands becomes one of those that were asked for, then others, and their number. */
+static bool cut_list(struct reading *r, struct json_object *o, const char *key, const char *count)
+{
+    struct json_object *list = NULL, *kept;
+    size_t n;
+    bool asked = false;
+
+    if (json_get_array(o, key, &list, NULL) < 0 || list == NULL)
+        return false;
+    n = json_object_array_length(list);
+    kept = json_object_new_array();
+    for (int others = 0; others < 2; others++) {
+        JSON_EACH (list, it) {
+            if (is_asked(r, it.o) != (others == 0) || json_object_array_length(kept) >= r->q->names)
+                continue;
+            asked |= others == 0;
+            (void)json_object_array_add(kept, json_object_get(it.o));
+        }
+    }
+    (void)json_object_object_add(o, key, kept);
+    (void)json_object_object_add(o, count, json_object_new_int64((int64_t)n));
+    return asked;
+}
+
+/* What happens to an incident happens to all its alerts. */
+static bool is_of_asked_incident(const struct reading *r, struct json_object *line)
+{
+    const struct known_incident *i;
+    struct str id = STR_EMPTY;
+
+    if (json_get_str(line, "incident", &id, NULL) < 0 || id.n != INCIDENT_ID_N)
+        return false;
+    HASH_FIND(hh, r->incidents, id.p, INCIDENT_ID_N, i);
+    return i != NULL;
+}
+
+/* Of a silence, whether it is for any alert that was asked for. */
+static bool silences_asked(struct reading *r, struct json_object *o)
+{
+    struct arena *a = arena_new(0);
+    bool found = false;
+    size_t n = 0;
+
+    for (const struct known *k = r->alerts; k != NULL && !found && n < SILENCED_MAX;
+         k = k->hh.next) {
+        struct json_object *labels = NULL;
+        struct labels l;
+
+        if (!k->asked || k->labels == NULL)
+            continue;
+        n++;
+        found = json_parse_object(str_from(k->labels), &labels, NULL) == 0 &&
+                labels_read_json(labels, a, &l, NULL) == 0 && history_line_silences(o, l, a);
+        json_object_put(labels);
+        arena_reset(a);
+    }
+    arena_free(a);
+    return found;
+}
+
+static void tell(struct reading *r, struct str line, struct history_place at)
+{
+    struct json_object *o = NULL, *fp = NULL;
+    int64_t at_ms = 0;
+    bool asked;
+
+    if (json_parse_object(line, &o, NULL) < 0 || json_get_i64(o, "at_ms", &at_ms, NULL) < 0 ||
+        at_ms < r->q->since_wall_ms || at_ms > r->q->until_wall_ms)
+        goto out;
+    asked = json_object_object_get_ex(o, "fp", &fp) ? is_asked(r, fp) : is_of_asked_incident(r, o);
+    asked |= cut_list(r, o, "alerts", "alerts_n");
+    asked |= cut_list(r, o, "ended", "ended_n");
+    asked = asked || r->q->matchers.n == 0 || (is_silence(line) && silences_asked(r, o));
+    if (!asked || !history_line_tell(o))
+        goto out;
+    if (r->lines == r->q->limit || r->w.out->n > ANSWER_BYTES_MAX) {
+        r->more = true;
+        goto out;
+    }
+    name_alerts(r, o);
+    json_add_raw(&r->w, str_from(json_object_to_json_string_ext(
+                            o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+    r->lines++;
+    r->last = at;
+    if (r->first.block == 0)
+        r->first = at;
+out:
+    json_object_put(o);
+}
+
+/* With few alerts most lines need not be read: they have none of their names. */
+static bool may_concern(const struct reading *r, struct str line)
+{
+    char text[17];
+
+    if (r->q->id.n > 0 && memmem(line.p, line.n, r->q->id.p, r->q->id.n) == NULL)
+        return false;
+    if (r->q->matchers.n == 0 || HASH_COUNT(r->alerts) > 8 || HASH_COUNT(r->incidents) > 8 ||
+        is_silence(line))
+        return true;
+    for (const struct known_incident *i = r->incidents; i != NULL; i = i->hh.next) {
+        if (memmem(line.p, line.n, i->id, INCIDENT_ID_N) != NULL)
+            return true;
+    }
+    for (const struct known *k = r->alerts; k != NULL; k = k->hh.next) {
+        (void)snprintf(text, sizeof(text), "%016lx", k->fp);
+        if (memmem(line.p, line.n, text, 16) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool is_before(struct history_place a, struct history_place b)
+{
+    return a.block < b.block || (a.block == b.block && a.line < b.line);
+}
+
+static bool tell_block(const struct history_block *b, void *arg)
+{
+    struct reading *r = arg;
+    struct str rest = b->text, line;
+    struct {
+        struct str *v;
+        size_t n, cap;
+    } lines = {0};
+
+    while (next_line(&rest, &line))
+        *VEC_PUSH(&lines) = line;
+    if (r->newest.block == 0)
+        r->newest = (struct history_place){b->n, lines.n};
+    for (; lines.n > 0 && !r->more; lines.n--) {
+        struct history_place at = {b->n, lines.n};
+
+        if (r->q->before.block != 0 && !is_before(at, r->q->before))
+            continue;
+        if (!is_before(r->q->after, at))
+            break;
+        if (may_concern(r, lines.v[lines.n - 1]))
+            tell(r, lines.v[lines.n - 1], at);
+    }
+    VEC_CLEAR(&lines);
+    return !r->more;
+}
+
+static void put_place(struct json_writer *w, const char *key, struct history_place at)
+{
+    char text[48];
+
+    (void)snprintf(text, sizeof(text), "%ld.%lu", at.block, at.line);
+    json_put_str(w, key, str_from(text));
+}
+
+static void write_alerts(struct reading *r)
+{
+    char fp[17];
+
+    json_key_object(&r->w, "alerts");
+    for (const struct known *k = r->alerts; k != NULL; k = k->hh.next) {
+        if (!k->named || k->labels == NULL)
+            continue;
+        (void)snprintf(fp, sizeof(fp), "%016lx", k->fp);
+        json_put_raw(&r->w, fp, str_from(k->labels));
+    }
+    json_close_object(&r->w);
+}
+
+int history_read(const char *folder, const struct history_query *q, struct buf *ret,
+                 struct err *err)
+{
+    struct history_range range = {.since_wall_ms = q->since_wall_ms,
+                                  .until_wall_ms = q->until_wall_ms,
+                                  .first = q->after.block,
+                                  .last = q->before.block != 0 ? q->before.block : INT64_MAX};
+    struct reading r = {.q = q};
+    struct known_incident *i, *next_incident;
+    struct known *k, *next;
+    int rc = 0;
+
+    r.needle = needle_of(q);
+    if (q->matchers.n > 0)
+        rc = history_file_each(folder, HISTORY_ALL, find_asked, &r, err);
+    json_writer_init(&r.w, ret);
+    json_open_object(&r.w);
+    json_key_array(&r.w, "lines");
+    if (rc == 0 && (q->matchers.n == 0 || r.alerts != NULL))
+        rc = history_file_each(folder, range, tell_block, &r, err);
+    json_close_array(&r.w);
+    /* An alert fires before anything else happens to it. Only if that has been forgotten a later
+     * line has to do. */
+    range = HISTORY_ALL;
+    range.last = r.first.block;
+    if (rc == 0 && r.lacking > 0)
+        rc = history_file_each(folder, range, find_labels, &r, err);
+    if (rc == 0 && r.lacking > 0)
+        rc = history_file_each(folder, HISTORY_ALL, find_labels, &r, err);
+    write_alerts(&r);
+    put_place(&r.w, "newest", r.newest);
+    json_put_bool(&r.w, "more", r.more);
+    if (r.more)
+        put_place(&r.w, "next", r.last);
+    json_close_object(&r.w);
+    HASH_ITER (hh, r.alerts, k, next) {
+        HASH_DELETE(hh, r.alerts, k);
+        free(k->labels);
+        free(k);
+    }
+    HASH_ITER (hh, r.incidents, i, next_incident) {
+        HASH_DELETE(hh, r.incidents, i);
+        free(i);
+    }
+    return rc;
+}

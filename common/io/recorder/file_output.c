@@ -1,0 +1,216 @@
+#include "common/io/recorder/file_output.h"
+
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/reload_status.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LOG_COMPONENT "events"
+#define KEPT_BYTES KIB(256) /* of the memory that a burst has taken */
+#define LOOK_UP_MS 100      /* from a pipe that is full, whether to give up */
+
+struct lines {
+    struct buf text;
+    struct recorder_tally tally;
+};
+
+struct recorder_file {
+    struct recorder_files *all;
+    struct recorder_count *count;
+    char *path; /* NULL: standard output */
+    struct lines waiting;
+    bool busy; /* the thread has what follows */
+    struct lines writing;
+    int fd;
+    bool torn; /* a line was written in part */
+    struct err err;
+    bool closing; /* with what is being written */
+    bool ending;
+    struct load_state state;
+};
+
+/* ---- on a thread ---- */
+
+static bool is_there(const struct recorder_file *f)
+{
+    struct stat named, open;
+
+    return stat(f->path, &named) == 0 && fstat(f->fd, &open) == 0 && named.st_dev == open.st_dev &&
+           named.st_ino == open.st_ino;
+}
+
+static void close_file(struct recorder_file *f)
+{
+    if (f->path != NULL && f->fd >= 0)
+        (void)close(f->fd);
+    f->fd = f->path != NULL ? -1 : STDOUT_FILENO;
+}
+
+/* O_NONBLOCK is for a named pipe that nobody reads. */
+static int open_file(struct recorder_file *f)
+{
+    if (f->path == NULL || (f->fd >= 0 && is_there(f)))
+        return 0;
+    close_file(f);
+    f->torn = false;
+    f->fd = open(f->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0644);
+    return f->fd >= 0 ? 0 : err_set(&f->err, -errno, "%s", strerror(errno));
+}
+
+/* Of a pipe poll says that so much can be written without waiting. */
+static int write_all(struct recorder_file *f, struct str text)
+{
+    while (text.n > 0) {
+        struct pollfd p = {.fd = f->fd, .events = POLLOUT};
+        ssize_t n;
+
+        if (poll(&p, 1, LOOK_UP_MS) == 0) {
+            if (atomic_load(&f->all->give_up))
+                return err_set(&f->err, -ETIMEDOUT, "nobody reads it");
+            continue;
+        }
+        n = write(f->fd, text.p, text.n < PIPE_BUF ? text.n : PIPE_BUF);
+        if (n < 0 && errno != EINTR && errno != EAGAIN)
+            return err_set(&f->err, -errno, "%s", strerror(errno));
+        if (n > 0) {
+            f->torn = text.p[n - 1] != '\n';
+            text = str_sub(text, (size_t)n, text.n);
+        }
+    }
+    return 0;
+}
+
+static void work(void *arg)
+{
+    struct recorder_file *f = arg;
+
+    if (f->writing.text.n > 0 && open_file(f) == 0 && (!f->torn || write_all(f, STR("\n")) == 0))
+        (void)write_all(f, buf_str(&f->writing.text));
+    if (f->closing)
+        close_file(f);
+}
+
+/* ---- on the loop ---- */
+
+static void add_tally(struct recorder_tally *to, const struct recorder_tally *t)
+{
+    for (size_t i = 0; i < t->n; i++)
+        recorder_tally_add(to, t->v[i].type, t->v[i].n, t->v[i].bytes);
+}
+
+static void note_result(struct recorder_file *f)
+{
+    if (f->writing.tally.n == 0)
+        return;
+    if (f->err.code < 0) {
+        if (load_state_failed(&f->state, f->err.text))
+            log_error("events are not written; notifications go on",
+                      KV("output", (const char *)f->count->name),
+                      KV("err", (const char *)f->err.text));
+        add_tally(&f->count->failed, &f->writing.tally);
+        return;
+    }
+    if (load_state_fails(&f->state))
+        log_info("events are written again", KV("output", (const char *)f->count->name));
+    load_state_taken(&f->state);
+    add_tally(&f->count->written, &f->writing.tally);
+}
+
+static void hand_over(struct recorder_file *f);
+
+static void done(void *arg)
+{
+    struct recorder_file *f = arg;
+    struct recorder_files *all = f->all;
+
+    f->busy = false;
+    note_result(f);
+    f->count->waiting -= recorder_tally_sum(&f->writing.tally);
+    memset(&f->writing.tally, 0, sizeof(f->writing.tally));
+    if (f->writing.text.cap > KEPT_BYTES)
+        buf_clear(&f->writing.text);
+    buf_reset(&f->writing.text);
+    if (!atomic_load(&all->give_up) && (f->waiting.text.n > 0 || (f->ending && !f->closing)))
+        hand_over(f);
+    else if (f->ending)
+        recorder_file_free(f);
+    if (all->on_idle != NULL)
+        all->on_idle(all->arg);
+}
+
+static void hand_over(struct recorder_file *f)
+{
+    struct lines written = f->writing;
+
+    if (f->busy)
+        return;
+    f->writing = f->waiting;
+    f->waiting = written; /* empty, with its memory */
+    f->closing = f->ending;
+    f->err = (struct err){0};
+    f->busy = true;
+    if (worker_submit(f->all->threads, work, done, f) < 0) { /* more files than may wait */
+        f->err = (struct err){.code = -EAGAIN, .text = "too many outputs"};
+        done(f);
+    }
+}
+
+struct recorder_file *recorder_file_new(struct recorder_files *all, const char *path,
+                                        struct recorder_count *count)
+{
+    struct recorder_file *f = xcalloc(1, sizeof(*f));
+
+    f->all = all;
+    f->count = count;
+    f->path = path != NULL ? xstrdup(path) : NULL;
+    f->fd = path != NULL ? -1 : STDOUT_FILENO;
+    buf_init(&f->waiting.text, 0);
+    buf_init(&f->writing.text, 0);
+    count->outputs++;
+    return f;
+}
+
+void recorder_file_add(struct recorder_file *f, const struct engine_event *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        size_t bytes = v[i].json.n + 1;
+
+        if (f->waiting.text.n + bytes > RECORDER_FILE_WAITING_BYTES) {
+            recorder_tally_add(&f->count->dropped, v[i].type, 1, 0);
+            continue;
+        }
+        buf_add_str(&f->waiting.text, v[i].json);
+        buf_add_char(&f->waiting.text, '\n');
+        recorder_tally_add(&f->waiting.tally, v[i].type, 1, bytes);
+        f->count->waiting++;
+    }
+    if (f->waiting.text.n > 0)
+        hand_over(f);
+}
+
+bool recorder_file_idle(const struct recorder_file *f)
+{
+    return !f->busy;
+}
+
+void recorder_file_end(struct recorder_file *f)
+{
+    f->ending = true;
+    hand_over(f); /* closing may take as long as writing */
+}
+
+void recorder_file_free(struct recorder_file *f)
+{
+    close_file(f);
+    f->count->outputs--;
+    f->count->waiting -= recorder_tally_sum(&f->waiting.tally);
+    buf_clear(&f->waiting.text);
+    buf_clear(&f->writing.text);
+    free(f->path);
+    free(f);
+}

@@ -1,0 +1,609 @@
+#include "common/io/server/web_config.h"
+
+#include "common/base/ascii.h"
+#include "common/base/hash.h"
+#include "common/base/map.h"
+#include "common/base/queue.h"
+#include "common/io/server/web_config_parse.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+
+#include <crypt.h>
+#include <errno.h>
+#include <openssl/crypto.h>
+
+#define LOG_COMPONENT "web"
+
+#define FILE_BYTES_MAX MIB(1)
+#define THREADS 2
+#define RESULTS_MAX 256
+#define CREDENTIALS_MAX 1024 /* base64 decoded; longer ones are nobody's */
+#define SECRET_BYTES 32
+/* A good file whose certificates did not load is tried again: they may come later. */
+#define RETRY_MS MS_PER_MIN
+
+struct result { /* of one pair of user and password */
+    UT_hash_handle hh;
+    uint8_t key[SHA256_BYTES];
+    bool good;
+};
+
+/* A password on its way through the worker. */
+struct login {
+    TAILQ_ENTRY(login) link; /* in web->logins */
+    struct web_config *web;
+    const struct http_request *req; /* lent; NULL: the client has gone */
+    uint8_t key[SHA256_BYTES];
+    bool known; /* the user is in the file; else the hash is somebody else's */
+    bool good;
+    char user[CREDENTIALS_MAX + 1], password[CREDENTIALS_MAX + 1], hash[64];
+};
+
+struct web_config {
+    struct loop *loop;
+    char *path;
+    struct str base_dir;
+    struct loop_timer poll;
+    struct file_mark seen;
+    struct arena *arena; /* of file */
+    struct web_file file;
+    bool anonymous_rejected;
+    struct web_config_observer observer;
+    int64_t tls_again_mono_ms; /* when to try its certificates again; TIME_NEVER: they are in */
+    struct tls_server *tls;
+    struct http_guard guard;
+    struct worker_pool *workers;
+    TAILQ_HEAD(, login) logins;
+    struct result *results; /* the oldest first */
+    uint8_t secret[SECRET_BYTES];
+    int64_t rate_full_us; /* when the bucket was, or will be, full again */
+    struct log_every log_proxy;
+    struct web_config_stats stats;
+};
+
+/* The file */
+
+static int file_load(struct web_config *w, struct arena *a, struct web_file *ret,
+                     struct mistakes *m, struct err *err)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+    int r;
+
+    file_mark_take(w->path, &w->seen);
+    r = file_read(w->path, FILE_BYTES_MAX, &text, err);
+    if (r < 0)
+        mistakes_add(m, 0, "%s", err != NULL ? err->text : "cannot be read");
+    else
+        r = web_file_parse(buf_str(&text), w->base_dir, a, ret, m);
+    if (r < 0 && m->n > 0)
+        err_set(err, r, "%s:%d: %s", w->path, m->v[0].line, m->v[0].text);
+    OPENSSL_cleanse(text.p, text.n); /* inline keys */
+    return r;
+}
+
+enum protection {
+    PROTECTION_NONE,     /* nobody can log in */
+    PROTECTION_OPTIONAL, /* clients can log in, but anonymous requests are admitted too */
+    PROTECTION_REQUIRED,
+};
+
+static enum protection protection_of(const struct web_file *file, enum tls_client_auth auth)
+{
+    if (file->users_n > 0 || auth == TLS_REQUIRE_AND_VERIFY_CLIENT_CERT)
+        return PROTECTION_REQUIRED;
+    if (file->proxy.user_header != NULL || auth == TLS_VERIFY_CLIENT_CERT_IF_GIVEN)
+        return PROTECTION_OPTIONAL;
+    return PROTECTION_NONE;
+}
+
+/* This can differ from the file, because TLS is only turned on or off by a restart, and because
+ * new certificates may fail to load. */
+static enum tls_client_auth active_client_auth(const struct web_config *w)
+{
+    struct tls_server_info info = {.client_auth = TLS_NO_CLIENT_CERT};
+
+    if (w->tls != NULL)
+        tls_server_info_get(w->tls, &info);
+    return info.client_auth;
+}
+
+static int check_authentication_kept(struct web_config *w, const struct web_file *file,
+                                     enum tls_client_auth auth, struct err *err)
+{
+    enum protection needed = protection_of(&w->file, active_client_auth(w));
+
+    if (w->anonymous_rejected && needed == PROTECTION_REQUIRED)
+        needed = PROTECTION_OPTIONAL;
+    w->stats.authentication_removed = protection_of(file, auth) < needed;
+    if (!w->stats.authentication_removed)
+        return 0;
+    return err_set(err, -EPERM,
+                   "%s would turn off authentication. Keep at least one user, or restart the node "
+                   "to apply the change",
+                   w->path);
+}
+
+/* An editor or a full disk can leave an empty file behind. */
+static int check_emptied(const struct web_config *w, const struct web_file *file, struct err *err)
+{
+    bool nothing = file->users_n == 0 && !file->has_tls && file->headers.n == 0 &&
+                   file->rate_interval_us == 0 && file->proxy.user_header == NULL;
+
+    if (w->file.has_tls && nothing)
+        return err_set(err, -ENODATA, "%s is empty. Restart the node to turn off TLS", w->path);
+    return 0;
+}
+
+static int tls_follow(struct web_config *w, const struct web_file *file, struct err *err)
+{
+    if (file->has_tls != (w->tls != NULL)) {
+        log_warn("turning TLS on or off needs a restart", KV("file", (const char *)w->path));
+        return 0;
+    }
+    return w->tls != NULL ? tls_server_change(w->tls, &file->tls, err) : 0;
+}
+
+/* Takes *arena and returns the previous one in it if the file becomes active. A file can become
+ * active although its certificates fail to load, so that user changes do not wait for them. */
+static int apply(struct web_config *w, const struct web_file *file, struct arena **arena,
+                 struct err *err)
+{
+    enum tls_client_auth active = active_client_auth(w);
+    struct arena *old = w->arena;
+    struct err ignored;
+    int r;
+
+    r = check_authentication_kept(
+        w, file, w->tls != NULL && file->has_tls ? file->tls.client_auth : active, err);
+    if (r < 0 || (r = check_emptied(w, file, err)) < 0)
+        return r;
+    r = tls_follow(w, file, err);
+    w->tls_again_mono_ms = r < 0 ? clock_mono_ms() + RETRY_MS : TIME_NEVER;
+    if (r < 0 && check_authentication_kept(w, file, active, &ignored) < 0)
+        return r;
+    w->arena = *arena;
+    w->file = *file;
+    *arena = old;
+    return r;
+}
+
+static void note_reload(struct web_config *w, const struct err *failure)
+{
+    if (failure != NULL) {
+        w->stats.reloads_failed++;
+        if (load_state_failed(&w->stats.load, failure->text))
+            log_error("web configuration not reloaded, the one before stays",
+                      KV("reason", failure->text));
+    } else {
+        if (load_state_fails(&w->stats.load))
+            log_info("web configuration reloaded", KV("file", (const char *)w->path));
+        load_state_taken(&w->stats.load);
+    }
+}
+
+int web_config_reload(struct web_config *w, struct err *err)
+{
+    struct mistakes m;
+    struct web_file file;
+    struct arena *a;
+    struct err e = {0};
+    int r;
+
+    if (w->path == NULL)
+        return 0;
+    a = arena_new(0);
+    mistakes_init(&m);
+    w->stats.reloads++;
+    r = file_load(w, a, &file, &m, &e);
+    mistakes_clear(&m);
+    if (r == 0)
+        r = apply(w, &file, &a, &e);
+    arena_free(a);
+    note_reload(w, r < 0 ? &e : NULL);
+    if (w->observer.on_reloaded != NULL)
+        w->observer.on_reloaded(w->observer.arg);
+    if (r < 0 && err != NULL)
+        *err = e;
+    return r;
+}
+
+static void on_poll(void *arg)
+{
+    struct web_config *w = arg;
+    struct file_mark mark;
+    struct err err;
+
+    file_mark_take(w->path, &mark);
+    if (!file_mark_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_again_mono_ms)
+        (void)!web_config_reload(w, &err); /* it has logged */
+    loop_timer_set(&w->poll, loop_now(w->loop).mono_ms + TLS_SERVER_POLL_MS);
+}
+
+/* Answers */
+
+static void answer(const struct web_config *w, const struct http_request *req, int status,
+                   const char *text)
+{
+    static const struct http_header basic[] = {
+        {STR_INIT("X-Content-Type-Options"), STR_INIT("nosniff")},
+        {STR_INIT("WWW-Authenticate"), STR_INIT("Basic")},
+    };
+    struct http_reply reply;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (w->observer.on_rejected != NULL)
+        w->observer.on_rejected(req, status, w->observer.arg);
+    reply = http_error(req, status, str_from(text), &b);
+    reply.headers = basic;
+    reply.headers_n = status == 401 ? 2 : 1;
+    http_reply(req->server, req->id, &reply);
+}
+
+static void decide(struct web_config *w, const struct http_request *req, bool good, struct str user)
+{
+    if (good) {
+        http_admit(req->server, req->id, user);
+        return;
+    }
+    w->stats.refused++;
+    answer(w, req, 401, "Unauthorized\n");
+}
+
+/* What was found out before */
+
+/* Lengths come first, so that no two pairs run together; the secret makes the table worthless to
+ * who reads memory; the hash makes an entry void when the user's changes. */
+static void result_key(const struct web_config *w, const struct login *l, uint8_t ret[SHA256_BYTES])
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    buf_add(&b, w->secret, sizeof(w->secret));
+    buf_add_fmt(&b, "%zu %zu ", strlen(l->user), strlen(l->password));
+    buf_add_str(&b, str_from(l->user));
+    buf_add_str(&b, str_from(l->password));
+    buf_add_str(&b, str_from(l->hash));
+    buf_add_char(&b, l->known ? 1 : 0);
+    sha256(b.p, b.n, ret);
+    OPENSSL_cleanse(b.p, b.n);
+}
+
+static const struct result *result_find(const struct web_config *w, const uint8_t key[SHA256_BYTES])
+{
+    struct result *r;
+
+    HASH_FIND(hh, w->results, key, SHA256_BYTES, r);
+    return r;
+}
+
+static void result_keep(struct web_config *w, const uint8_t key[SHA256_BYTES], bool good)
+{
+    struct result *r, *oldest = w->results;
+
+    if (result_find(w, key) != NULL)
+        return;
+    if (HASH_COUNT(w->results) >= RESULTS_MAX) {
+        HASH_DEL(w->results, oldest);
+        free(oldest);
+    }
+    r = xcalloc(1, sizeof(*r));
+    memcpy(r->key, key, sizeof(r->key));
+    r->good = good;
+    HASH_ADD(hh, w->results, key, sizeof(r->key), r);
+}
+
+/* Passwords */
+
+static void login_free(struct login *l)
+{
+    OPENSSL_cleanse(l, sizeof(*l));
+    free(l);
+}
+
+static void login_work(void *arg) /* on a worker's thread */
+{
+    struct login *l = arg;
+    struct crypt_data *data = xcalloc(1, sizeof(*data));
+    const char *got = crypt_r(l->password, l->hash, data);
+    bool equal = got != NULL && strlen(got) == strlen(l->hash) &&
+                 bytes_eq_const_time(got, l->hash, strlen(l->hash));
+
+    l->good = equal && l->known;
+    OPENSSL_cleanse(data, sizeof(*data));
+    free(data);
+}
+
+static void login_done(void *arg)
+{
+    struct login *l = arg;
+    struct web_config *w = l->web;
+
+    TAILQ_REMOVE(&w->logins, l, link);
+    result_keep(w, l->key, l->good);
+    if (l->req != NULL)
+        decide(w, l->req, l->good, str_from(l->user));
+    login_free(l);
+}
+
+/* "Basic base64(user:password)" */
+static bool credentials_read(struct str header, struct login *l)
+{
+    struct str prefix = str_sub(header, 0, 6), pair;
+    struct buf text CLEARED = BUF_UP_TO(CREDENTIALS_MAX);
+    size_t colon;
+    bool good;
+
+    if (!str_eq_nocase(prefix, STR("Basic ")))
+        return false;
+    buf_reserve(&text, CREDENTIALS_MAX); /* so that no copy of a password is left behind */
+    good = base64_read(&text, str_trim(str_sub(header, 6, header.n)), false, NULL) &&
+           !text.overflow && memchr(text.p, '\0', text.n) == NULL;
+    pair = buf_str(&text);
+    colon = str_find_char(pair, ':');
+    good = good && colon < pair.n;
+    if (good) {
+        memcpy(l->user, pair.p, colon);
+        memcpy(l->password, pair.p + colon + 1, pair.n - colon - 1);
+    }
+    OPENSSL_cleanse(text.p, text.n);
+    return good;
+}
+
+/* An unknown user is compared with the first one's hash, and refused whatever comes out: it takes
+ * as long. */
+static void hash_choose(const struct web_config *w, struct login *l)
+{
+    const struct web_user *user = &w->file.users[0];
+
+    for (size_t i = 0; i < w->file.users_n; i++) {
+        if (!str_eq_c(w->file.users[i].name, l->user))
+            continue;
+        user = &w->file.users[i];
+        l->known = true;
+    }
+    memcpy(l->hash, user->hash.p, user->hash.n + 1);
+}
+
+static void login_begin(struct web_config *w, const struct http_request *req, struct login *l)
+{
+    const struct result *known;
+
+    hash_choose(w, l);
+    result_key(w, l, l->key);
+    known = result_find(w, l->key);
+    w->stats.logins++;
+    if (known != NULL) {
+        w->stats.cache_hits++;
+        decide(w, req, known->good, str_from(l->user));
+        login_free(l);
+        return;
+    }
+    l->web = w;
+    l->req = req;
+    if (worker_submit(w->workers, login_work, login_done, l) < 0) {
+        w->stats.queue_full++;
+        answer(w, req, 429, "Too Many Requests\n");
+        login_free(l);
+        return;
+    }
+    TAILQ_INSERT_TAIL(&w->logins, l, link);
+}
+
+/* The guard */
+
+/* A bucket of `burst` that fills by one each interval, kept as the time when it is full. */
+static bool rate_allows(struct web_config *w)
+{
+    int64_t interval = w->file.rate_interval_us, now = clock_mono_us();
+
+    if (interval == 0)
+        return true;
+    w->rate_full_us = max_i64(w->rate_full_us, now);
+    if (w->rate_full_us + interval > now + interval * w->file.rate_burst)
+        return false;
+    w->rate_full_us += interval;
+    return true;
+}
+
+/* Says what the proxy, or who is taken for it, does wrong: nobody else notices. */
+static void tell_proxy(struct web_config *w, const struct http_request *req, const char *what,
+                       const char *why)
+{
+    uint64_t suppressed;
+
+    if (log_every(&w->log_proxy, clock_mono_ms(), MS_PER_MIN, &suppressed))
+        log_warn(what, KV("header", w->file.proxy.user_header), KV("remote", req->peer.address),
+                 KV("reason", why), KV("suppressed", suppressed));
+}
+
+/* True: a proxy has named the user, or tried to, and the request is dealt with. */
+static bool proxy_decides(struct web_config *w, const struct http_request *req)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    const char *why = NULL;
+    struct str user;
+
+    switch (web_proxy_user(&w->file.proxy, req, &user, &why)) {
+    case WEB_PROXY_NAMED:
+        w->stats.proxy_named++;
+        http_admit(req->server, req->id, user);
+        return true;
+    case WEB_PROXY_BAD:
+        w->stats.proxy_bad++;
+        tell_proxy(w, req, "a proxy names its user badly: refused", why);
+        buf_add_fmt(&b, "the proxy's header %s can't be used: %s\n", w->file.proxy.user_header,
+                    why);
+        answer(w, req, 400, b.p);
+        return true;
+    case WEB_PROXY_IGNORED:
+        w->stats.proxy_ignored++;
+        tell_proxy(w, req, "a user's name in a header was ignored",
+                   "the address is not in auth_proxy.networks");
+        return false;
+    case WEB_PROXY_NOBODY:
+        break;
+    }
+    return false;
+}
+
+static void on_authenticate(const struct http_request *req, void *arg)
+{
+    struct web_config *w = arg;
+    struct login *l;
+
+    if (!rate_allows(w)) {
+        answer(w, req, 429, "Too Many Requests\n");
+    } else if (proxy_decides(w, req)) {
+        /* it has named the user, or been refused */
+    } else if (w->file.users_n == 0) {
+        http_admit(req->server, req->id, STR_EMPTY); /* a certificate speaks for itself */
+    } else {
+        l = xcalloc(1, sizeof(*l));
+        if (credentials_read(http_request_header(req, "Authorization"), l)) {
+            login_begin(w, req, l);
+            return;
+        }
+        login_free(l);
+        decide(w, req, false, STR_EMPTY);
+    }
+}
+
+static void on_gone(struct http_server *server, uint64_t id, void *arg)
+{
+    struct web_config *w = arg;
+    struct login *l;
+
+    TAILQ_FOREACH (l, &w->logins, link)
+        if (l->req != NULL && l->req->server == server && l->req->id == id)
+            l->req = NULL;
+}
+
+static struct str on_headers(void *arg)
+{
+    const struct web_config *w = arg;
+
+    return w->file.headers;
+}
+
+/* Life */
+
+static int web_config_start(struct web_config *w, struct mistakes *m, struct err *err)
+{
+    int r = worker_pool_new(w->loop, THREADS, WEB_CONFIG_QUEUE_MAX, &w->workers);
+
+    if (r < 0)
+        return err_set(err, r, "threads for logins: %s", strerrordesc_np(-r));
+    if (w->path == NULL)
+        return 0;
+    r = file_load(w, w->arena, &w->file, m, err);
+    if (r == 0 && w->file.has_tls)
+        r = tls_server_new(w->loop, &w->file.tls, &w->tls, err);
+    if (r == 0)
+        loop_timer_set(&w->poll, loop_enter(w->loop).mono_ms + TLS_SERVER_POLL_MS);
+    return r;
+}
+
+int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
+                   struct mistakes *mistakes, struct err *err)
+{
+    struct web_config *w = xcalloc(1, sizeof(*w));
+    const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+    int r;
+
+    w->loop = loop;
+    w->path = path != NULL && path[0] != '\0' ? xstrdup(path) : NULL;
+    if (w->path != NULL)
+        w->base_dir = slash == NULL ? STR(".") : (struct str){w->path, (size_t)(slash - path)};
+    w->arena = arena_new(0);
+    w->guard = (struct http_guard){
+        .authenticate = on_authenticate, .headers = on_headers, .gone = on_gone, .arg = w};
+    w->tls_again_mono_ms = TIME_NEVER;
+    TAILQ_INIT(&w->logins);
+    loop_timer_init(&w->poll, loop, on_poll, w);
+    entropy_fill(w->secret, sizeof(w->secret));
+    r = web_config_start(w, mistakes, err);
+    if (r < 0) {
+        web_config_free(w);
+        return r;
+    }
+    *ret = w;
+    return 0;
+}
+
+void web_config_free(struct web_config *w)
+{
+    struct result *r;
+
+    if (w == NULL)
+        return;
+    loop_timer_cancel(&w->poll);
+    worker_pool_free(w->workers);
+    while ((r = w->results) != NULL) {
+        HASH_DEL(w->results, r);
+        free(r);
+    }
+    tls_server_free(w->tls);
+    arena_free(w->arena);
+    OPENSSL_cleanse(w->secret, sizeof(w->secret));
+    free(w->path);
+    free(w);
+}
+
+struct tls_server *web_config_tls(struct web_config *w)
+{
+    return w->tls;
+}
+
+const struct http_guard *web_config_guard(struct web_config *w)
+{
+    return &w->guard;
+}
+
+void web_config_observe(struct web_config *w, struct web_config_observer observer)
+{
+    w->observer = observer;
+}
+
+void web_config_set_anonymous_rejected(struct web_config *w, bool rejected)
+{
+    w->anonymous_rejected = rejected;
+}
+
+bool web_config_authenticates(const struct web_config *w)
+{
+    return protection_of(&w->file, active_client_auth(w)) != PROTECTION_NONE;
+}
+
+const struct web_proxy *web_config_proxy(const struct web_config *w)
+{
+    return &w->file.proxy;
+}
+
+void web_config_stats_get(const struct web_config *w, struct web_config_stats *ret)
+{
+    struct tls_server_info tls;
+
+    *ret = w->stats;
+    if (w->tls == NULL || load_state_fails(&ret->load))
+        return;
+    tls_server_info_get(w->tls, &tls);
+    ret->load = tls.load;
+}
+
+bool web_config_has_file(const struct web_config *w)
+{
+    return w->path != NULL;
+}
+
+int web_config_check(struct str text, bool *ret_authenticates, struct mistakes *mistakes)
+{
+    struct arena *a = arena_new(0);
+    struct web_file file;
+    int r = web_file_parse(text, STR_EMPTY, a, &file, mistakes);
+
+    if (r == 0)
+        *ret_authenticates = protection_of(&file, file.tls.client_auth) != PROTECTION_NONE;
+    arena_free(a);
+    return r;
+}

@@ -1,0 +1,236 @@
+#include "common/io/store/copy.h"
+
+#include "common/io/store/store.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define HOLD_AT 1024 /* behind the process id that people read there */
+#define ATTEMPTS 5
+#define WAL_HEAD_BYTES 32 /* with the salts, which change when the WAL begins anew */
+#define PIECE_BYTES MIB(1)
+
+/* ---- the hold ---- */
+
+static struct flock hold(short type)
+{
+    return (struct flock){.l_type = type, .l_whence = SEEK_SET, .l_start = HOLD_AT, .l_len = 1};
+}
+
+bool store_hold_keep_out(int lock_fd)
+{
+    struct flock l = hold(F_WRLCK);
+
+    /* A file system without such locks has no copiers either: see take_hold. */
+    return fcntl(lock_fd, F_OFD_SETLK, &l) == 0 || (errno != EAGAIN && errno != EACCES);
+}
+
+void store_hold_let_in(int lock_fd)
+{
+    struct flock l = hold(F_UNLCK);
+
+    (void)fcntl(lock_fd, F_OFD_SETLK, &l);
+}
+
+/* Waits for a writer that is moving the WAL. The hold ends with the descriptor. */
+static int take_hold(const char *folder, int *ret_fd, struct err *err)
+{
+    struct flock l = hold(F_RDLCK);
+    char path[STORE_PATH_MAX];
+    int fd, rc;
+
+    (void)snprintf(path, sizeof(path), "%s/lock", folder);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return err_set(err, -errno, "%s: %s", path, strerror(errno));
+    do
+        rc = fcntl(fd, F_OFD_SETLKW, &l);
+    while (rc < 0 && errno == EINTR);
+    if (rc < 0) {
+        rc = err_set(err, -errno, "%s cannot be locked: %s", path, strerror(errno));
+        close(fd);
+        return rc;
+    }
+    *ret_fd = fd;
+    return 0;
+}
+
+/* ---- copying ---- */
+
+static int copy_bytes(int from, int to, char *piece)
+{
+    ssize_t n;
+
+    while ((n = read(from, piece, PIECE_BYTES)) != 0) {
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return -errno;
+        for (ssize_t done = 0; done < n;) {
+            ssize_t w = write(to, piece + done, (size_t)(n - done));
+
+            if (w < 0 && errno != EINTR)
+                return -errno;
+            done += w > 0 ? w : 0;
+        }
+    }
+    return 0;
+}
+
+/* An absent file is copied as none. */
+static int copy_file(const char *from, const char *to, struct err *err)
+{
+    int in = open(from, O_RDONLY | O_CLOEXEC), out, rc;
+    char *piece;
+
+    (void)unlink(to);
+    if (in < 0)
+        return errno == ENOENT ? 0 : err_set(err, -errno, "%s: %s", from, strerror(errno));
+    out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (out < 0) {
+        rc = err_set(err, -errno, "%s: %s", to, strerror(errno));
+        close(in);
+        return rc;
+    }
+    piece = xmalloc(PIECE_BYTES);
+    rc = copy_bytes(in, out, piece);
+    free(piece);
+    close(in);
+    if (close(out) < 0 && rc == 0)
+        rc = -errno;
+    return rc < 0 ? err_set(err, rc, "copy %s to %s: %s", from, to, strerror(-rc)) : 0;
+}
+
+/* What would differ had somebody written to the database, or begun the WAL anew. */
+struct look {
+    dev_t device;
+    ino_t inode;
+    off_t size;
+    struct timespec changed;
+    uint8_t wal_head[WAL_HEAD_BYTES];
+};
+
+static int take_look(const char *file, const char *wal, struct look *ret, struct err *err)
+{
+    struct stat st;
+    int fd;
+
+    if (stat(file, &st) < 0)
+        return err_set(err, -errno, "%s: %s", file, strerror(errno));
+    *ret = (struct look){
+        .device = st.st_dev, .inode = st.st_ino, .size = st.st_size, .changed = st.st_mtim};
+    fd = open(wal, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT ? 0 : err_set(err, -errno, "%s: %s", wal, strerror(errno));
+    if (pread(fd, ret->wal_head, WAL_HEAD_BYTES, 0) != WAL_HEAD_BYTES)
+        memset(ret->wal_head, 0, WAL_HEAD_BYTES); /* it is empty */
+    close(fd);
+    return 0;
+}
+
+static bool looks_same(const struct look *a, const struct look *b)
+{
+    return a->device == b->device && a->inode == b->inode && a->size == b->size &&
+           a->changed.tv_sec == b->changed.tv_sec && a->changed.tv_nsec == b->changed.tv_nsec &&
+           memcmp(a->wal_head, b->wal_head, WAL_HEAD_BYTES) == 0;
+}
+
+/* A commit under way may be copied in part: reading the WAL back stops before it. */
+static int copy_once(const char *file, const char *to, bool *ret_whole, struct err *err)
+{
+    char wal[STORE_PATH_MAX + 8], to_wal[STORE_PATH_MAX + 8];
+    struct look before, after;
+    int rc;
+
+    (void)snprintf(wal, sizeof(wal), "%s-wal", file);
+    (void)snprintf(to_wal, sizeof(to_wal), "%s-wal", to);
+    rc = take_look(file, wal, &before, err);
+    if (rc == 0)
+        rc = copy_file(file, to, err);
+    if (rc == 0)
+        rc = copy_file(wal, to_wal, err);
+    if (rc == 0)
+        rc = take_look(file, wal, &after, err);
+    *ret_whole = rc == 0 && looks_same(&before, &after);
+    return rc;
+}
+
+int store_copy(const char *folder, const char *to, struct err *err)
+{
+    char file[STORE_PATH_MAX];
+    bool whole = false;
+    int rc = 0, fd = -1;
+
+    (void)snprintf(file, sizeof(file), "%s/tocsin.db", folder);
+    if (access(file, F_OK) < 0)
+        return err_set(err, -errno, "%s: %s", file, strerror(errno));
+    for (int i = 0; i < ATTEMPTS && rc == 0 && !whole; i++) {
+        rc = take_hold(folder, &fd, err);
+        if (rc < 0)
+            break;
+        rc = copy_once(file, to, &whole, err);
+        close(fd);
+    }
+    if (rc == 0 && !whole)
+        rc = err_set(err, -EBUSY, "%s changed while it was copied, %d times in a row", file,
+                     ATTEMPTS);
+    return rc;
+}
+
+/* ---- what is in it ---- */
+
+struct examination {
+    struct store_contents *contents;
+    void (*on_row)(const struct store_db_row *row, void *arg);
+    void *arg;
+    uint64_t bad;
+};
+
+static void examine_row(const struct store_db_row *row, void *arg)
+{
+    struct examination *x = arg;
+
+    x->contents->rows++;
+    if (!row->good)
+        x->bad++;
+    else if (x->on_row != NULL)
+        x->on_row(row, x->arg);
+}
+
+int store_examine(const char *file, struct store_contents *ret,
+                  void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
+                  struct err *err)
+{
+    struct store_db db = {.file = file, .patience_ms = 1000};
+    struct store_contents contents = {0};
+    struct examination x = {.contents = &contents, .on_row = on_row, .arg = arg};
+    char wal[STORE_PATH_MAX + 8];
+    int rc;
+
+    if (access(file, F_OK) < 0) /* opening would make one */
+        return err_set(err, -errno, "%s: %s", file, strerror(errno));
+    rc = store_db_open(&db, err);
+    if (rc < 0)
+        return rc;
+    memcpy(contents.id, db.id, sizeof(contents.id));
+    contents.seq = db.seq;
+    if (db.made)
+        rc = err_set(err, -EBADMSG, "%s is empty", file);
+    if (rc == 0)
+        rc = store_db_check(&db, INT32_MAX, err);
+    if (rc == 0)
+        rc = store_db_scan(&db, 0, examine_row, &x, err);
+    if (rc == 0 && x.bad > 0)
+        rc = err_set(err, -EBADMSG, "%s: %llu rows are damaged", file, (unsigned long long)x.bad);
+    if (rc == 0)
+        rc = store_db_checkpoint(&db, true, err);
+    store_db_close(&db);
+    if (rc == 0) {
+        (void)snprintf(wal, sizeof(wal), "%s-wal", file);
+        (void)unlink(wal); /* empty */
+        *ret = contents;
+    }
+    return rc;
+}

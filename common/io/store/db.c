@@ -1,0 +1,493 @@
+#include "common/io/store/db_internal.h"
+
+#include "common/io/store/store.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#define APPLICATION_ID 0x746f6373 /* "tocs" */
+#define BUSY_MS 50                /* between attempts, when another program reads the database */
+#define CACHE_KIB 2048
+#define SCRATCH_BYTES 4096 /* most rows fit into one piece; others are allocated singly */
+#define SCRATCH_PIECES 64
+#define WAL_KEEP_BYTES 8388608 /* of the file, once it has been emptied */
+
+/* What an input/output error says of the file: only EIO speaks against the disk. A file that may
+ * not be written, or be locked, fails in the same way (EBADF of a lock on what was opened for
+ * reading).
+ */
+static int code_of_errno(int error)
+{
+    switch (error) {
+    case ENOSPC:
+    case EDQUOT:
+        return -ENOSPC;
+    case EACCES:
+    case EPERM:
+    case EROFS:
+    case EBADF:
+        return -EACCES;
+    case EAGAIN:
+    case ENOLCK:
+    case EINTR:
+        return -EBUSY;
+    case ENOMEM:
+    case EMFILE:
+    case ENFILE:
+        return -ENOMEM;
+    default:
+        return -EIO;
+    }
+}
+
+static int code_of(sqlite3 *handle, int rc)
+{
+    int error = handle != NULL ? sqlite3_system_errno(handle) : 0;
+
+    switch (rc & 0xff) {
+    case SQLITE_FULL:
+        return -ENOSPC;
+    case SQLITE_IOERR:
+        return rc == SQLITE_IOERR_NOMEM ? -ENOMEM : code_of_errno(error);
+    case SQLITE_CORRUPT:
+    case SQLITE_NOTADB:
+    case SQLITE_ERROR: /* our statements are right, so the tables are not */
+    case SQLITE_CONSTRAINT:
+    case SQLITE_MISMATCH:
+    case SQLITE_FORMAT:
+        return -EBADMSG;
+    case SQLITE_CANTOPEN:
+    case SQLITE_PERM:
+    case SQLITE_READONLY:
+    case SQLITE_AUTH:
+        return error == ENOSPC || error == EDQUOT ? -ENOSPC : -EACCES;
+    case SQLITE_BUSY:
+    case SQLITE_LOCKED:
+    case SQLITE_PROTOCOL:
+        return -EBUSY;
+    case SQLITE_NOMEM:
+        return -ENOMEM;
+    default: /* none that a file can cause */
+        return -ENOTRECOVERABLE;
+    }
+}
+
+int store_db_fail(const struct store_db *d, int rc, const char *what, struct err *err)
+{
+    char error[128] = "";
+    int code = code_of(d->handle, rc);
+    int sys = d->handle != NULL ? sqlite3_system_errno(d->handle) : 0;
+
+    if ((rc & 0xff) == SQLITE_BUSY)
+        return err_set(err, code, "%s is being read by another program (a backup, sqlite3?)",
+                       d->file);
+    if (sys != 0 && ((rc & 0xff) == SQLITE_IOERR || (rc & 0xff) == SQLITE_CANTOPEN))
+        return err_set(err, code, "%s: %s %s: %s (%d): %s", d->file, what, sqlite3_errstr(rc),
+                       d->handle != NULL ? sqlite3_errmsg(d->handle) : "", rc,
+                       strerror_r(sys, error, sizeof(error)));
+    return err_set(err, code, "%s: %s: %s (%d)", d->file, what,
+                   d->handle != NULL ? sqlite3_errmsg(d->handle) : sqlite3_errstr(rc), rc);
+}
+
+int store_db_run(struct store_db *d, const char *sql, struct err *err)
+{
+    int rc = sqlite3_exec(d->handle, sql, NULL, NULL, NULL);
+
+    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, sql, err);
+}
+
+static int query_number(struct store_db *d, const char *sql, int64_t *ret, struct err *err)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(d->handle, sql, -1, &stmt, NULL);
+
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(stmt);
+    if (rc == SQLITE_ROW)
+        *ret = sqlite3_column_int64(stmt, 0);
+    sqlite3_finalize(stmt);
+    return rc == SQLITE_ROW ? 0
+                            : store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, sql, err);
+}
+
+static int newer(const struct store_db *d, int64_t version, struct err *err)
+{
+    return err_set(
+        err, -ENOTSUP,
+        "%s has schema %lld, but this program knows only up to %d: run the newer program "
+        "again, or restore a backup made before the upgrade",
+        d->file, (long long)version, STORE_SCHEMA);
+}
+
+/* Opening a database may replay its WAL, so the version in the file is looked at first: a file that
+ * a newer program left must not be touched. Offsets: SQLite file format, section 1.3. */
+static int check_version_in_file(const struct store_db *d, struct err *err)
+{
+    uint8_t head[100];
+    uint32_t version;
+    ssize_t n;
+    int fd = open(d->file, O_RDONLY | O_CLOEXEC);
+
+    if (fd < 0)
+        return 0;
+    n = pread(fd, head, sizeof(head), 0);
+    close(fd);
+    if (n != sizeof(head) || memcmp(head, "SQLite format 3", 16) != 0 ||
+        memcmp(head + 68, "tocs", 4) != 0)
+        return 0;
+    version =
+        (uint32_t)head[60] << 24 | (uint32_t)head[61] << 16 | (uint32_t)head[62] << 8 | head[63];
+    return version > STORE_SCHEMA ? newer(d, version, err) : 0;
+}
+
+/* SQLite would make it readable for everybody, as the umask allows. Failing is left to SQLite. */
+static void make_file(const struct store_db *d)
+{
+    char *copy;
+    int fd = open(d->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return;
+    close(fd);
+    copy = xstrdup(d->file);
+    (void)!dir_sync(dirname(copy), NULL);
+    free(copy);
+}
+
+static int on_wal(void *arg, sqlite3 *handle UNUSED, const char *name UNUSED, int pages)
+{
+    struct store_db *d = arg;
+
+    d->wal_pages = pages;
+    return SQLITE_OK;
+}
+
+static int on_busy(void *arg, int times)
+{
+    struct store_db *d = arg;
+
+    if (times >= d->patience_ms / BUSY_MS)
+        return 0;
+    if (times == 0 && d->on_held != NULL)
+        d->on_held(d->arg);
+    usleep(BUSY_MS * 1000);
+    return 1;
+}
+
+static int configure(struct store_db *d, struct err *err)
+{
+    char sql[64];
+    int rc;
+
+    sqlite3_extended_result_codes(d->handle, 1);
+    sqlite3_busy_handler(d->handle, on_busy, d);
+    sqlite3_db_config(d->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    sqlite3_db_config(d->handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+    sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    rc =
+        store_db_run(d,
+                     "PRAGMA locking_mode=EXCLUSIVE; PRAGMA cell_size_check=ON; PRAGMA mmap_size=0;"
+                     "PRAGMA temp_store=MEMORY; PRAGMA secure_delete=FAST;",
+                     err);
+    if (rc < 0)
+        return rc;
+    (void)snprintf(sql, sizeof(sql), "PRAGMA cache_size=-%d; PRAGMA journal_size_limit=%d;",
+                   CACHE_KIB, WAL_KEEP_BYTES);
+    return store_db_run(d, sql, err);
+}
+
+/* After the version is known to be ours: from here on the file may be written. */
+static int use_wal(struct store_db *d, struct err *err)
+{
+    int rc = store_db_run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
+
+    if (rc < 0)
+        return rc;
+    sqlite3_wal_hook(d->handle, on_wal, d);
+    return store_db_run(
+        d, d->synchronous_off ? "PRAGMA synchronous=OFF" : "PRAGMA synchronous=FULL", err);
+}
+
+static int set_meta(struct store_db *d, const char *name, const void *p, size_t n, struct err *err)
+{
+    uint32_t crc = store_row_crc(0, str_from(name), 0, (struct str){.p = p, .n = n});
+    int rc;
+
+    sqlite3_bind_text(d->set_meta, 1, name, -1, SQLITE_STATIC);
+    sqlite3_bind_blob64(d->set_meta, 2, p, n, SQLITE_STATIC);
+    sqlite3_bind_int64(d->set_meta, 3, crc);
+    rc = sqlite3_step(d->set_meta);
+    sqlite3_reset(d->set_meta);
+    return rc == SQLITE_DONE ? 0 : store_db_fail(d, rc, "write meta", err);
+}
+
+static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, struct err *err)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(d->handle, "SELECT value, crc FROM meta WHERE name = ?1", -1, &stmt,
+                                NULL);
+
+    if (rc == SQLITE_OK)
+        rc = sqlite3_bind_text(stmt, 1, name, -1, SQLITE_STATIC);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(stmt);
+    if (rc == SQLITE_ROW) {
+        const void *p = sqlite3_column_blob(stmt, 0);
+        struct str value = {.p = p, .n = (size_t)sqlite3_column_bytes(stmt, 0)};
+
+        rc = SQLITE_CORRUPT;
+        if (value.n == n && p != NULL &&
+            sqlite3_column_int64(stmt, 1) == store_row_crc(0, str_from(name), 0, value)) {
+            memcpy(ret, p, n);
+            rc = SQLITE_OK;
+        }
+    } else if (rc == SQLITE_DONE) {
+        rc = SQLITE_CORRUPT;
+    }
+    sqlite3_finalize(stmt);
+    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, "read meta", err);
+}
+
+static int prepare(struct store_db *d, struct err *err)
+{
+    const struct {
+        sqlite3_stmt **ret;
+        const char *sql;
+    } statements[] = {
+        {&d->begin, "BEGIN IMMEDIATE"},
+        {&d->commit, "COMMIT"},
+        {&d->insert, "INSERT INTO rows(kind, key, seq, value, crc, rowid)"
+                     " VALUES(?1, ?2, ?3, ?4, ?5, ?6)"},
+        {&d->update, "UPDATE rows SET seq = ?3, value = ?4, crc = ?5"
+                     " WHERE rowid = ?6 AND kind = ?1 AND key = ?2"},
+        {&d->remove, "DELETE FROM rows WHERE rowid = ?6 AND kind = ?1 AND key = ?2"},
+        {&d->set_meta, "INSERT INTO meta(name, value, crc) VALUES(?1, ?2, ?3)"
+                       " ON CONFLICT(name) DO UPDATE SET"
+                       " value = excluded.value, crc = excluded.crc"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(statements); i++) {
+        int rc = sqlite3_prepare_v3(d->handle, statements[i].sql, -1, SQLITE_PREPARE_PERSISTENT,
+                                    statements[i].ret, NULL);
+
+        if (rc != SQLITE_OK)
+            return store_db_fail(d, rc, "prepare", err);
+    }
+    return 0;
+}
+
+static int make_schema(struct store_db *d, struct err *err)
+{
+    char sql[1024];
+    uint8_t seq[8] = {0};
+    int rc;
+
+    (void)snprintf(sql, sizeof(sql),
+                   "BEGIN IMMEDIATE;"
+                   "CREATE TABLE rows" STORE_ROWS_COLUMNS ";"
+                   "CREATE TABLE meta(name TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL,"
+                   " crc INTEGER NOT NULL) STRICT, WITHOUT ROWID;"
+                   "CREATE TABLE bad_rows(kind ANY, key ANY, seq ANY, value ANY, crc ANY) STRICT;"
+                   "PRAGMA application_id=%d; PRAGMA user_version=%d;",
+                   APPLICATION_ID, STORE_SCHEMA);
+    rc = store_db_run(d, sql, err);
+    if (rc == 0)
+        rc = prepare(d, err);
+    if (rc < 0)
+        return rc;
+    entropy_fill(d->id, sizeof(d->id));
+    rc = set_meta(d, "id", d->id, sizeof(d->id), err);
+    if (rc == 0)
+        rc = set_meta(d, "seq", seq, sizeof(seq), err);
+    if (rc == 0)
+        rc = store_db_run(d, "COMMIT", err);
+    d->made = rc == 0;
+    d->version = STORE_SCHEMA;
+    return rc;
+}
+
+int store_db_read_id(struct store_db *d)
+{
+    struct err ignored;
+
+    return get_meta(d, "id", d->id, sizeof(d->id), &ignored);
+}
+
+static int read_state(struct store_db *d, struct err *err)
+{
+    uint8_t seq[8] = {0};
+    int rc = get_meta(d, "id", d->id, sizeof(d->id), err);
+
+    if (rc == 0)
+        rc = get_meta(d, "seq", seq, sizeof(seq), err);
+    if (rc < 0)
+        return rc;
+    d->seq = 0;
+    for (unsigned i = 0; i < 8; i++)
+        d->seq |= (uint64_t)seq[i] << (8 * i);
+    return 0;
+}
+
+static int open_and_look(struct store_db *d, struct err *err)
+{
+    int64_t version = 0;
+    int64_t application = 0;
+    int64_t tables = 0;
+    int64_t indexes = 0;
+    int rc = configure(d, err);
+
+    if (rc == 0)
+        rc = query_number(d, "PRAGMA application_id", &application, err);
+    if (rc == 0)
+        rc = query_number(d, "PRAGMA user_version", &version, err);
+    if (rc == 0)
+        rc = query_number(d, "SELECT count(*) FROM sqlite_schema", &tables, err);
+    if (rc == 0)
+        rc = query_number(
+            d, "SELECT count(*) FROM sqlite_schema WHERE name = 'sqlite_autoindex_rows_1'",
+            &indexes, err);
+    if (rc < 0)
+        return rc;
+    d->version = version;
+    d->keyed = indexes > 0;
+    if (application == APPLICATION_ID && version > STORE_SCHEMA)
+        return newer(d, version, err);
+    if (tables > 0 && application != APPLICATION_ID)
+        return err_set(err, -EBADMSG, "%s is the database of another program", d->file);
+    rc = use_wal(d, err);
+    if (rc < 0)
+        return rc;
+    if (tables == 0)
+        return make_schema(d, err);
+    rc = prepare(d, err);
+    return rc < 0 ? rc : read_state(d, err);
+}
+
+/* For the whole process. Refused once SQLite is in use: then it is a little slower. */
+static void spare_allocations(void)
+{
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* nobody asks for its counts */
+    (void)sqlite3_config(SQLITE_CONFIG_LOOKASIDE, SCRATCH_BYTES, SCRATCH_PIECES);
+}
+
+int store_db_open(struct store_db *d, struct err *err)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    int rc = check_version_in_file(d, err);
+
+    (void)pthread_once(&once, spare_allocations);
+    if (rc < 0)
+        return rc;
+    d->seq = 0;
+    d->wal_pages = 0;
+    d->made = false;
+    d->hash_seed = entropy_seed();
+    make_file(d);
+    rc = sqlite3_open_v2(
+        d->file, &d->handle,
+        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
+        !d->synchronous_off && store_gather_begin(&d->gather, d->vfs) ? d->gather.name : d->vfs);
+    rc = rc == SQLITE_OK ? open_and_look(d, err) : store_db_fail(d, rc, "open", err);
+    if (rc < 0)
+        store_db_close(d);
+    return rc;
+}
+
+void store_db_close(struct store_db *d)
+{
+    sqlite3_stmt **statements[] = {&d->insert,   &d->update, &d->remove,
+                                   &d->set_meta, &d->begin,  &d->commit};
+
+    for (size_t i = 0; i < ARRAY_SIZE(statements); i++) {
+        sqlite3_finalize(*statements[i]);
+        *statements[i] = NULL;
+    }
+    sqlite3_close(d->handle);
+    d->handle = NULL;
+    store_gather_end(&d->gather);
+    store_db_forget_places(d);
+}
+
+static int past_deadline(void *arg)
+{
+    const int64_t *deadline_ms = arg;
+
+    return clock_mono_ms() > *deadline_ms;
+}
+
+int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err)
+{
+    int64_t deadline_ms = clock_mono_ms() + limit_ms;
+    sqlite3_stmt *stmt = NULL;
+    int code = 0;
+    int rc;
+
+    sqlite3_progress_handler(d->handle, 10000, past_deadline, &deadline_ms);
+    rc = sqlite3_prepare_v2(d->handle, "PRAGMA quick_check(1)", -1, &stmt, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(stmt);
+    if (rc == SQLITE_ROW) {
+        const char *said = (const char *)sqlite3_column_text(stmt, 0);
+
+        if (said == NULL || strcmp(said, "ok") != 0)
+            code = err_set(err, -EBADMSG, "%s: %s", d->file, said != NULL ? said : "no answer");
+    } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* out of time: loading reads every row anyway */
+        code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);
+    }
+    sqlite3_finalize(stmt);
+    sqlite3_progress_handler(d->handle, 0, NULL, NULL);
+    return code;
+}
+
+int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, struct err *err)
+{
+    int rc = sqlite3_step(stmt);
+
+    if (rc != SQLITE_DONE)
+        (void)store_db_fail(d, rc, what, err); /* before the reset changes the message */
+    sqlite3_reset(stmt);
+    return rc == SQLITE_DONE ? 0 : code_of(d->handle, rc);
+}
+
+int store_db_begin(struct store_db *d, struct err *err)
+{
+    int rc = store_db_upgrade(d, err);
+
+    if (rc == 0 && !d->placed)
+        rc = store_db_scan(d, UINT64_MAX, NULL, NULL, err);
+    return rc < 0 ? rc : store_db_step(d, d->begin, "begin", err);
+}
+
+int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
+{
+    uint8_t bytes[8];
+    int rc;
+
+    for (unsigned i = 0; i < 8; i++)
+        bytes[i] = (uint8_t)(seq >> (8 * i));
+    rc = set_meta(d, "seq", bytes, sizeof(bytes), err);
+    if (rc == 0)
+        rc = store_db_step(d, d->commit, "commit", err);
+    if (rc == 0)
+        d->seq = seq;
+    return rc;
+}
+
+int store_db_checkpoint(struct store_db *d, bool truncate, struct err *err)
+{
+    int left = 0;
+    int moved = 0;
+    int rc = sqlite3_wal_checkpoint_v2(
+        d->handle, NULL, truncate ? SQLITE_CHECKPOINT_TRUNCATE : SQLITE_CHECKPOINT_PASSIVE, &left,
+        &moved);
+
+    if (rc != SQLITE_OK)
+        return store_db_fail(d, rc, "checkpoint", err);
+    d->wal_pages = left - moved;
+    return 0;
+}

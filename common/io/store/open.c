@@ -1,0 +1,269 @@
+/* How a store starts: opening, judging what is found, loading. */
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/base/vec.h"
+#include "common/io/store/store_internal.h"
+#include "common/io/sys/clock.h"
+
+#include <errno.h>
+#include <sys/stat.h>
+
+#define LOAD_ATTEMPTS 3
+
+static int take_folder(struct store *s, struct hwm_mark *ret_mark, bool *ret_found, struct err *err)
+{
+    struct buf name CLEARED = BUF_UP_TO(KIB(8));
+    int rc = store_take_folder(s, err);
+
+    if (rc < 0)
+        return rc;
+    buf_add_fmt(&name, "%s/hwm", s->folder);
+    hwm_open(&s->hwm, name.p, ret_mark, ret_found);
+    return 0;
+}
+
+/* Damage found at the start or while loading. When a new database cannot be made the store begins
+ * failing. Only if the damaged one stays where it is there is no way on: its rows, unknown to their
+ * owner, would come back one day. */
+static int replace_at_start(struct store *s, int code, struct err *err,
+                            struct store_opening *opening)
+{
+    int rc;
+
+    store_note_error(s, code, err);
+    opening->damaged = true;
+    opening->regressed = s->missing = s->missing_reported = true;
+    (void)snprintf(opening->reason, sizeof(opening->reason), "%s", err->text);
+    rc = store_replace(s, &opening->salvaged, err);
+    if (rc < 0 && !s->aside_due)
+        return rc;
+    (void)snprintf(opening->set_aside, sizeof(opening->set_aside), "%s", s->aside);
+    if (rc < 0)
+        store_start_failing(s, rc, err);
+    return 0;
+}
+
+/* The life before ended while the disk had no room for a new database: the mark is still that of
+ * the one set aside. */
+static int take_up_aside(struct store *s, const struct hwm_mark *mark,
+                         struct store_opening *opening, struct err *err)
+{
+    s->aside_due = store_db_find_aside(s->file, s->vfs, mark->store_id, s->aside, sizeof(s->aside));
+    if (!s->aside_due)
+        return 0;
+    opening->damaged = opening->regressed = true;
+    (void)snprintf(opening->set_aside, sizeof(opening->set_aside), "%s", s->aside);
+    (void)snprintf(opening->reason, sizeof(opening->reason),
+                   "it was set aside when the disk had no room for a new one");
+    return s->db.handle != NULL ? store_salvage(s, &opening->salvaged, err) : 0;
+}
+
+static bool is_empty(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) < 0 ? errno == ENOENT : st.st_size == 0;
+}
+
+static int open_database(struct store *s, const struct hwm_mark *mark, bool found,
+                         struct store_opening *opening, struct err *err)
+{
+    bool empty = is_empty(s->file);
+    int rc = store_db_open(&s->db, err);
+    bool same;
+
+    if (rc == 0) {
+        opening->fresh = s->db.made;
+        same = found && memcmp(mark->store_id, s->db.id, STORE_ID_BYTES) == 0;
+        opening->clean = same && mark->clean && mark->seq == s->db.seq;
+        opening->regressed =
+            found ? s->db.seq < mark->seq || (!same && !s->db.made) : s->db.seq > 0;
+        if (!opening->clean && !opening->fresh)
+            rc = store_db_check(&s->db, STORE_CHECK_LIMIT_MS, err);
+        if (rc == 0 && found && !same && s->db.seq == 0)
+            rc = take_up_aside(s, mark, opening, err);
+    }
+    if (rc == -EBADMSG || (rc == -EIO && !empty)) {
+        opening->clean = false;
+        return replace_at_start(s, rc, err, opening);
+    }
+    if (rc < 0 && (empty || s->aside_due) && (rc == -ENOSPC || rc == -EIO)) {
+        opening->fresh = true;
+        opening->regressed = found && mark->seq > 0;
+        store_start_failing(s, rc, err);
+        return found && !s->aside_due ? take_up_aside(s, mark, opening, err) : 0;
+    }
+    return rc;
+}
+
+int store_open(struct store **ret, const struct store_options *options,
+               struct store_opening *ret_opening, struct err *err)
+{
+    struct store *s = store_new(options);
+    struct store_opening opening = {0};
+    struct hwm_mark mark = {0};
+    struct err local = {0};
+    bool found = false;
+    int rc = take_folder(s, &mark, &found, &local);
+
+    if (rc == 0)
+        rc = open_database(s, &mark, found, &opening, &local);
+    if (rc < 0) {
+        store_free(s);
+        return err_set(err, rc, "%s", local.text);
+    }
+    opening.regressed = opening.regressed || (found && mark.missing);
+    s->seq = s->db.seq > mark.seq ? s->db.seq : mark.seq; /* never given out twice */
+    s->durable_seq = s->db.seq;
+    s->stats.seq = s->seq;
+    s->missing = s->missing_reported = opening.regressed;
+    if (s->db.handle != NULL)
+        store_write_mark(s, false);     /* not clean until closed */
+    (void)store_check_files(s, &local); /* for the first time: what they are */
+    s->db.patience_ms = STORE_PATIENCE_MS;
+    s->db.on_held = NULL; /* the writer's thread has nobody to tell */
+    store_measure(s);
+    *ret = s;
+    *ret_opening = opening;
+    return 0;
+}
+
+struct load {
+    struct store *s;
+    struct store_opening *opening;
+    void (*on_row)(uint32_t kind, struct str key, struct str value, void *arg);
+    void *arg;
+    uint32_t kind; /* of the newest row given: where to go on after damage */
+    uint64_t seed;
+    struct {
+        uint64_t *v; /* store_row_hash of those given of that kind */
+        size_t n, cap;
+        size_t before; /* so many were given before the damage; they are sorted */
+    } given;
+    struct {
+        int64_t *v; /* places; to be moved when the scan is over */
+        size_t n, cap;
+    } bad;
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+
+    return (*x > *y) - (*x < *y);
+}
+
+/* What follows comes from another file, and from its first row on. */
+static void load_again(struct load *l)
+{
+    l->bad.n = 0;
+    l->given.before = l->given.n;
+    if (l->given.n > 0)
+        qsort(l->given.v, l->given.n, sizeof(*l->given.v), compare_hashes);
+}
+
+static void load_row(const struct store_db_row *row, void *arg)
+{
+    struct load *l = arg;
+    uint64_t hash = store_row_hash(l->seed, row->kind, row->key);
+
+    if (!row->good) {
+        *VEC_PUSH(&l->bad) = row->place;
+        l->opening->bad_rows++;
+        l->opening->regressed = true;
+        return;
+    }
+    if (row->seq > l->s->seq) { /* the sequence itself was lost with the tail */
+        l->s->seq = row->seq;
+        l->opening->regressed = true;
+    }
+    if (row->kind > l->kind) {
+        l->kind = row->kind;
+        l->given.n = l->given.before = 0;
+    }
+    if (row->kind < l->kind ||
+        (l->given.before > 0 &&
+         bsearch(&hash, l->given.v, l->given.before, sizeof(hash), compare_hashes) != NULL))
+        return;
+    *VEC_PUSH(&l->given) = hash;
+    l->opening->rows++;
+    l->on_row(row->kind, row->key, row->value, l->arg);
+}
+
+/* Bad rows would be reported at each start; moving them fails on a full disk, which is no matter.
+ */
+static void move_bad_rows(struct load *l)
+{
+    struct err err = {0};
+    int rc = 0;
+
+    if (l->opening->regressed && !l->s->missing) {
+        l->s->missing = l->s->missing_reported = true;
+        if (l->s->db.handle != NULL)
+            store_write_mark(l->s, false);
+    }
+    for (size_t i = 0; i < l->bad.n && l->s->db.handle != NULL && rc == 0; i++)
+        rc = store_db_move_bad(&l->s->db, l->bad.v[i], &err);
+    if (rc < 0)
+        store_start_failing(l->s, rc, &err);
+}
+
+/* ---- from a database set aside, while there is no room for a new one ---- */
+
+struct rescued { /* a vec */
+    struct store_db_row *v;
+    size_t n, cap;
+    struct arena *texts;
+};
+
+static bool rescue_row(const struct store_db_row *row, void *arg)
+{
+    struct rescued *r = arg;
+    struct store_db_row *copy = VEC_PUSH(r);
+
+    *copy = *row;
+    copy->key = arena_str(r->texts, row->key);
+    copy->value = arena_str(r->texts, row->value);
+    return true;
+}
+
+/* Their owner has them from there; they go into the new database before anything else does. */
+static void load_aside(struct load *l)
+{
+    struct rescued r = {.texts = arena_new(0)};
+
+    store_db_rescue(l->s->aside, l->s->vfs, rescue_row, &r);
+    store_rows_sort(r.v, r.n);
+    VEC_EACH (&r, struct store_db_row, row)
+        load_row(row, l);
+    l->opening->salvaged = r.n;
+    VEC_CLEAR(&r);
+    arena_free(r.texts);
+}
+
+int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
+               void (*on_row)(uint32_t kind, struct str key, struct str value, void *arg),
+               void *arg, struct err *err)
+{
+    struct load l = {
+        .s = s, .opening = opening, .on_row = on_row, .arg = arg, .seed = entropy_seed()};
+    struct err local = {0};
+    int rc = -EIO;
+
+    for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
+        rc = store_db_scan_ahead(&s->db, any_order, load_row, &l, &local);
+        if (rc == 0)
+            break;
+        load_again(&l);
+        if (replace_at_start(s, rc, &local, opening) < 0)
+            break;
+    }
+    if (s->failing) /* from the start: there is no database yet */
+        rc = 0;
+    if (s->failing && s->aside_due)
+        load_aside(&l);
+    move_bad_rows(&l);
+    VEC_CLEAR(&l.given);
+    VEC_CLEAR(&l.bad);
+    return rc < 0 ? err_set(err, rc, "%s", local.text) : 0;
+}

@@ -1,0 +1,109 @@
+/* A start's rows are read and checked by a thread of their own, while the caller's takes them in.
+ */
+#include "common/base/arena.h"
+#include "common/base/vec.h"
+#include "common/io/store/db.h"
+#include "common/io/sys/thread.h"
+
+#define BATCHES 8
+#define BATCH_BYTES KIB(64)
+
+struct batch {
+    struct store_db_row *v;
+    size_t n, cap;
+    struct arena *texts;
+};
+
+struct ahead {
+    struct store_db *d;
+    uint64_t any_order;
+    struct err *err;
+    int rc;
+    struct batch batches[BATCHES]; /* a ring */
+    pthread_mutex_t mutex;
+    pthread_cond_t moved;
+    size_t filled, taken; /* batches, under the mutex */
+    bool over;
+};
+
+static void hand_over(struct ahead *a, bool over)
+{
+    pthread_mutex_lock(&a->mutex);
+    a->filled++;
+    a->over = over;
+    pthread_cond_signal(&a->moved);
+    while (!over && a->filled - a->taken == BATCHES)
+        pthread_cond_wait(&a->moved, &a->mutex);
+    pthread_mutex_unlock(&a->mutex);
+}
+
+static void keep_row(const struct store_db_row *row, void *arg)
+{
+    struct ahead *a = arg;
+    struct batch *b = &a->batches[a->filled % BATCHES];
+    struct store_db_row *copy = VEC_PUSH(b);
+
+    *copy = *row;
+    copy->key = arena_str(b->texts, row->key);
+    copy->value = arena_str(b->texts, row->value);
+    if (arena_bytes(b->texts) >= BATCH_BYTES)
+        hand_over(a, false);
+}
+
+static void *read_rows(void *arg)
+{
+    struct ahead *a = arg;
+
+    a->rc = store_db_scan(a->d, a->any_order, keep_row, a, a->err);
+    hand_over(a, true);
+    return NULL;
+}
+
+/* `last` has been dealt with, if there was one. NULL: there are no more. */
+static struct batch *next_batch(struct ahead *a, struct batch *last)
+{
+    bool more;
+
+    if (last != NULL) {
+        last->n = 0;
+        arena_reset(last->texts);
+    }
+    pthread_mutex_lock(&a->mutex);
+    a->taken += last != NULL;
+    if (a->filled - a->taken <= BATCHES / 2) /* not for each: waking takes as long as reading it */
+        pthread_cond_signal(&a->moved);
+    while (!a->over && a->filled == a->taken)
+        pthread_cond_wait(&a->moved, &a->mutex);
+    more = a->taken < a->filled;
+    pthread_mutex_unlock(&a->mutex);
+    return more ? &a->batches[a->taken % BATCHES] : NULL;
+}
+
+int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
+                        void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
+                        struct err *err)
+{
+    struct ahead a = {.d = d,
+                      .any_order = any_order,
+                      .err = err,
+                      .mutex = PTHREAD_MUTEX_INITIALIZER,
+                      .moved = PTHREAD_COND_INITIALIZER};
+    pthread_t thread;
+
+    for (size_t i = 0; i < BATCHES; i++)
+        a.batches[i].texts = arena_new(BATCH_BYTES + KIB(16));
+    if (thread_start(&thread, read_rows, &a) < 0) {
+        a.rc = store_db_scan(d, any_order, on_row, arg, err);
+    } else {
+        for (struct batch *b = NULL; (b = next_batch(&a, b)) != NULL;) {
+            VEC_EACH (b, const struct store_db_row, row)
+                on_row(row, arg);
+        }
+        pthread_join(thread, NULL);
+    }
+    for (size_t i = 0; i < BATCHES; i++) {
+        VEC_CLEAR(&a.batches[i]);
+        arena_free(a.batches[i].texts);
+    }
+    return a.rc;
+}

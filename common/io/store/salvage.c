@@ -1,0 +1,194 @@
+/* What is done about damage: bad rows moved, a bad database set aside, its readable rows copied. */
+#include "common/io/store/db_internal.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/io/sys/files.h"
+
+#define ASIDE_MAX 10000
+
+int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
+{
+    static const char *const sql[] = {
+        "INSERT INTO bad_rows SELECT kind, key, seq, value, crc FROM rows WHERE rowid = ?1",
+        "DELETE FROM rows WHERE rowid = ?1",
+    };
+
+    store_db_forget_places(d);
+    for (size_t i = 0; i < ARRAY_SIZE(sql); i++) {
+        sqlite3_stmt *stmt = NULL;
+        int rc = sqlite3_prepare_v2(d->handle, sql[i], -1, &stmt, NULL);
+
+        if (rc == SQLITE_OK)
+            rc = sqlite3_bind_int64(stmt, 1, place);
+        if (rc == SQLITE_OK)
+            rc = sqlite3_step(stmt);
+        sqlite3_finalize(stmt);
+        if (rc != SQLITE_DONE)
+            return err_set(err, -EIO, "%s: move a bad row: %s", d->file, sqlite3_errmsg(d->handle));
+    }
+    return 0;
+}
+
+static int move(const char *from, const char *suffix, const char *to, struct err *err)
+{
+    struct buf a CLEARED = BUF_UP_TO(KIB(8));
+    struct buf b CLEARED = BUF_UP_TO(KIB(8));
+    int rc = 0;
+
+    buf_add_fmt(&a, "%s%s", from, suffix);
+    buf_add_fmt(&b, "%s%s", to, suffix);
+    if (rename(a.p, b.p) < 0 && errno != ENOENT)
+        rc = err_set(err, -errno, "rename %s to %s: %s", a.p, b.p, strerror(errno));
+    return rc;
+}
+
+int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err *err)
+{
+    struct stat st;
+    char *copy;
+    int rc;
+
+    for (unsigned n = 1;; n++) {
+        if (n > ASIDE_MAX)
+            return err_set(err, -EEXIST, "%s: too many damaged databases beside it", file);
+        if ((size_t)snprintf(ret_name, size, "%s.damaged-%u", file, n) >= size)
+            return err_set(err, -ENAMETOOLONG, "%s: name too long", file);
+        if (lstat(ret_name, &st) < 0 && errno == ENOENT)
+            break;
+    }
+    /* The WAL goes first: beside a new database it would be taken for that one's. */
+    rc = move(file, "-wal", ret_name, err);
+    if (rc == 0)
+        rc = move(file, "-shm", ret_name, err);
+    if (rc == 0)
+        rc = move(file, "-journal", ret_name, err);
+    if (rc == 0)
+        rc = move(file, "", ret_name, err);
+    if (rc < 0)
+        return rc;
+    copy = xstrdup(file);
+    rc = dir_sync(dirname(copy), err);
+    free(copy);
+    return rc;
+}
+
+/* ---- reading what was set aside ---- */
+
+struct passes {
+    bool (*on_row)(const struct store_db_row *row, void *arg);
+    void *arg;
+    int64_t last; /* place of the newest row seen forwards; 0: none */
+};
+
+static bool pass_row(const struct store_db_row *row, const struct passes *p)
+{
+    return !row->good || row->key.n > ROW_KEY_MAX || row->value.n > ROW_VALUE_MAX ||
+           p->on_row(row, p->arg);
+}
+
+static bool go_forwards(const struct store_db_row *row, void *arg)
+{
+    struct passes *p = arg;
+
+    p->last = row->place;
+    return pass_row(row, p);
+}
+
+static bool go_backwards(const struct store_db_row *row, void *arg)
+{
+    return pass_row(row, arg);
+}
+
+static bool open_aside(struct store_db *d, const char *vfs)
+{
+    int rc = sqlite3_open_v2(d->file, &d->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, vfs);
+
+    if (rc == SQLITE_OK) {
+        sqlite3_extended_result_codes(d->handle, 1);
+        sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+        sqlite3_db_config(d->handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+        rc = sqlite3_exec(d->handle,
+                          "PRAGMA locking_mode=EXCLUSIVE; PRAGMA mmap_size=0;"
+                          "PRAGMA cell_size_check=ON;",
+                          NULL, NULL, NULL);
+    }
+    if (rc != SQLITE_OK)
+        store_db_close(d);
+    return rc == SQLITE_OK;
+}
+
+/* From the front up to the damage, then from the back up to the damage or to where the first pass
+ * came. What lies in between is lost: one bad page costs the few rows on it. */
+void store_db_rescue(const char *damaged, const char *vfs,
+                     bool (*on_row)(const struct store_db_row *row, void *arg), void *arg)
+{
+    struct store_db from = {.file = damaged, .vfs = vfs};
+    struct passes p = {.on_row = on_row, .arg = arg};
+    struct err ignored;
+
+    if (!open_aside(&from, vfs))
+        return; /* nothing readable at all */
+    if (store_db_scan_places(&from, 0, false, go_forwards, &p, &ignored) < 0)
+        (void)!store_db_scan_places(&from, p.last, true, go_backwards, &p, &ignored);
+    store_db_close(&from);
+}
+
+struct salvage {
+    struct store_db *to;
+    uint64_t rows, seq;
+    int rc; /* of writing */
+    struct err *err;
+};
+
+static bool copy_row(const struct store_db_row *row, void *arg)
+{
+    struct salvage *sv = arg;
+    struct row_op op = {.kind = row->kind, .key = row->key, .value = row->value};
+
+    sv->rc = store_db_apply(sv->to, &op, row->seq, sv->err);
+    if (sv->rc < 0)
+        return false;
+    sv->rows++;
+    if (row->seq > sv->seq)
+        sv->seq = row->seq;
+    return true;
+}
+
+int store_db_salvage(struct store_db *d, const char *damaged, uint64_t *ret_rows, struct err *err)
+{
+    struct salvage sv = {.to = d, .err = err, .seq = d->seq};
+
+    sv.rc = store_db_begin(d, err);
+    if (sv.rc == 0)
+        store_db_rescue(damaged, d->vfs, copy_row, &sv);
+    if (sv.rc == 0)
+        sv.rc = store_db_commit(d, sv.seq, err);
+    if (sv.rc == 0)
+        *ret_rows = sv.rows;
+    return sv.rc;
+}
+
+/* ---- one that was set aside and not yet copied ---- */
+
+bool store_db_find_aside(const char *file, const char *vfs, const uint8_t id[STORE_ID_BYTES],
+                         char *ret_name, size_t size)
+{
+    struct store_db d = {.file = ret_name, .vfs = vfs};
+    struct stat st;
+    unsigned n = 0;
+    bool found;
+
+    while (n < ASIDE_MAX && (size_t)snprintf(ret_name, size, "%s.damaged-%u", file, n + 1) < size &&
+           stat(ret_name, &st) == 0)
+        n++;
+    if (n == 0 || (size_t)snprintf(ret_name, size, "%s.damaged-%u", file, n) >= size ||
+        !open_aside(&d, vfs))
+        return false;
+    found = store_db_read_id(&d) == 0 && memcmp(d.id, id, STORE_ID_BYTES) == 0;
+    store_db_close(&d);
+    return found;
+}

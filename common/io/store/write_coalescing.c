@@ -1,0 +1,165 @@
+#include "common/io/store/write_coalescing.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GATHERED_MAX (KIB(128) - 1) /* SQLite's own file system takes no more at once */
+
+struct file {
+    sqlite3_file base;
+    sqlite3_file *below; /* lies behind this */
+    char *gathered;      /* NULL until the first write */
+    size_t n;
+    sqlite3_int64 at;
+    int failed, failed_errno;
+};
+
+/* SQLITE_OK, or why a write has failed. */
+static int flush(sqlite3_file *file)
+{
+    struct file *f = (struct file *)file;
+
+    if (f->n > 0) {
+        f->failed = f->below->pMethods->xWrite(f->below, f->gathered, (int)f->n, f->at);
+        f->failed_errno = errno;
+        f->n = 0;
+    }
+    if (f->failed != SQLITE_OK)
+        errno = f->failed_errno; /* where SQLite looks for the cause */
+    return f->failed;
+}
+
+static int on_write(sqlite3_file *file, const void *p, int n, sqlite3_int64 at)
+{
+    struct file *f = (struct file *)file;
+    bool follows = f->n > 0 && at == f->at + (sqlite3_int64)f->n && f->n + n <= GATHERED_MAX;
+
+    if (!follows && flush(file) != SQLITE_OK)
+        return f->failed;
+    if ((size_t)n > GATHERED_MAX)
+        return f->below->pMethods->xWrite(f->below, p, n, at);
+    if (f->gathered == NULL)
+        f->gathered = xmalloc(GATHERED_MAX);
+    if (!follows)
+        f->at = at;
+    memcpy(f->gathered + f->n, p, (size_t)n);
+    f->n += (size_t)n;
+    return SQLITE_OK;
+}
+
+static sqlite3_file *below(sqlite3_file *file)
+{
+    return ((struct file *)file)->below;
+}
+
+#define PASS(file, method, ...) below(file)->pMethods->method(below(file), ##__VA_ARGS__)
+#define FLUSH_AND_PASS(file, ...) (flush(file) != SQLITE_OK ? flush(file) : PASS(file, __VA_ARGS__))
+
+static int on_close(sqlite3_file *file)
+{
+    (void)flush(file); /* nobody has been promised it */
+    free(((struct file *)file)->gathered);
+    return PASS(file, xClose);
+}
+
+static int on_read(sqlite3_file *file, void *p, int n, sqlite3_int64 at)
+{
+    return FLUSH_AND_PASS(file, xRead, p, n, at);
+}
+
+static int on_truncate(sqlite3_file *file, sqlite3_int64 size)
+{
+    return FLUSH_AND_PASS(file, xTruncate, size);
+}
+
+static int on_sync(sqlite3_file *file, int flags)
+{
+    return FLUSH_AND_PASS(file, xSync, flags);
+}
+
+static int on_size(sqlite3_file *file, sqlite3_int64 *ret)
+{
+    return FLUSH_AND_PASS(file, xFileSize, ret);
+}
+
+static int on_lock(sqlite3_file *file, int level)
+{
+    return PASS(file, xLock, level);
+}
+
+static int on_unlock(sqlite3_file *file, int level)
+{
+    (void)flush(file);
+    return PASS(file, xUnlock, level);
+}
+
+static int on_reserved(sqlite3_file *file, int *ret)
+{
+    return PASS(file, xCheckReservedLock, ret);
+}
+
+static int on_control(sqlite3_file *file, int op, void *arg)
+{
+    (void)flush(file);
+    return PASS(file, xFileControl, op, arg);
+}
+
+static int on_sector(sqlite3_file *file)
+{
+    return PASS(file, xSectorSize);
+}
+
+static int on_characteristics(sqlite3_file *file)
+{
+    return PASS(file, xDeviceCharacteristics);
+}
+
+/* Version 1 has no shared memory, which a connection that keeps all others out does not need. */
+static int on_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags,
+                   int *ret_flags)
+{
+    static const sqlite3_io_methods methods = {.iVersion = 1,
+                                               .xClose = on_close,
+                                               .xRead = on_read,
+                                               .xWrite = on_write,
+                                               .xTruncate = on_truncate,
+                                               .xSync = on_sync,
+                                               .xFileSize = on_size,
+                                               .xLock = on_lock,
+                                               .xUnlock = on_unlock,
+                                               .xCheckReservedLock = on_reserved,
+                                               .xFileControl = on_control,
+                                               .xSectorSize = on_sector,
+                                               .xDeviceCharacteristics = on_characteristics};
+    sqlite3_vfs *other = ((struct store_gather *)vfs)->below;
+    struct file *f = (struct file *)file;
+    int rc;
+
+    *f = (struct file){.below = (sqlite3_file *)(f + 1)};
+    f->below->pMethods = NULL;
+    rc = other->xOpen(other, name, f->below, flags, ret_flags);
+    f->base.pMethods = f->below->pMethods != NULL ? &methods : NULL;
+    return rc;
+}
+
+bool store_gather_begin(struct store_gather *g, const char *below)
+{
+    g->below = sqlite3_vfs_find(below);
+    if (g->below == NULL)
+        return false;
+    (void)snprintf(g->name, sizeof(g->name), "gather-%p", (void *)g);
+    g->vfs = *g->below;
+    g->vfs.zName = g->name;
+    g->vfs.szOsFile += (int)sizeof(struct file);
+    g->vfs.xOpen = on_open;
+    return sqlite3_vfs_register(&g->vfs, 0) == SQLITE_OK;
+}
+
+void store_gather_end(struct store_gather *g)
+{
+    if (g->below != NULL)
+        (void)sqlite3_vfs_unregister(&g->vfs);
+    g->below = NULL;
+}

@@ -1,0 +1,100 @@
+#include "common/io/sys/aws_env.h"
+
+#include "common/core/integrations/integration.h"
+#include "common/core/receivers/receivers.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define LOG_COMPONENT "aws"
+
+struct aws_env {
+    struct arena *arena;
+    struct aws_environment environment;
+};
+
+/* The first of the two variables that says something. */
+static struct str variable(struct arena *a, const char *name, const char *other)
+{
+    const char *v = getenv(name);
+
+    if ((v == NULL || v[0] == '\0') && other != NULL)
+        v = getenv(other);
+    return arena_str(a, str_from(v));
+}
+
+static struct str shared_file(struct arena *a, const char *variable_name, const char *usual)
+{
+    const char *path = getenv(variable_name), *home = getenv("HOME");
+    struct str ret = STR_EMPTY;
+    struct err err = {0};
+    struct buf b CLEARED = BUF_UP_TO(AWS_FILE_BYTES_MAX);
+    int r;
+
+    if (path == NULL || path[0] == '\0') {
+        if (home == NULL || home[0] == '\0')
+            return ret;
+        path = arena_fmt(a, "%s/.aws/%s", home, usual).p;
+    }
+    r = file_read(path, AWS_FILE_BYTES_MAX, &b, &err);
+    if (r == 0)
+        ret = arena_str(a, buf_str(&b));
+    else if (r != -ENOENT && r != -ENOTDIR)
+        log_warn("shared file not read", KV("path", path), KV("err", (const char *)err.text));
+    return ret;
+}
+
+static bool is_needed(const struct receivers *receivers)
+{
+    for (size_t i = 0; i < receivers->n; i++) {
+        for (size_t j = 0; j < receivers->v[i].n; j++) {
+            if (receivers->v[i].v[j].integration == &integration_sns)
+                return true;
+        }
+    }
+    return false;
+}
+
+void aws_env_read(struct aws_env *e, const struct receivers *receivers)
+{
+    struct arena *a = e->arena;
+
+    arena_reset(a);
+    e->environment = (struct aws_environment){0};
+    if (!is_needed(receivers))
+        return;
+    e->environment = (struct aws_environment){
+        .keys = {.access_key = variable(a, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"),
+                 .secret_key = variable(a, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
+                 .session_token = variable(a, "AWS_SESSION_TOKEN", NULL)},
+        .region = variable(a, "AWS_REGION", "AWS_DEFAULT_REGION"),
+        .profile = variable(a, "AWS_PROFILE", "AWS_DEFAULT_PROFILE"),
+        .sns_url = variable(a, "AWS_ENDPOINT_URL_SNS", "AWS_ENDPOINT_URL"),
+        .sts_url = variable(a, "AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"),
+        .credentials = shared_file(a, "AWS_SHARED_CREDENTIALS_FILE", "credentials"),
+        .config = shared_file(a, "AWS_CONFIG_FILE", "config"),
+    };
+}
+
+struct aws_env *aws_env_new(void)
+{
+    struct aws_env *e = xcalloc(1, sizeof(*e));
+
+    e->arena = arena_new(1024);
+    return e;
+}
+
+void aws_env_free(struct aws_env *e)
+{
+    if (e == NULL)
+        return;
+    arena_free(e->arena);
+    free(e);
+}
+
+const struct aws_environment *aws_env_get(const struct aws_env *e)
+{
+    return &e->environment;
+}

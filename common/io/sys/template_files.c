@@ -1,0 +1,115 @@
+#include "common/io/sys/template_files.h"
+
+#include "common/base/text/text_file.h"
+#include "common/base/vec.h"
+#include "common/io/sys/files.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <unistd.h>
+
+struct found {
+    struct template_file *v;
+    size_t n, cap;
+    struct {
+        struct template_doubt *v;
+        size_t n, cap;
+    } doubts;
+    size_t pattern; /* whose files are read */
+};
+
+static void doubt(struct found *f, int kind, struct str text)
+{
+    *VEC_PUSH(&f->doubts) =
+        (struct template_doubt){.kind = kind, .pattern = f->pattern, .text = text};
+}
+
+/* Its text as UTF-8. What is in another encoding stays as it is, as in Alertmanager. */
+static struct str decode(struct found *f, struct arena *a, const char *path, struct str bytes)
+{
+    struct str text = bytes;
+    struct err err;
+    int line;
+
+    if (text_file_decode(bytes, a, &text, &line, &err) < 0)
+        doubt(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s:%d: %s", path, line, err.text));
+    else if (str_trim(text).n == 0)
+        doubt(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s: the file is empty", path));
+    return arena_str(a, text);
+}
+
+static void add_file(struct found *f, struct arena *a, const char *path, struct mistakes *m)
+{
+    struct err err;
+    struct buf text CLEARED = BUF_EMPTY;
+
+    if (file_read(path, TEMPLATE_TEXT_BYTES_MAX, &text, &err) < 0)
+        mistakes_add(m, 0, "template %s: %s", path, err.text);
+    else
+        *VEC_PUSH(f) = (struct template_file){.name = arena_str(a, str_from(path)),
+                                              .text = decode(f, a, path, buf_str(&text))};
+}
+
+/* Go's pattern `*` knows no hidden files, but for "." and "..", which are none. */
+static bool is_dots(const char *path)
+{
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+/* A folder for all templates is usual long before there is a first one in it. */
+static bool may_have_files(const char *pattern, struct arena *a)
+{
+    const char *slash = strrchr(pattern, '/'), *name = slash != NULL ? slash + 1 : pattern;
+    struct str folder = {.p = pattern, .n = (size_t)(name - pattern)};
+
+    return strpbrk(name, "*?[") != NULL &&
+           (folder.n == 0 || access(arena_str(a, folder).p, F_OK) == 0);
+}
+
+static void add_pattern(struct found *f, struct arena *a, const char *pattern, struct mistakes *m)
+{
+    glob_t names = {0};
+    int rc = glob(pattern, GLOB_PERIOD, NULL, &names);
+    size_t before = f->n + m->n + m->left_out;
+
+    if (rc != 0 && rc != GLOB_NOMATCH)
+        mistakes_add(m, 0, "templates: %s cannot be expanded", pattern);
+    for (size_t i = 0; rc == 0 && i < names.gl_pathc && f->n <= TEMPLATE_FILES_MAX; i++) {
+        if (!is_dots(names.gl_pathv[i]))
+            add_file(f, a, names.gl_pathv[i], m);
+    }
+    globfree(&names);
+    if (f->n + m->n + m->left_out == before)
+        doubt(f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_IDLE : TEMPLATE_PATTERN_WRONG,
+              arena_fmt(a, "templates: no file matches %s", pattern));
+}
+
+int template_files_load(struct str_list patterns, struct template_set **ret, struct mistakes *m)
+{
+    struct arena *a = arena_new(0);
+    size_t before = m->n + m->left_out;
+    struct found f = {0};
+    struct template_set *set;
+
+    for (size_t i = 0; i < patterns.n; i++) {
+        f.pattern = i;
+        add_pattern(&f, a, arena_str(a, patterns.v[i]).p, m);
+    }
+    set = template_set_load(f.v, f.n, m);
+    if (m->n + m->left_out > before) {
+        template_set_free(set);
+        set = NULL;
+    } else {
+        VEC_EACH (&f.doubts, const struct template_doubt, it)
+            template_set_add_doubt(set, it);
+    }
+    VEC_CLEAR(&f.doubts);
+    VEC_CLEAR(&f);
+    arena_free(a);
+    if (set == NULL)
+        return -EINVAL;
+    *ret = set;
+    return 0;
+}

@@ -1,0 +1,51 @@
+#include "common/io/sys/zoneinfo_zip.h"
+
+/* PKWARE's APPNOTE.TXT, 4.3: records and their signatures; numbers are little-endian. */
+#define END_BYTES 22
+#define END_MAGIC 0x06054b50
+#define ENTRY_BYTES 46
+#define ENTRY_MAGIC 0x02014b50
+#define LOCAL_BYTES 30
+#define LOCAL_MAGIC 0x04034b50
+
+/* 0 behind the end, which no signature is. */
+static size_t number(struct str s, size_t at, size_t bytes)
+{
+    size_t n = 0;
+
+    if (at > s.n || s.n - at < bytes)
+        return 0;
+    while (bytes-- > 0)
+        n = n << 8 | (unsigned char)s.p[at + bytes];
+    return n;
+}
+
+static bool member(struct str archive, size_t at, size_t size, struct str *ret)
+{
+    size_t from = at + LOCAL_BYTES + number(archive, at + 26, 2) + number(archive, at + 28, 2);
+
+    if (number(archive, at, 4) != LOCAL_MAGIC || from > archive.n || archive.n - from < size)
+        return false;
+    *ret = str_sub(archive, from, from + size);
+    return true;
+}
+
+bool zoneinfo_zip_find(struct str archive, struct str name, struct str *ret)
+{
+    size_t end = archive.n >= END_BYTES ? archive.n - END_BYTES : archive.n;
+    size_t at = number(archive, end + 16, 4);
+
+    if (number(archive, end, 4) != END_MAGIC)
+        return false;
+    for (size_t left = number(archive, end + 10, 2); left > 0; left--) {
+        size_t name_n = number(archive, at + 28, 2), method = number(archive, at + 10, 2);
+
+        if (number(archive, at, 4) != ENTRY_MAGIC)
+            return false;
+        if (str_eq(str_sub(archive, at + ENTRY_BYTES, at + ENTRY_BYTES + name_n), name))
+            return method == 0 &&
+                   member(archive, number(archive, at + 42, 4), number(archive, at + 24, 4), ret);
+        at += ENTRY_BYTES + name_n + number(archive, at + 30, 2) + number(archive, at + 32, 2);
+    }
+    return false;
+}

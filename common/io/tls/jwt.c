@@ -1,0 +1,138 @@
+#include "common/io/tls/jwt.h"
+
+#include "common/base/ascii.h"
+#include "common/base/json/json.h"
+#include "common/base/rand.h"
+#include "common/io/sys/clock.h"
+
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+
+static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
+{
+    return -1; /* a daemon cannot ask */
+}
+
+/* Without padding. */
+static struct str base64url(const void *p, size_t n, struct arena *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    base64_add(&b, (struct str){.p = p, .n = n}, true);
+    return arena_str(a, str_sub(buf_str(&b), 0, str_find_char(buf_str(&b), '=')));
+}
+
+static struct json_object *text(struct str s)
+{
+    return json_object_new_string_len(s.n > 0 ? s.p : "", (int)s.n);
+}
+
+static struct str encoded(struct json_object *o, struct arena *a)
+{
+    struct str json = str_from(
+        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+    struct str ret = base64url(json.p, json.n, a);
+
+    json_object_put(o);
+    return ret;
+}
+
+static struct str header(const struct jwt *j, const char *algorithm, struct arena *a)
+{
+    struct json_object *o = json_object_new_object();
+
+    json_object_object_add(o, "alg", json_object_new_string(algorithm));
+    json_object_object_add(o, "typ", json_object_new_string("JWT"));
+    if (j->key_id.n > 0)
+        json_object_object_add(o, "kid", text(j->key_id));
+    return encoded(o, a);
+}
+
+static int payload(const struct jwt *j, struct arena *a, struct str *ret, struct err *err)
+{
+    struct json_object *o = json_object_new_object(), *more = NULL;
+    int64_t issued_s = j->now_s - JWT_EARLIER_S;
+    struct rand r;
+    char id[37];
+
+    rand_seed(&r, entropy_seed());
+    rand_uuid(&r, id);
+    json_object_object_add(o, "iss", text(j->iss));
+    json_object_object_add(o, "sub", text(j->sub));
+    json_object_object_add(o, "aud", text(j->aud));
+    json_object_object_add(o, "jti", json_object_new_string(id));
+    json_object_object_add(o, "iat", json_object_new_int64(issued_s));
+    json_object_object_add(o, "exp", json_object_new_int64(issued_s + JWT_LIFE_S));
+    if (j->scope.n > 0)
+        json_object_object_add(o, "scope", text(j->scope));
+    if (j->claims.n > 0) {
+        if (json_parse(j->claims, (struct json_opt){0}, &more, NULL) < 0 ||
+            !json_object_is_type(more, json_type_object)) {
+            json_object_put(more);
+            json_object_put(o);
+            return err_set(err, -EINVAL, "oauth2: the claims are no JSON object");
+        }
+        json_object_object_foreach(more, key, value)
+            json_object_object_add(o, key, json_object_get(value));
+        json_object_put(more);
+    }
+    *ret = encoded(o, a);
+    return 0;
+}
+
+static int read_key(struct str pem, EVP_PKEY **ret, struct err *err)
+{
+    BIO *bio = BIO_new_mem_buf(pem.n > 0 ? pem.p : "", (int)pem.n);
+    EVP_PKEY *key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL) : NULL;
+
+    BIO_free(bio);
+    ERR_clear_error();
+    if (key == NULL || EVP_PKEY_get_base_id(key) != EVP_PKEY_RSA) {
+        EVP_PKEY_free(key);
+        return err_set(err, -EINVAL, "oauth2: the client_certificate_key is no RSA key in PEM");
+    }
+    *ret = key;
+    return 0;
+}
+
+static int sign(EVP_PKEY *key, const EVP_MD *digest, struct str what, struct arena *a,
+                struct str *ret, struct err *err)
+{
+    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    size_t n = (size_t)EVP_PKEY_get_size(key);
+    unsigned char *signature = arena_alloc(a, n);
+    bool fine = ctx != NULL && EVP_DigestSignInit(ctx, NULL, digest, NULL, key) == 1 &&
+                EVP_DigestSign(ctx, signature, &n, (const unsigned char *)what.p, what.n) == 1;
+
+    EVP_MD_CTX_free(ctx);
+    ERR_clear_error();
+    if (!fine)
+        return err_set(err, -EIO, "oauth2: the assertion can't be signed");
+    *ret = base64url(signature, n, a);
+    return 0;
+}
+
+int jwt_sign(const struct jwt *j, struct arena *a, struct str *ret, struct err *err)
+{
+    const char *algorithm = str_eq_c(j->algorithm, "RS384")   ? "RS384"
+                            : str_eq_c(j->algorithm, "RS512") ? "RS512"
+                                                              : "RS256";
+    const EVP_MD *digest = algorithm[2] == '3'   ? EVP_sha384()
+                           : algorithm[2] == '5' ? EVP_sha512()
+                                                 : EVP_sha256();
+    struct str claims = STR_EMPTY, signature = STR_EMPTY, what;
+    EVP_PKEY *key = NULL;
+    int r = read_key(j->key_pem, &key, err);
+
+    if (r == 0)
+        r = payload(j, a, &claims, err);
+    if (r == 0) {
+        what = arena_fmt(a, STR_FMT "." STR_FMT, STR_ARG(header(j, algorithm, a)), STR_ARG(claims));
+        r = sign(key, digest, what, a, &signature, err);
+        if (r == 0)
+            *ret = arena_fmt(a, STR_FMT "." STR_FMT, STR_ARG(what), STR_ARG(signature));
+    }
+    EVP_PKEY_free(key);
+    return r;
+}

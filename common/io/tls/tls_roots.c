@@ -1,0 +1,256 @@
+#include "common/io/tls/tls_roots.h"
+
+#include "common/base/buf.h"
+#include "common/base/vec.h"
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define LOG_COMPONENT "tls"
+#define PEM_BYTES_MAX MIB(16)
+
+static const char *const bundles[] = {
+    "/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Gentoo, Arch */
+    "/etc/pki/tls/certs/ca-bundle.crt",   /* Fedora, RHEL */
+    "/etc/ssl/ca-bundle.pem",             /* openSUSE */
+    "/etc/pki/tls/cacert.pem",
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+    "/etc/ssl/cert.pem", /* Alpine */
+};
+static const char *const directories = "/etc/ssl/certs:/etc/pki/tls/certs";
+
+/* ---- anchors ---- */
+
+X509_STORE *tls_anchors_new(void)
+{
+    X509_STORE *store = X509_STORE_new();
+
+    if (store == NULL)
+        abort();
+    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    return store;
+}
+
+/* What is in a store already: to parse a certificate costs OpenSSL 3.0 half a millisecond, and the
+ * system's directories hold most of its bundle a second time. */
+struct der {
+    unsigned char *p;
+    long n;
+};
+struct anchors {
+    X509_STORE *store;
+    struct der *v;
+    size_t n, cap;
+};
+
+static void anchors_clear(struct anchors *a)
+{
+    VEC_EACH (a, struct der, it)
+        OPENSSL_free(it->p);
+    free(a->v);
+}
+
+static bool has(const struct anchors *a, const struct der *der)
+{
+    VEC_EACH (a, struct der, it) {
+        if (it->n == der->n && memcmp(it->p, der->p, (size_t)der->n) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Takes der. */
+static bool add_one(struct anchors *a, const char *type, struct der der)
+{
+    bool trusted = strcmp(type, PEM_STRING_X509_TRUSTED) == 0, added;
+    const unsigned char *p = der.p;
+    X509 *cert = NULL;
+
+    if (has(a, &der)) {
+        OPENSSL_free(der.p);
+        return true;
+    }
+    if (trusted)
+        cert = d2i_X509_AUX(NULL, &p, der.n);
+    else if (strcmp(type, PEM_STRING_X509) == 0 || strcmp(type, PEM_STRING_X509_OLD) == 0)
+        cert = d2i_X509(NULL, &p, der.n);
+    added = cert != NULL && X509_STORE_add_cert(a->store, cert) == 1;
+    X509_free(cert);
+    if (added)
+        *VEC_PUSH(a) = der;
+    else
+        OPENSSL_free(der.p);
+    return added;
+}
+
+static size_t add_text(struct anchors *a, struct str pem)
+{
+    BIO *bio = BIO_new_mem_buf(pem.p, (int)pem.n);
+    size_t n = 0;
+
+    if (bio == NULL)
+        abort();
+    ERR_clear_error();
+    while (BIO_pending(bio) > 0) { /* which every try makes less */
+        char *type = NULL, *header = NULL;
+        struct der der = {0};
+
+        if (PEM_read_bio(bio, &type, &header, &der.p, &der.n) == 1)
+            n += add_one(a, type, der);
+        OPENSSL_free(type);
+        OPENSSL_free(header);
+    }
+    BIO_free(bio);
+    if (n > 0)
+        ERR_clear_error();
+    return n;
+}
+
+size_t tls_anchors_add(X509_STORE *store, struct str pem)
+{
+    struct anchors a = {.store = store};
+    size_t n = add_text(&a, pem);
+
+    anchors_clear(&a);
+    return n;
+}
+
+/* ---- the system's ---- */
+
+static const char *setting(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* Calls fn for each directory of the list. */
+static void each_directory(void (*fn)(const char *path, void *arg), void *arg)
+{
+    const char *list = setting("SSL_CERT_DIR");
+    struct str rest = str_from(list != NULL ? list : directories);
+
+    for (;;) {
+        size_t end = str_find_char(rest, ':');
+        char *path = xstrndup(rest.p, end);
+
+        fn(path, arg);
+        free(path);
+        if (end == rest.n)
+            return;
+        rest = str_sub(rest, end + 1, rest.n);
+    }
+}
+
+static size_t add_file(struct anchors *a, const char *path, struct err *err)
+{
+    struct buf text CLEARED = BUF_UP_TO(PEM_BYTES_MAX);
+    size_t n = 0;
+
+    if (file_read_regular(path, PEM_BYTES_MAX, &text, err) == 0) {
+        n = add_text(a, buf_str(&text));
+        if (n == 0)
+            err_set(err, -EINVAL, "%s: holds no certificate", path);
+    }
+    ERR_clear_error();
+    return n;
+}
+
+static void add_bundle(struct anchors *a)
+{
+    const char *path = setting("SSL_CERT_FILE");
+    struct err err = {0};
+
+    if (path != NULL) {
+        if (add_file(a, path, &err) == 0)
+            log_warn("SSL_CERT_FILE can't be used", KV("err", err.text));
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(bundles); i++)
+        if (access(bundles[i], R_OK) == 0) {
+            (void)add_file(a, bundles[i], &err);
+            return;
+        }
+}
+
+/* c_rehash leaves a second name of each file beside it. */
+static bool is_second_name(const char *path)
+{
+    char to[4096];
+    ssize_t n = readlink(path, to, sizeof(to));
+
+    return n > 0 && memchr(to, '/', (size_t)n) == NULL;
+}
+
+static void add_directory(const char *path, void *arg)
+{
+    DIR *dir = opendir(path);
+    struct dirent *entry;
+    struct err err;
+
+    if (dir == NULL) {
+        if (setting("SSL_CERT_DIR") != NULL)
+            log_warn("a directory of SSL_CERT_DIR can't be read", KV("directory", path),
+                     KV("err", strerror(errno)));
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        struct buf file CLEARED = BUF_EMPTY;
+
+        buf_add_fmt(&file, "%s/%s", path, entry->d_name);
+        if (entry->d_name[0] != '.' && !is_second_name(file.p))
+            (void)add_file(arg, file.p, &err);
+    }
+    closedir(dir);
+}
+
+/* ---- kept until they change ---- */
+
+static void add_mark(const char *path, void *key)
+{
+    struct file_mark m;
+
+    file_mark_take(path, &m);
+    buf_add_fmt(key, "%s:%ju:%ju:%jd:%jd:%ld:", path, (uintmax_t)m.device, (uintmax_t)m.inode,
+                (intmax_t)m.size, (intmax_t)m.modified.tv_sec, m.modified.tv_nsec);
+}
+
+static void state_take(struct buf *key)
+{
+    const char *file = setting("SSL_CERT_FILE");
+
+    if (file != NULL)
+        add_mark(file, key);
+    for (size_t i = 0; file == NULL && i < ARRAY_SIZE(bundles); i++)
+        add_mark(bundles[i], key);
+    each_directory(add_mark, key);
+}
+
+X509_STORE *tls_roots(void)
+{
+    static X509_STORE *store;
+    static struct buf state; /* of which files */
+    struct anchors a = {0};
+    struct buf now = BUF_EMPTY;
+
+    state_take(&now);
+    if (store != NULL && str_eq(buf_str(&now), buf_str(&state))) {
+        buf_clear(&now);
+        return store;
+    }
+    X509_STORE_free(store);
+    buf_clear(&state);
+    state = now;
+    store = a.store = tls_anchors_new();
+    add_bundle(&a);
+    each_directory(add_directory, &a);
+    anchors_clear(&a);
+    return store;
+}
