@@ -2,7 +2,7 @@
 #include "common/core/receivers/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
-#include "common/daemon/events.h"
+#include "common/daemon/event_output.h"
 #include "common/daemon/version.h"
 #include "common/io/client/receivers_check.h"
 #include "common/io/store/store.h"

@@ -9,7 +9,7 @@
 
 #include "common/core/engine/engine.h"
 #include "common/core/schema/diagnostics.h"
-#include "common/daemon/config_follow.h"
+#include "common/daemon/config_watch.h"
 #include "common/daemon/options.h"
 #include "common/io/client/client.h"
 #include "common/io/history/history.h"

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "common/base/queue.h"
+#include "common/daemon/active_requests.h"
 #include "common/daemon/daemon.h"
-#include "common/daemon/exchanges.h"
-#include "common/daemon/history_notes.h"
+#include "common/daemon/history_feed.h"
 #include "common/daemon/rejected_posts.h"
 #include "common/daemon/secret_watch.h"
 #include "common/io/recorder/recorder.h"

@@ -1,7 +1,7 @@
 /* What io and the process can tell, in Prometheus' text format; appended to the engine's own
  * metrics. */
 #include "common/daemon/daemon_internal.h"
-#include "common/daemon/loads.h"
+#include "common/daemon/reload_status.h"
 #include "common/io/cluster/resolver.h"
 #include "common/io/cluster/transport.h"
 #include "common/io/sys/files.h"

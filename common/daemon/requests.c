@@ -4,8 +4,8 @@
 #include "common/core/template/gotime.h"
 #include "common/core/web/assets.h"
 #include "common/daemon/daemon_internal.h"
-#include "common/daemon/loads.h"
 #include "common/daemon/login.h"
+#include "common/daemon/reload_status.h"
 #include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"

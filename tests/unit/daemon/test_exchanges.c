@@ -1,5 +1,5 @@
 /* Web requests under way: the bound for GETs, names of pages, and what /metrics says. */
-#include "common/daemon/exchanges.h"
+#include "common/daemon/active_requests.h"
 
 #include "tests/lib/test.h"
 

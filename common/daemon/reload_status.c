@@ -1,4 +1,4 @@
-#include "common/daemon/loads.h"
+#include "common/daemon/reload_status.h"
 
 #include "common/base/json/json.h"
 #include "common/daemon/daemon_internal.h"

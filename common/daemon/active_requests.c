@@ -1,4 +1,4 @@
-#include "common/daemon/exchanges.h"
+#include "common/daemon/active_requests.h"
 
 #include "common/base/vec.h"
 #include "common/io/sys/clock.h"

@@ -1,5 +1,5 @@
 /* What of an engine's output goes into the history, and requests for it. */
-#include "common/daemon/history_notes.h"
+#include "common/daemon/history_feed.h"
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/core/api/http.h"

@@ -1,4 +1,4 @@
-#include "common/daemon/events.h"
+#include "common/daemon/event_output.h"
 
 #include "common/daemon/daemon_internal.h"
 #include "common/io/sys/log_writer.h"

@@ -1,4 +1,4 @@
-#include "common/daemon/config_follow.h"
+#include "common/daemon/config_watch.h"
 
 /* Whether any has changed; their marks are taken. */
 static bool look(struct config_follow *f)
