@@ -1,5 +1,5 @@
 /* tocsinctl: the operator's tool for edges, the global tier and Alertmanager. */
-#include "common/cli/cli.h"
+#include "common/cli/lib/cli.h"
 #include "common/daemon/version.h"
 
 static const struct cli_table *const tables[] = {

@@ -1,7 +1,7 @@
 /* What a load needs: what is read of it, what is refused, and how it is reckoned. */
 #include "tests/lib/test.h"
 
-#include "common/cli/capacity.h"
+#include "common/cli/config/capacity.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* Labels on the command line that are hardly what was meant. */
 #include "tests/lib/test.h"
 
-#include "common/cli/label_hints.h"
+#include "common/cli/config/label_hints.h"
 
 #define CONFIG \
     "receivers: [{name: a}]\n" \

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/cli/matcher_args.h"
+#include "common/cli/lib/matcher_args.h"
 
 static struct arena *arena;
 

@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/cli/route_tests.h"
+#include "common/cli/config/route_tests.h"
 
 static const char config[] =
     "receivers: [{name: desk}, {name: db}, {name: sre}]\n"

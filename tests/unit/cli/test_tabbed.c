@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/cli/tabbed.h"
+#include "common/cli/lib/amtool_columns.h"
 
 struct cells {
     const char *const *v;

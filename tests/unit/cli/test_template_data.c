@@ -1,6 +1,6 @@
 #include "tests/lib/test.h"
 
-#include "common/cli/template_data.h"
+#include "common/cli/config/template_data.h"
 #include "common/core/template/template.h"
 
 static struct arena *arena;

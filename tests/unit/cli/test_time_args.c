@@ -1,7 +1,7 @@
 /* Times as they are pasted. */
 #include "tests/lib/test.h"
 
-#include "common/cli/time_args.h"
+#include "common/cli/lib/time_args.h"
 
 #include <errno.h>
 #include <stdlib.h>

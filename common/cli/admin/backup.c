@@ -1,0 +1,295 @@
+/* tocsinctl backup, backup verify, restore: the commands, and how many backups are kept. */
+#include "common/cli/admin/backup.h"
+
+#include "common/base/buf.h"
+#include "common/base/vec.h"
+#include "common/io/store/store.h"
+#include "common/io/sys/clock.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define KEEP_MAX 100000
+#define ENDING ".tar"
+
+/* Where packages have a daemon's data. */
+static const char *const usual[] = {"/var/lib/tocsin-edge", "/var/lib/tocsin-global"};
+
+static bool has_store(const char *folder)
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof(path), "%s/" BACKUP_STORE, folder);
+    return access(path, F_OK) == 0;
+}
+
+/* NULL, and it has been told: none, or which of two. */
+static const char *find_data(const struct cli_args *a)
+{
+    const char *given = cli_get(a, "data"), *found = NULL;
+
+    if (given != NULL)
+        return given;
+    for (size_t i = 0; i < ARRAY_SIZE(usual); i++) {
+        if (!has_store(usual[i]))
+            continue;
+        if (found != NULL) {
+            (void)cli_fail("this machine has two daemons: --data %s or --data %s?", found,
+                           usual[i]);
+            return NULL;
+        }
+        found = usual[i];
+    }
+    if (found == NULL)
+        (void)cli_fail("--data DIR is needed: the daemon's --storage.path");
+    return found;
+}
+
+/* ---- many in one folder ---- */
+
+/* HOST_tocsin-edge_: what all backups of this daemon begin with, in a folder that others may use,
+ * too. */
+static void add_series(struct buf *b, const char *data)
+{
+    struct str folder = str_from(data), last = folder;
+    char host[256] = "";
+
+    while (folder.n > 1 && folder.p[folder.n - 1] == '/')
+        folder.n--;
+    for (last = folder; str_find_char(last, '/') < last.n;)
+        last = str_sub(last, str_find_char(last, '/') + 1, last.n);
+    (void)gethostname(host, sizeof(host) - 1);
+    buf_add_fmt(b, "%s_" STR_FMT "_", host, STR_ARG(last));
+}
+
+/* Names are in the order of time. */
+static void add_name(struct buf *b, const char *series)
+{
+    time_t now = (time_t)(clock_wall_ms() / MS_PER_S);
+    char text[32];
+    struct tm tm;
+
+    (void)gmtime_r(&now, &tm);
+    (void)strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", &tm);
+    buf_add_fmt(b, "%s%s" ENDING, series, text);
+}
+
+struct names {
+    char **v;
+    size_t n, cap;
+};
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static bool is_of_series(const char *name, const char *series)
+{
+    struct str s = str_from(name);
+
+    return s.n == strlen(series) + strlen("20260131T130000Z" ENDING) &&
+           str_starts(s, str_from(series)) && str_ends(s, STR(ENDING));
+}
+
+/* Of the series, sorted, so that the newest is the last one. */
+static int list_backups(const char *folder, const char *series, struct names *ret, struct err *err)
+{
+    const struct dirent *e;
+    DIR *dir = opendir(folder);
+
+    if (dir == NULL)
+        return err_set(err, -errno, "%s: %s", folder, strerror(errno));
+    while ((e = readdir(dir)) != NULL) {
+        if (is_of_series(e->d_name, series))
+            *VEC_PUSH(ret) = xstrdup(e->d_name);
+    }
+    (void)closedir(dir);
+    if (ret->n > 0)
+        qsort(ret->v, ret->n, sizeof(*ret->v), compare_names);
+    return 0;
+}
+
+static void free_names(struct names *names)
+{
+    VEC_EACH (names, char *, name)
+        free(*name);
+    VEC_CLEAR(names);
+}
+
+static void remove_old(const char *folder, const char *series, size_t keep)
+{
+    struct names names = {0};
+    struct err err;
+
+    if (list_backups(folder, series, &names, &err) < 0)
+        cli_warn("no older backup is removed: %s", err.text);
+    for (size_t i = 0; i + keep < names.n; i++) {
+        struct buf path CLEARED = BUF_EMPTY;
+
+        buf_add_fmt(&path, "%s/%s", folder, names.v[i]);
+        if (unlink(path.p) < 0)
+            cli_warn("%s is not removed: %s", path.p, strerror(errno));
+    }
+    free_names(&names);
+}
+
+static bool is_folder(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+int backup_find(const char *path, const char *data, struct buf *ret, struct err *err)
+{
+    struct buf series CLEARED = BUF_EMPTY;
+    struct names names = {0};
+    int rc = 0;
+
+    buf_add_fmt(ret, "%s", path);
+    if (!is_folder(path))
+        return access(path, R_OK) < 0 ? err_set(err, -errno, "%s: %s", path, strerror(errno)) : 0;
+    add_series(&series, data);
+    rc = list_backups(path, series.p, &names, err);
+    if (rc == 0 && names.n == 0)
+        rc = err_set(err, -ENOENT, "%s has no %s*" ENDING ": name the backup that is meant", path,
+                     series.p);
+    if (rc == 0)
+        buf_add_fmt(ret, "/%s", names.v[names.n - 1]);
+    free_names(&names);
+    return rc;
+}
+
+/* For the daemon, which says when it was last backed up. */
+static void note_backup(const char *data)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct stat st;
+    int fd;
+
+    buf_add_fmt(&path, "%s/" STORE_BACKUP_FILE, data);
+    fd = open(path.p, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0 || futimens(fd, NULL) < 0)
+        cli_warn("%s: %s: the daemon does not know of this backup", path.p, strerror(errno));
+    else if (geteuid() == 0 && stat(data, &st) == 0 && fchown(fd, st.st_uid, st.st_gid) < 0)
+        cli_warn("%s: %s", path.p, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+}
+
+/* ---- the commands ---- */
+
+static int run_make(const struct cli_args *a)
+{
+    struct buf series CLEARED = BUF_EMPTY, path CLEARED = BUF_EMPTY;
+    const char *to = a->args[0], *keep_text = cli_get(a, "keep"), *data;
+    struct backup_manifest made;
+    uint64_t keep = 0;
+    struct err err;
+
+    if (keep_text != NULL &&
+        (!str_to_u64(str_from(keep_text), &keep) || keep == 0 || keep > KEEP_MAX))
+        return cli_fail("--keep %s: is no number from 1 to %d", keep_text, KEEP_MAX);
+    if (keep > 0 && !is_folder(to))
+        return cli_fail("--keep is for backups in a folder, and %s is none", to);
+    data = find_data(a);
+    if (data == NULL)
+        return 1;
+    add_series(&series, data);
+    buf_add_fmt(&path, "%s", to);
+    if (is_folder(to)) {
+        buf_add_char(&path, '/');
+        add_name(&path, series.p);
+    }
+    if (backup_make(data, path.p, cli_on(a, "history"), &made, &err) < 0)
+        return cli_fail("%s", err.text);
+    printf("%s: %s, %llu rows\n", path.p, made.program, (unsigned long long)made.rows);
+    if (cli_on(a, "verify") && backup_verify(path.p, true) != 0)
+        return 1; /* and the older ones stay */
+    note_backup(data);
+    if (keep > 0)
+        remove_old(to, series.p, (size_t)keep);
+    return 0;
+}
+
+static const struct cli_option make_options[] = {
+    {.name = "data",
+     .value = "DIR",
+     .help = "the daemon's --storage.path; that of the packages when there is only one"},
+    {.name = "keep",
+     .value = "N",
+     .help = "FILE is a folder: keep the N newest backups there, and remove older ones"},
+    {.name = "verify", .help = "then do what backup verify does"},
+    {.name = "history", .help = "with what has happened (history.db)", .fallback = "true"},
+};
+
+static const struct cli_option restore_options[] = {
+    {.name = "data", .value = "DIR", .help = "the daemon's --storage.path", .required = true},
+    {.name = "force", .help = "even if a store is there: it is kept beside"},
+};
+
+static const struct cli_option downgrade_options[] = {
+    {.name = "data", .value = "DIR", .help = "the daemon's --storage.path", .required = true},
+};
+
+static const struct cli_option verify_options[] = {
+    {.name = "start",
+     .help = "start its daemon on a copy, where it reaches nobody, and compare what it shows",
+     .fallback = "true"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "backup make",
+        .args = "FILE",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "back up a daemon's data folder while it runs, or not",
+        .text = "Run it on the daemon's machine, as its user or as root. FILE is replaced once the "
+                "backup is\nwhole; in a folder it gets a name with the time. It holds keys: keep "
+                "it as safe as the\noriginal.",
+        .stands_for_group = true,
+        .sets = {CLI_SET(make_options)},
+        .run = run_make,
+    },
+    {
+        .name = "backup verify",
+        .args = "FILE",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "check a backup: every byte, every row, and that its daemon starts on it",
+        .text = "It is unpacked beside the file, or in TMPDIR. The daemon has no receivers and no "
+                "network\nthen.",
+        .sets = {CLI_SET(verify_options)},
+        .run = cli_backup_verify,
+    },
+    {
+        .name = "restore",
+        .args = "FILE",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "put a backup into a daemon's data folder",
+        .text =
+            "FILE may be a folder: then it is the newest backup there of this host and DIR. The\n"
+            "daemon must not run. After its start the others tell it what has happened "
+            "since: no page\ncomes again, and what was acknowledged stays so.",
+        .sets = {CLI_SET(restore_options)},
+        .run = cli_backup_restore,
+    },
+    {
+        .name = "downgrade",
+        .summary = "make a daemon's data folder one that older programs open",
+        .text = "The daemon must not run. Nothing is lost. The disk needs 4 KB for each alert, and "
+                "15 times\n"
+                "the size of history.db. This version opens the folder, too, and updates it again.",
+        .sets = {CLI_SET(downgrade_options)},
+        .run = cli_downgrade,
+    },
+};
+
+const struct cli_table cli_backup = {.commands = commands, .n = ARRAY_SIZE(commands)};

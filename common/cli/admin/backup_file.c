@@ -1,0 +1,231 @@
+/* What a backup is made of, and how it is opened again. */
+#include "common/cli/admin/backup.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/cli/lib/temp_directory.h"
+#include "common/io/history/db.h"
+#include "common/io/store/copy.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/tar_bundle.h"
+#include "global/core/global_rows.h"
+
+#include <dirent.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define MANIFEST_BYTES_MAX KIB(64)
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct backup_manifest, "program", program),
+    JSON_FIELD(struct backup_manifest, "version", version),
+    JSON_FIELD(struct backup_manifest, "host", host),
+    JSON_FIELD(struct backup_manifest, "made_ms", made_wall_ms),
+    JSON_FIELD(struct backup_manifest, "rows", rows),
+    JSON_FIELD(struct backup_manifest, "seq", seq),
+};
+
+/* ---- whose store it is ---- */
+
+/* A global node writes this row at its first start; an edge has hashes as keys of that kind. */
+static void look_at_row(const struct store_db_row *row, void *arg)
+{
+    bool *global = arg;
+
+    if (row->kind == GLOBAL_ROW_META && str_eq_c(row->key, "node"))
+        *global = true;
+}
+
+int backup_examine(const char *file, struct backup_manifest *ret, struct err *err)
+{
+    struct store_contents contents;
+    bool global = false;
+    int rc = store_examine(file, &contents, look_at_row, &global, err);
+
+    if (rc < 0)
+        return rc;
+    (void)snprintf(ret->program, sizeof(ret->program), "%s",
+                   global ? "tocsin-global" : "tocsin-edge");
+    ret->rows = contents.rows;
+    ret->seq = contents.seq;
+    memcpy(ret->id, contents.id, sizeof(ret->id));
+    return 0;
+}
+
+bool backup_is_key(const char *name)
+{
+    struct str s = str_from(name);
+
+    return str_starts(s, STR("cluster-")) && str_ends(s, STR(".key"));
+}
+
+/* ---- making ---- */
+
+struct making {
+    const char *data, *work;
+    bool with_history;
+    struct bundle *bundle;
+    struct backup_manifest manifest;
+};
+
+static int add_manifest(struct making *m, struct err *err)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w;
+
+    (void)snprintf(m->manifest.version, sizeof(m->manifest.version), "%s", TOCSIN_VERSION);
+    (void)gethostname(m->manifest.host, sizeof(m->manifest.host) - 1);
+    json_writer_init(&w, &b);
+    json_open_object(&w);
+    json_put_u64(&w, "v", 1);
+    JSON_PUT_FIELDS(&w, fields, &m->manifest);
+    json_close_object(&w);
+    buf_add_char(&b, '\n');
+    return bundle_add_text(m->bundle, BACKUP_MANIFEST, buf_str(&b), err);
+}
+
+static int add_keys(struct making *m, struct err *err)
+{
+    DIR *dir = opendir(m->data);
+    const struct dirent *e;
+    int rc = 0;
+
+    if (dir == NULL)
+        return err_set(err, -errno, "%s: %s", m->data, strerror(errno));
+    while (rc == 0 && (e = readdir(dir)) != NULL) {
+        struct buf path CLEARED = BUF_EMPTY;
+
+        if (!backup_is_key(e->d_name))
+            continue;
+        buf_add_fmt(&path, "%s/%s", m->data, e->d_name);
+        rc = bundle_add_file(m->bundle, e->d_name, path.p, err);
+    }
+    (void)closedir(dir);
+    return rc;
+}
+
+/* Nothing depends on it: a backup without is better than none. */
+static int add_history(struct making *m, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct err why;
+    int rc;
+
+    buf_add_fmt(&path, "%s/" BACKUP_HISTORY, m->work);
+    rc = history_file_copy(m->data, path.p, &why);
+    if (rc == -ENOENT)
+        return 0;
+    if (rc < 0) {
+        cli_warn("the backup has no history: %s", why.text);
+        return 0;
+    }
+    return bundle_add_file(m->bundle, BACKUP_HISTORY, path.p, err);
+}
+
+static int fill(struct making *m, struct err *err)
+{
+    struct buf store CLEARED = BUF_EMPTY;
+    int rc;
+
+    buf_add_fmt(&store, "%s/" BACKUP_STORE, m->work);
+    m->manifest.made_wall_ms = clock_wall_ms(); /* it has what was there by now */
+    rc = store_copy(m->data, store.p, err);
+    if (rc == 0)
+        rc = backup_examine(store.p, &m->manifest, err);
+    if (rc == 0)
+        rc = add_manifest(m, err);
+    if (rc == 0)
+        rc = bundle_add_file(m->bundle, BACKUP_STORE, store.p, err);
+    if (rc == 0)
+        rc = add_keys(m, err);
+    if (rc == 0 && m->with_history)
+        rc = add_history(m, err);
+    return rc == 0 ? bundle_finish(m->bundle, err) : rc;
+}
+
+static int put_in_place(const char *from, const char *path, struct err *err)
+{
+    char *copy;
+    int rc;
+
+    if (rename(from, path) < 0)
+        return err_set(err, -errno, "%s: %s", path, strerror(errno));
+    copy = xstrdup(path);
+    rc = dir_sync(dirname(copy), err);
+    free(copy);
+    return rc;
+}
+
+int backup_make(const char *data, const char *path, bool with_history, struct backup_manifest *ret,
+                struct err *err)
+{
+    struct making m = {.data = data, .with_history = with_history};
+    struct buf work CLEARED = BUF_EMPTY, part CLEARED = BUF_EMPTY;
+    struct work_folder folder;
+    int rc;
+
+    buf_add_fmt(&work, "%s.part", path);
+    rc = work_folder_open(&folder, work.p, err);
+    if (rc < 0)
+        return rc;
+    m.work = folder.path;
+    buf_add_fmt(&part, "%s/backup", m.work);
+    rc = bundle_new(part.p, &m.bundle, err);
+    if (rc == 0)
+        rc = fill(&m, err);
+    if (rc == 0)
+        rc = put_in_place(part.p, path, err);
+    bundle_free(m.bundle);
+    work_folder_close(&folder);
+    if (rc == 0)
+        *ret = m.manifest;
+    return rc;
+}
+
+/* ---- opening ---- */
+
+static int read_manifest(const char *folder, struct backup_manifest *ret, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY, text CLEARED = BUF_UP_TO(MANIFEST_BYTES_MAX + 1);
+    struct json_object *o = NULL;
+    uint64_t v = 0;
+    int rc;
+
+    buf_add_fmt(&path, "%s/" BACKUP_MANIFEST, folder);
+    rc = file_read(path.p, MANIFEST_BYTES_MAX, &text, err);
+    if (rc < 0)
+        return err_set(err, -EBADMSG, "it has no %s", BACKUP_MANIFEST);
+    rc = json_parse_object(buf_str(&text), &o, err);
+    if (rc == 0)
+        rc = JSON_GET(o, err, INTO("v", &v));
+    if (rc == 0 && v != 1)
+        rc = err_set(err, -ENOTSUP, "a newer tocsinctl made it (format %llu, this one knows 1)",
+                     (unsigned long long)v);
+    if (rc == 0)
+        rc = JSON_GET_FIELDS(o, fields, ret, err);
+    json_object_put(o);
+    return rc;
+}
+
+int backup_open(const char *path, const char *folder, struct backup_manifest *ret, struct err *err)
+{
+    struct buf store CLEARED = BUF_EMPTY;
+    struct backup_manifest said = {0}, found = {0};
+    int rc = bundle_unpack(path, folder, err);
+
+    if (rc < 0)
+        return rc; /* it names the file */
+    buf_add_fmt(&store, "%s/" BACKUP_STORE, folder);
+    rc = read_manifest(folder, &said, err);
+    if (rc == 0)
+        rc = backup_examine(store.p, &found, err);
+    if (rc == 0 && (strcmp(said.program, found.program) != 0 || said.rows != found.rows ||
+                    said.seq != found.seq))
+        rc = err_set(err, -EBADMSG, "its store is another one than its %s says", BACKUP_MANIFEST);
+    if (rc < 0)
+        return err_wrap(err, "%s", path);
+    *ret = said;
+    memcpy(ret->id, found.id, sizeof(ret->id));
+    return 0;
+}

@@ -1,0 +1,227 @@
+/* tocsinctl restore. The backup is unpacked beside the store and checked before anything there is
+ * touched. The mark that is written says "rows are missing": the daemon starts as after a loss,
+ * raises its epoch, and has the others tell it what it does not know (docs/formats/store.md). */
+#include "common/cli/admin/backup.h"
+
+#include "common/base/text/time_text.h"
+#include "common/cli/lib/temp_directory.h"
+#include "common/io/store/high_water_mark.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NAME_MAX_BYTES 1024
+
+struct restoring {
+    const char *file, *data;
+    bool force;
+    int lock;
+    char replaced[NAME_MAX_BYTES]; /* where the store went that was there; "" */
+    struct hwm_mark mark;          /* the newest one of that, or zero */
+    struct backup_manifest manifest;
+};
+
+static bool exists(const char *folder, const char *name)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&path, "%s/%s", folder, name);
+    return access(path.p, F_OK) == 0;
+}
+
+static int move(const char *name, const char *from, const char *to, struct err *err)
+{
+    struct buf a CLEARED = BUF_EMPTY, b CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&a, "%s/%s", from, name);
+    buf_add_fmt(&b, "%s/%s", to, name);
+    if (rename(a.p, b.p) < 0 && errno != ENOENT)
+        return err_set(err, -errno, "%s to %s: %s", a.p, b.p, strerror(errno));
+    return 0;
+}
+
+/* ---- what is there ---- */
+
+/* A store of the other daemon has been mistaken for this one's. What cannot be read does not speak
+ * against it: mostly it is the reason for the restore. */
+static int check_program(const struct restoring *r, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct backup_manifest there = {0};
+
+    buf_add_fmt(&path, "%s/" BACKUP_STORE, r->data);
+    if (backup_examine(path.p, &there, NULL) < 0 || there.rows == 0 ||
+        strcmp(there.program, r->manifest.program) == 0)
+        return 0;
+    return err_set(err, -EINVAL, "%s is a backup of a %s, and %s is the folder of a %s", r->file,
+                   r->manifest.program, r->data, there.program);
+}
+
+/* The databases and their marks; keys are written over, as the newer store may need them. */
+static int move_away(struct restoring *r, struct err *err)
+{
+    static const char *const names[] = {"tocsin.db",  "tocsin.db-wal",  "hwm",
+                                        "history.db", "history.db-wal", "history.db-shm"};
+    struct buf path CLEARED = BUF_EMPTY;
+    bool found = false;
+    struct hwm old;
+    int rc = 0;
+
+    buf_add_fmt(&path, "%s/hwm", r->data);
+    if (exists(r->data, "hwm")) {
+        hwm_open(&old, path.p, &r->mark, &found);
+        hwm_close(&old);
+    }
+    buf_reset(&path);
+    buf_add_fmt(&path, "%s/replaced-%lld", r->data, (long long)clock_wall_ms());
+    if (mkdir(path.p, 0700) < 0)
+        return err_set(err, -errno, "%s: %s", path.p, strerror(errno));
+    for (size_t i = 0; i < ARRAY_SIZE(names) && rc == 0; i++)
+        rc = move(names[i], r->data, path.p, err);
+    (void)snprintf(r->replaced, sizeof(r->replaced), "%s", path.p);
+    return rc;
+}
+
+static bool has_store(const char *data)
+{
+    return exists(data, "tocsin.db") || exists(data, "tocsin.db-wal") || exists(data, "hwm");
+}
+
+/* ---- what comes ---- */
+
+static int write_mark(const struct restoring *r, const char *folder, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct hwm_mark mark = r->mark, ignored;
+    struct hwm hwm;
+    bool found;
+    int rc;
+
+    /* Numbers go on behind the greatest that was ever given. */
+    mark.seq = r->manifest.seq > mark.seq ? r->manifest.seq : mark.seq;
+    memcpy(mark.store_id, r->manifest.id, sizeof(mark.store_id));
+    mark.clean = false;
+    mark.missing = true;
+    buf_add_fmt(&path, "%s/hwm", folder);
+    hwm_open(&hwm, path.p, &ignored, &found);
+    rc = hwm_write(&hwm, &mark);
+    hwm_close(&hwm);
+    return rc < 0 ? err_set(err, rc, "%s: %s", path.p, strerror(-rc)) : 0;
+}
+
+/* The store comes last: whoever is interrupted before that finds none, and begins again. */
+static int move_in(const char *work, const char *data, struct err *err)
+{
+    DIR *dir = opendir(work);
+    const struct dirent *e;
+    int rc = 0;
+
+    if (dir == NULL)
+        return err_set(err, -errno, "%s: %s", work, strerror(errno));
+    while (rc == 0 && (e = readdir(dir)) != NULL) {
+        if (backup_is_key(e->d_name))
+            rc = move(e->d_name, work, data, err);
+    }
+    (void)closedir(dir);
+    if (rc == 0)
+        rc = move(BACKUP_HISTORY, work, data, err);
+    if (rc == 0)
+        rc = move("hwm", work, data, err);
+    if (rc == 0)
+        rc = move(BACKUP_STORE, work, data, err);
+    return rc == 0 ? dir_sync(data, err) : rc;
+}
+
+void backup_give_to_owner(const char *data)
+{
+    struct stat st;
+    const struct dirent *e;
+    DIR *dir;
+
+    if (geteuid() != 0 || stat(data, &st) < 0 || (dir = opendir(data)) == NULL)
+        return;
+    while ((e = readdir(dir)) != NULL) {
+        if (strcmp(e->d_name, "..") != 0 &&
+            fchownat(dirfd(dir), e->d_name, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW) < 0)
+            cli_warn("%s/%s does not belong to the folder's owner: %s", data, e->d_name,
+                     strerror(errno));
+    }
+    (void)closedir(dir);
+    if (st.st_uid == 0)
+        cli_warn("%s belongs to root: give it to the daemon's user", data);
+}
+
+static int restore(struct restoring *r, const char *work, struct err *err)
+{
+    int rc = backup_open(r->file, work, &r->manifest, err);
+
+    if (rc == 0 && exists(r->data, "tocsin.db"))
+        rc = check_program(r, err);
+    if (rc == 0 && has_store(r->data))
+        rc = move_away(r, err);
+    if (rc == 0)
+        rc = write_mark(r, work, err);
+    return rc == 0 ? move_in(work, r->data, err) : rc;
+}
+
+/* Locks the folder as a daemon does, so none runs there, nor starts meanwhile. */
+static int take_data(struct restoring *r, struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    int rc = dir_make(r->data, 0700, err);
+
+    buf_add_fmt(&path, "%s/lock", r->data);
+    if (rc == 0)
+        rc = file_lock(path.p, &r->lock, err);
+    if (rc == -EBUSY)
+        return err_wrap(err, "stop the daemon first");
+    if (rc == 0 && has_store(r->data) && !r->force) {
+        close(r->lock);
+        return err_set(err, -EEXIST,
+                       "%s has a store: --force puts the backup in its place, and keeps it beside",
+                       r->data);
+    }
+    return rc;
+}
+
+static void tell_restored(const struct restoring *r)
+{
+    struct buf at CLEARED = BUF_EMPTY;
+
+    time_add_rfc3339_ms(&at, r->manifest.made_wall_ms);
+    printf("%s has %s: %s of %s, as of %s\n"
+           "Start the daemon: the others tell it what has happened since.\n",
+           r->data, r->file, r->manifest.program, r->manifest.host, at.p);
+}
+
+int cli_backup_restore(const struct cli_args *a)
+{
+    struct restoring r = {.data = cli_get(a, "data"), .force = cli_on(a, "force")};
+    struct buf file CLEARED = BUF_EMPTY, work CLEARED = BUF_EMPTY;
+    struct work_folder folder;
+    struct err err;
+    int rc;
+
+    if (backup_find(a->args[0], r.data, &file, &err) < 0 || take_data(&r, &err) < 0)
+        return cli_fail("%s", err.text);
+    r.file = file.p;
+    buf_add_fmt(&work, "%s/restore.part", r.data);
+    rc = work_folder_open(&folder, work.p, &err);
+    if (rc == 0) {
+        rc = restore(&r, folder.path, &err);
+        work_folder_close(&folder);
+    }
+    backup_give_to_owner(r.data);
+    close(r.lock);
+    if (r.replaced[0] != '\0')
+        printf("what was there is in %s: delete it when all is well\n", r.replaced);
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    tell_restored(&r);
+    return 0;
+}

@@ -1,0 +1,215 @@
+/* tocsinctl backup verify: unpacks a backup, checks all of it, starts its daemon aside, and
+ * compares what that shows with what the store has. */
+#include "common/cli/admin/backup.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/admin/sandbox.h"
+#include "common/cli/lib/temp_directory.h"
+#include "common/io/store/copy.h"
+#include "common/io/sys/clock.h"
+#include "edge/core/edge_rows.h"
+#include "edge/core/stored_alerts.h"
+#include "global/core/global_rows.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* What a start has to show. */
+struct contents {
+    bool global;
+    int64_t now_ms;
+    struct stored_alerts stored;
+    uint64_t alerts, silences;  /* of an edge */
+    uint64_t incidents, open_n; /* of a global node */
+};
+
+/* Alerts about the edge itself end when it starts. */
+static void count_alert(uint64_t fp, struct alert_row *row, bool logged, void *arg)
+{
+    struct contents *c = arg;
+
+    (void)fp;
+    (void)logged;
+    if (row->firing && !str_starts(labels_get(row->in.labels, STR("alertname")), STR("Tocsin")))
+        c->alerts++;
+}
+
+static void count_object(struct contents *c, uint32_t kind, struct str value)
+{
+    struct json_object *o = NULL;
+    int64_t expires_ms = 0;
+    bool resolved = false;
+
+    if (json_parse_object(value, &o, NULL) < 0)
+        return; /* the daemon will say so */
+    (void)!JSON_GET(o, NULL, INTO("expires_ms", &expires_ms), INTO("resolved", &resolved));
+    if (kind == GLOBAL_ROW_INCIDENT && c->global) {
+        c->incidents++;
+        c->open_n += !resolved;
+    } else if (expires_ms > c->now_ms + MS_PER_MIN) {
+        c->silences++;
+    }
+    json_object_put(o);
+}
+
+static void count_row(const struct store_db_row *row, void *arg)
+{
+    struct contents *c = arg;
+
+    if (!c->global) /* of a row that cannot be read the daemon will tell */
+        (void)!stored_alerts_read(&c->stored, row->kind, row->key, row->value, NULL);
+    if (row->kind == (c->global ? (uint32_t)GLOBAL_ROW_INCIDENT : (uint32_t)EDGE_ROW_SILENCE))
+        count_object(c, row->kind, row->value);
+}
+
+/* ---- what the daemon says ---- */
+
+static int compare(uint64_t there, uint64_t shown, const char *what, struct err *err)
+{
+    return shown >= there
+               ? 0
+               : err_set(err, -EBADMSG, "the store has %llu %s, and the daemon shows %llu",
+                         (unsigned long long)there, what, (unsigned long long)shown);
+}
+
+static int compare_metric(const struct aside *a, const char *name, uint64_t there, const char *what,
+                          struct err *err)
+{
+    uint64_t shown = 0;
+    int rc = aside_metric(a, name, &shown, err);
+
+    return rc == 0 ? compare(there, shown, what, err) : rc;
+}
+
+static int compare_incidents(const struct aside *a, const char *query, uint64_t there,
+                             const char *what, struct err *err)
+{
+    struct cli_answer answer = {0};
+    struct buf path CLEARED = BUF_EMPTY;
+    uint64_t shown = 0;
+    int rc;
+
+    buf_add_fmt(&path, "/api/v1/incidents?limit=1%s", query);
+    rc = cli_http_get(&a->http, path.p, &answer, err);
+    if (rc == 0)
+        rc = JSON_GET(answer.json, err, INTO("matching", &shown));
+    cli_answer_clear(&answer);
+    return rc == 0 ? compare(there, shown, what, err) : rc;
+}
+
+/* Rows that it cannot use would be left out, and the counts could still be right. */
+static int compare_all(const struct aside *a, const struct contents *c, struct err *err)
+{
+    uint64_t bad = 0;
+    int rc = aside_metric(
+        a, c->global ? "tocsin_global_store_rows_damaged_total" : "tocsin_bad_rows_total", &bad,
+        err);
+
+    if (rc == 0 && bad > 0)
+        return err_set(err, -EBADMSG, "the daemon cannot use %llu rows of it",
+                       (unsigned long long)bad);
+    if (rc == 0 && c->global)
+        rc = compare_incidents(a, "", c->incidents, "incidents", err);
+    if (rc == 0 && c->global)
+        rc = compare_incidents(a, "&state=open", c->open_n, "open incidents", err);
+    if (rc == 0 && !c->global)
+        rc = compare_metric(a, "alertmanager_alerts", c->alerts, "alerts that fire", err);
+    if (rc == 0 && !c->global)
+        rc = compare_metric(a, "alertmanager_silences", c->silences, "silences", err);
+    return rc;
+}
+
+static void tell_contents(const struct contents *c)
+{
+    if (c->global)
+        printf("it starts: %llu incidents, %llu of them open\n", (unsigned long long)c->incidents,
+               (unsigned long long)c->open_n);
+    else
+        printf("it starts: %llu alerts that fire, %llu silences\n", (unsigned long long)c->alerts,
+               (unsigned long long)c->silences);
+}
+
+static int try_start(const struct backup_manifest *m, const char *folder, struct err *err)
+{
+    struct contents c = {.global = strcmp(m->program, "tocsin-global") == 0,
+                         .now_ms = clock_wall_ms(),
+                         .stored = {.on_alert = count_alert, .arg = &c}};
+    struct buf store CLEARED = BUF_EMPTY;
+    struct store_contents ignored;
+    struct aside aside;
+    int rc;
+
+    buf_add_fmt(&store, "%s/data/" BACKUP_STORE, folder);
+    rc = store_examine(store.p, &ignored, count_row, &c, err);
+    stored_alerts_clear(&c.stored);
+    if (rc == 0)
+        rc = aside_start(&aside, m->program, folder, err);
+    if (rc < 0)
+        return rc;
+    rc = compare_all(&aside, &c, err);
+    aside_stop(&aside);
+    if (rc == 0)
+        tell_contents(&c);
+    return rc;
+}
+
+/* ---- the command ---- */
+
+/* Beside the backup, or where TMPDIR says: the unpacked store needs as much room again. */
+static void add_work_path(struct buf *b, const char *file)
+{
+    const char *tmp = getenv("TMPDIR");
+
+    if (tmp != NULL && tmp[0] != '\0')
+        buf_add_fmt(b, "%s/tocsin-verify-%ld", tmp, (long)getpid());
+    else
+        buf_add_fmt(b, "%s.verify-%ld", file, (long)getpid());
+}
+
+static int verify(const char *file, bool start, const char *folder, struct backup_manifest *ret,
+                  struct err *err)
+{
+    struct buf data CLEARED = BUF_EMPTY;
+    int rc;
+
+    buf_add_fmt(&data, "%s/data", folder);
+    if (mkdir(data.p, 0700) < 0)
+        return err_set(err, -errno, "%s: %s", data.p, strerror(errno));
+    rc = backup_open(file, data.p, ret, err);
+    if (rc == 0 && start) {
+        rc = try_start(ret, folder, err);
+        if (rc == -ENOENT)
+            err_wrap(err, "--no-start only checks the file");
+    }
+    return rc;
+}
+
+int backup_verify(const char *path, bool start)
+{
+    struct buf work CLEARED = BUF_EMPTY, at CLEARED = BUF_EMPTY;
+    struct backup_manifest m;
+    struct work_folder folder;
+    struct err err;
+    int rc;
+
+    if (access(path, R_OK) < 0)
+        return cli_fail("%s: %s", path, strerror(errno));
+    add_work_path(&work, path);
+    if (work_folder_open(&folder, work.p, &err) < 0)
+        return cli_fail("%s", err.text);
+    rc = verify(path, start, folder.path, &m, &err);
+    work_folder_close(&folder);
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    time_add_rfc3339_ms(&at, m.made_wall_ms);
+    printf("%s: %s of %s, as of %s, %llu rows: all is well\n", path, m.program, m.host, at.p,
+           (unsigned long long)m.rows);
+    return 0;
+}
+
+int cli_backup_verify(const struct cli_args *a)
+{
+    return backup_verify(a->args[0], cli_on(a, "start"));
+}

@@ -1,0 +1,124 @@
+/* tocsinctl downgrade: makes a stopped daemon's data folder one of store format 1. Each database
+ * changes in one transaction, and this program reads either format: it may be interrupted, and run
+ * again. */
+#include "common/cli/admin/backup.h"
+
+#include "common/base/vec.h"
+#include "common/io/history/db.h"
+#include "common/io/store/db.h"
+#include "common/io/sys/files.h"
+#include "edge/core/edge_rows.h"
+#include "edge/core/stored_alerts.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+struct unfolding {
+    struct stored_alerts stored;
+    struct alerts *table; /* of one: a row is written from there */
+    struct arena *arena, *scratch;
+    struct {
+        struct row_op *v;
+        size_t n, cap;
+    } ops;
+};
+
+static void add_row(uint64_t fp, struct alert_row *row, bool logged, void *arg)
+{
+    struct unfolding *u = arg;
+    struct buf b = BUF_EMPTY;
+    struct alert *a;
+    char key[17];
+
+    if (!logged ||
+        alerts_restore(u->table, &row->in, row->firing, row->left_ms, (struct now){0}, &a) < 0)
+        return;
+    a->repeated = row->repeated;
+    a->extended = row->extended;
+    alert_row_add(&b, a, (struct now){0}, u->scratch);
+    *VEC_PUSH(&u->ops) = (struct row_op){.kind = EDGE_ROW_ALERT,
+                                         .key = arena_str(u->arena, alert_row_key(fp, key)),
+                                         .value = buf_take(&b, u->arena)};
+    alerts_remove(u->table, a);
+    arena_reset(u->scratch);
+}
+
+static void unfold_row(const struct store_db_row *row, void *arg)
+{
+    struct unfolding *u = arg;
+    struct err err;
+
+    if (!row->good)
+        return; /* the daemon sets it aside */
+    if (stored_alerts_read(&u->stored, row->kind, row->key, row->value, &err) < 0)
+        cli_warn("alerts are left out: %s", err.text);
+    if (row->kind == EDGE_ROW_ALERT_LOG)
+        *VEC_PUSH(&u->ops) = (struct row_op){
+            .kind = row->kind, .key = arena_str(u->arena, row->key), .remove = true};
+}
+
+/* No number is used up: the mark beside the database goes on speaking for it. */
+static int rewrite(struct store_db *db, const struct unfolding *u, struct err *err)
+{
+    int rc = store_db_begin(db, err);
+
+    for (size_t i = 0; i < u->ops.n && rc == 0; i++)
+        rc = store_db_apply(db, &u->ops.v[i], db->seq, err);
+    if (rc == 0)
+        rc = store_db_downgrade(db, err);
+    if (rc == 0)
+        rc = store_db_commit(db, db->seq, err);
+    return rc == 0 ? store_db_checkpoint(db, true, err) : rc;
+}
+
+static int downgrade_store(const char *file, struct err *err)
+{
+    struct unfolding u = {.stored = {.on_alert = add_row, .arg = &u}};
+    struct store_db db = {.file = file, .patience_ms = 1000, .stays_keyed = true};
+    struct backup_manifest m;
+    int rc = backup_examine(file, &m, err);
+
+    if (rc == 0)
+        rc = store_db_open(&db, err);
+    if (rc < 0)
+        return rc;
+    u.table = alerts_new(1);
+    u.arena = arena_new(0);
+    u.scratch = arena_new(0);
+    if (strcmp(m.program, "tocsin-edge") == 0)
+        rc = store_db_scan(&db, 0, unfold_row, &u, err);
+    if (rc == 0)
+        rc = rewrite(&db, &u, err);
+    store_db_close(&db);
+    stored_alerts_clear(&u.stored);
+    VEC_CLEAR(&u.ops);
+    alerts_free(u.table);
+    arena_free(u.arena);
+    arena_free(u.scratch);
+    return rc;
+}
+
+int cli_downgrade(const struct cli_args *a)
+{
+    struct buf file CLEARED = BUF_EMPTY, lock_path CLEARED = BUF_EMPTY;
+    const char *data = cli_get(a, "data");
+    struct err err;
+    int lock, rc;
+
+    buf_add_fmt(&file, "%s/" BACKUP_STORE, data);
+    buf_add_fmt(&lock_path, "%s/lock", data);
+    if (access(file.p, F_OK) < 0)
+        return cli_fail("%s: %s", file.p, strerror(errno));
+    rc = file_lock(lock_path.p, &lock, &err);
+    if (rc < 0)
+        return cli_fail("%s%s", rc == -EBUSY ? "stop the daemon first: " : "", err.text);
+    rc = downgrade_store(file.p, &err);
+    if (rc == 0)
+        rc = history_file_downgrade(data, &err);
+    backup_give_to_owner(data);
+    close(lock);
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    printf("%s has store format 1: start the older program\n", data);
+    return 0;
+}

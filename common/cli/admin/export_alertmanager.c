@@ -1,0 +1,138 @@
+/* tocsinctl export-alertmanager: what a stopped edge knows, as the files of an Alertmanager that
+ * takes its place again. */
+#include "common/base/vec.h"
+#include "common/cli/lib/cli.h"
+#include "common/core/mute/silence_row.h"
+#include "common/io/store/store.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "edge/core/edge_records.h"
+#include "edge/core/edge_rows.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define RETENTION_MS \
+    (5 * MS_PER_DAY) /* as both programs have it; entries say themselves how long */
+#define FILE_BYTES_MAX MIB(1024)
+
+struct export
+{
+    struct now now;
+    struct nflog *nflog;
+    struct buf silences, entries;
+    size_t silences_n, entries_n, left_out_n;
+};
+
+static void add_silence(struct export *x, struct str value)
+{
+    struct arena *a = arena_new(0);
+    struct silence s;
+    struct err err;
+
+    if (silence_row_parse(value, a, &s, &err) < 0) {
+        cli_warn("a silence cannot be read: %s", err.text);
+    } else if (s.expires_wall_ms > x->now.wall_ms && !edge_record_for_all(&s)) {
+        cli_warn("silence " STR_FMT " (\"" STR_FMT
+                 "\") is left out: Alertmanager knows no alternatives in one silence",
+                 STR_ARG(s.id), STR_ARG(s.comment));
+        x->left_out_n++;
+    } else if (s.expires_wall_ms > x->now.wall_ms) {
+        edge_record_add_silence(&x->silences, &s);
+        x->silences_n++;
+    }
+    arena_free(a);
+}
+
+static void on_row(uint32_t kind, struct str key, struct str value, void *arg)
+{
+    struct export *x = arg;
+    struct err err;
+
+    (void)key;
+    if (kind == EDGE_ROW_SILENCE)
+        add_silence(x, value);
+    else if (kind == EDGE_ROW_NFLOG && nflog_restore(x->nflog, value, x->now, &err) < 0)
+        cli_warn("an entry of the notification log cannot be read: %s", err.text);
+}
+
+static void on_entry(struct str key, const struct nflog_entry *entry, void *arg)
+{
+    struct export *x = arg;
+    size_t before = x->entries.n;
+
+    if (entry->at_wall_ms == 0 || entry->expires_mono_ms <= x->now.mono_ms)
+        return; /* nothing was sent yet, or too long ago */
+    edge_record_add_entry(&x->entries, key, entry);
+    x->entries_n += x->entries.n > before;
+}
+
+static int read_store(struct export *x, const char *folder, struct err *err)
+{
+    struct store_options options = {.path = folder};
+    struct store_opening opening;
+    struct store *store = NULL;
+    char path[STORE_PATH_MAX];
+    int rc;
+
+    if ((size_t)snprintf(path, sizeof(path), "%s/tocsin.db", folder) >= sizeof(path))
+        return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
+    if (access(path, F_OK) < 0)
+        return err_set(err, -errno, "%s: %s", path, strerror(errno));
+    rc = store_open(&store, &options, &opening, err);
+    if (rc < 0)
+        return rc;
+    rc = store_load(store, &opening, 0, on_row, x, err);
+    (void)store_close(store);
+    nflog_each(x->nflog, on_entry, x);
+    return rc;
+}
+
+static int write_file(const char *folder, const char *name, const struct buf *b, struct err *err)
+{
+    char path[STORE_PATH_MAX];
+
+    if (b->overflow)
+        return err_set(err, -EFBIG, "%s would have more than 1 GiB", name);
+    if ((size_t)snprintf(path, sizeof(path), "%s/%s", folder, name) >= sizeof(path))
+        return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
+    return file_write_atomic(path, buf_str(b), 0644, err);
+}
+
+static int run(const struct cli_args *a)
+{
+    struct export x = {.now = clock_now(), .nflog = nflog_new(EDGE_ROW_NFLOG, RETENTION_MS, 0)};
+    struct err err;
+    int rc;
+
+    buf_init(&x.silences, FILE_BYTES_MAX);
+    buf_init(&x.entries, FILE_BYTES_MAX);
+    rc = read_store(&x, a->args[0], &err);
+    if (rc == 0)
+        rc = write_file(a->args[1], "silences", &x.silences, &err);
+    if (rc == 0)
+        rc = write_file(a->args[1], "nflog", &x.entries, &err);
+    if (rc == 0)
+        printf("%zu silences and %zu notifications\n", x.silences_n, x.entries_n);
+    buf_clear(&x.silences);
+    buf_clear(&x.entries);
+    nflog_free(x.nflog);
+    return rc < 0 ? cli_fail("%s", err.text) : x.left_out_n > 0;
+}
+
+static const struct cli_command commands[] = {
+    {
+        .name = "export-alertmanager",
+        .args = "STORE FOLDER",
+        .args_min = 2,
+        .args_max = 2,
+        .summary = "write a stopped edge's silences and notification log for an Alertmanager",
+        .text = "STORE is the edge's --storage.path, FOLDER the Alertmanager's, which must be "
+                "stopped, too: its\nfiles `silences` and `nflog` are replaced. The exit status is "
+                "1 if a silence had to be left out.",
+        .run = run,
+    },
+};
+
+const struct cli_table cli_export = {.commands = commands, .n = ARRAY_SIZE(commands)};

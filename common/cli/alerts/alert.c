@@ -1,0 +1,280 @@
+/* tocsinctl alert: amtool's commands for alerts. */
+#include "common/base/ascii.h"
+#include "common/base/json/json.h"
+#include "common/cli/config/label_hints.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/time_args.h"
+#include "common/io/sys/clock.h"
+
+#include <stdio.h>
+
+/* --- query --- */
+
+static void add_param(struct buf *path, const char *name, const char *value)
+{
+    buf_add_fmt(path, "%c%s=", str_find_char(buf_str(path), '?') < path->n ? '&' : '?', name);
+    url_escape(path, str_from(value), "");
+}
+
+static void make_query(const struct cli_args *a, struct am *am, struct buf *path)
+{
+    static const char *const states[] = {"active", "inhibited", "silenced", "unprocessed"};
+    size_t n = a->args_n;
+    const char *const *filters = args_plain(a->args, &n, am->mode, am->arena);
+    bool any = false;
+
+    for (size_t i = 0; i < ARRAY_SIZE(states); i++)
+        any = any || cli_on(a, states[i]);
+    buf_add_str(path, STR("/alerts"));
+    for (size_t i = 0; i < ARRAY_SIZE(states); i++)
+        add_param(path, states[i], cli_on(a, states[i]) || (!any && i == 0) ? "true" : "false");
+    if (cli_get(a, "receiver") != NULL && cli_get(a, "receiver")[0] != '\0')
+        add_param(path, "receiver", cli_get(a, "receiver"));
+    /* The server reads them: its matcher mode may be another one. */
+    for (size_t i = 0; i < n; i++)
+        add_param(path, "filter", filters[i]);
+}
+
+/* name="value" name="value", the values as they are. */
+static void add_labels(const struct am *am, struct tabbed *t, struct json_object *labels)
+{
+    bool some = json_object_is_type(labels, json_type_object);
+    size_t n = some ? (size_t)json_object_object_length(labels) : 0, at = 0;
+    struct str *parts = ARENA_ARRAY(am->arena, struct str, n);
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (n > 0) {
+        json_object_object_foreach(labels, key, value)
+        {
+            struct str text = am_text_of(labels, key);
+
+            (void)value;
+            parts[at++] = arena_fmt(am->arena, "%s=\"" STR_FMT "\"", key, STR_ARG(text));
+        }
+    }
+    list_sort_strs(parts, n);
+    for (size_t i = 0; i < n; i++) {
+        if (i > 0)
+            buf_add_char(&b, ' ');
+        buf_add_str(&b, parts[i]);
+    }
+    tabbed_add(t, buf_str(&b), CLI_PLAIN);
+}
+
+static void add_row(const struct am *am, struct tabbed *t, struct json_object *alert)
+{
+    struct json_object *labels = json_find_nocase(alert, "labels");
+    struct json_object *annotations = json_find_nocase(alert, "annotations");
+    struct str state = am_text_of(json_find_nocase(alert, "status"), "state");
+
+    if (am->output == AM_SIMPLE) {
+        tabbed_add(t, am_text_of(labels, "alertname"), CLI_PLAIN);
+        list_add_date(am, t, alert, "startsAt");
+        tabbed_add(t, am_text_of(annotations, "summary"), CLI_PLAIN);
+    } else {
+        add_labels(am, t, labels);
+        add_labels(am, t, annotations);
+        list_add_date(am, t, alert, "startsAt");
+        list_add_date(am, t, alert, "endsAt");
+        tabbed_add(t, am_text_of(alert, "generatorURL"), CLI_PLAIN);
+    }
+    tabbed_add(t, state, am_state_colour(state));
+    tabbed_end(t, STR_EMPTY);
+}
+
+static void print_table(const struct am *am, struct json_object *alerts)
+{
+    static const char *const simple[] = {"Alertname", "Starts At", "Summary", "State"};
+    static const char *const extended[] = {"Labels",  "Annotations",   "Starts At",
+                                           "Ends At", "Generator URL", "State"};
+    bool short_form = am->output == AM_SIMPLE;
+    size_t n = short_form ? ARRAY_SIZE(simple) : ARRAY_SIZE(extended);
+    struct json_object **v = list_by_time(alerts, "startsAt");
+    struct tabbed t;
+
+    tabbed_init(&t);
+    for (size_t i = 0; i < n; i++)
+        tabbed_add(&t, str_from(short_form ? simple[i] : extended[i]), CLI_PLAIN);
+    tabbed_end(&t, STR_EMPTY);
+    for (size_t i = 0; i < json_object_array_length(alerts); i++)
+        add_row(am, &t, v[i]);
+    tabbed_print(&t);
+    tabbed_clear(&t);
+    free((void *)v);
+}
+
+static int run_query(const struct cli_args *a)
+{
+    struct cli_answer answer = {0};
+    struct buf path CLEARED = BUF_EMPTY;
+    struct err err;
+    struct am am;
+    int rc = am_start(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    make_query(a, &am, &path);
+    rc = am_get(&am, path.p, json_type_array, &answer, &err);
+    if (rc == 0 && json_object_array_length(answer.json) == 0)
+        label_hints_filters(&am, a->args, a->args_n);
+    if (rc == 0 && am.output == AM_JSON)
+        list_print_json(answer.json);
+    else if (rc == 0)
+        print_table(&am, answer.json);
+    cli_answer_clear(&answer);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+/* --- add --- */
+
+static int option_labels(const struct cli_args *a, const char *name, const char *what,
+                         const struct am *am, struct labels *ret, struct err *err)
+{
+    const char **v = ARENA_ARRAY(am->arena, const char *, a->given_n + 1), *value;
+    size_t n = 0, at = 0;
+
+    while ((value = cli_next(a, name, &at)) != NULL)
+        v[n++] = value;
+    return args_labels(v, n, what, am->mode, am->arena, ret, err);
+}
+
+static int put_time(struct json_writer *w, struct arena *arena, const struct cli_args *a,
+                    const char *option, const char *key, struct err *err)
+{
+    struct time_context c = {
+        .flag = option, .past = strcmp(option, "start") == 0, .now_wall_ms = clock_wall_ms()};
+    const char *text = cli_get(a, option);
+    struct go_time t;
+
+    if (text == NULL || text[0] == '\0')
+        return 0;
+    if (time_arg(&c, str_from(text), &t, err) < 0)
+        return -EINVAL;
+    json_put_str(w, key, args_time_text(arena, t));
+    return 0;
+}
+
+/* Alertmanager takes an alert without a start for one that starts at its end: with an end to come
+ * it would begin hours from now. */
+static int put_start(struct json_writer *w, struct arena *arena, const struct cli_args *a,
+                     struct err *err)
+{
+    struct time_context c = {.now_wall_ms = clock_wall_ms()};
+    const char *end = cli_get(a, "end");
+    struct go_time t;
+
+    if (cli_get(a, "start") == NULL && end != NULL && time_arg(&c, str_from(end), &t, err) == 0 &&
+        t.sec * MS_PER_S > clock_wall_ms())
+        json_put_str(w, "startsAt", args_time_text(arena, go_time_from_ms(clock_wall_ms())));
+    return put_time(w, arena, a, "start", "startsAt", err);
+}
+
+static int make_alert(const struct cli_args *a, const struct am *am, struct buf *body,
+                      struct labels *ret, struct err *err)
+{
+    size_t n = a->args_n;
+    const char *const *args = args_plain(a->args, &n, am->mode, am->arena);
+    struct labels labels, annotations;
+    struct json_writer w = {.out = body};
+
+    if (args_labels(args, n, "labels", am->mode, am->arena, &labels, err) < 0 ||
+        option_labels(a, "annotation", "annotations", am, &annotations, err) < 0)
+        return -EINVAL;
+    json_open_array(&w);
+    json_open_object(&w);
+    labels_put_json(&w, "annotations", annotations);
+    if (put_start(&w, am->arena, a, err) < 0 ||
+        put_time(&w, am->arena, a, "end", "endsAt", err) < 0)
+        return -EINVAL;
+    if (cli_get(a, "generator-url") != NULL)
+        json_put_str(&w, "generatorURL", str_from(cli_get(a, "generator-url")));
+    labels_put_json(&w, "labels", labels);
+    json_close_object(&w);
+    json_close_array(&w);
+    *ret = labels;
+    return 0;
+}
+
+static void warn_of_odd(struct labels l)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    label_hints_odd(&b, l);
+    label_hints_warn(&b);
+}
+
+static int run_add(const struct cli_args *a)
+{
+    struct cli_answer answer = {0};
+    struct labels labels = {0};
+    struct buf body CLEARED = BUF_EMPTY;
+    struct err err;
+    struct am am;
+    int rc = am_open(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = make_alert(a, &am, &body, &labels, &err);
+    if (rc == 0) {
+        warn_of_odd(labels);
+        rc = label_hints_connect(a, &am, labels, &err);
+    }
+    if (rc == 0)
+        rc = am_call(&am, "POST", "/alerts", body.p, &answer, &err);
+    cli_answer_clear(&answer);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+/* --- Commands --- */
+
+static const struct cli_option query_options[] = {
+    {.name = "inhibited", .letter = 'i', .help = "show inhibited alerts"},
+    {.name = "silenced", .letter = 's', .help = "show silenced alerts"},
+    {.name = "active", .letter = 'a', .help = "show active alerts"},
+    {.name = "unprocessed", .letter = 'u', .help = "show unprocessed alerts: there are none"},
+    {.name = "receiver",
+     .letter = 'r',
+     .value = "REGEX",
+     .help = "show alerts that go to such a receiver"},
+};
+
+static const struct cli_option add_options[] = {
+    {.name = "generator-url", .value = "URL", .help = "where the alert comes from"},
+    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; now when absent"},
+    {.name = "end",
+     .value = "TIME",
+     .help = "as 2026-01-31T13:00:00Z; the resolve_timeout when absent"},
+    {.name = "annotation", .value = "NAME=VALUE", .help = "an annotation", .repeat = true},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "alert query",
+        .args = "[MATCHER...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "show alerts",
+        .text = "All matchers must hold: name=value, !=, =~ or !~. A first one without an operator "
+                "is the\nalertname. Unless -a, -i, -s or -u say otherwise, only active alerts are "
+                "shown.",
+        .stands_for_group = true,
+        .sets = {CLI_SET(query_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run_query,
+    },
+    {
+        .name = "alert add",
+        .args = "NAME=VALUE...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "add an alert",
+        .text = "The labels are name=value; a first one without an operator is the alertname.",
+        .sets = {CLI_SET(add_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run_add,
+    },
+};
+
+const struct cli_table cli_alert = {.commands = commands, .n = ARRAY_SIZE(commands)};

@@ -1,0 +1,74 @@
+/* tocsinctl heartbeats: what an edge, or the global tier, waits to hear of. */
+#include "common/base/json/json.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/json_print.h"
+
+#include <errno.h>
+
+static const struct object_column columns[] = {
+    {"HEARTBEAT", {"name"}}, {"STATE", {"state"}}, {"EVERY", {"every"}}, {"LAST", {"last"}, "-"}};
+
+static int get(const struct am *am, struct cli_answer *ret, struct err *err)
+{
+    int rc = cli_http_get(&am->http, "/api/tocsin/v1/heartbeats", ret, err); /* an edge's */
+
+    if (ret->status != 404)
+        return rc;
+    cli_answer_clear(ret);
+    *ret = (struct cli_answer){0};
+    rc = cli_http_get(&am->http, "/api/v1/heartbeats", ret, err);
+    return ret->status == 404 || ret->status == 410
+               ? err_set(err, -ENOTSUP, "this server knows no heartbeats")
+               : rc;
+}
+
+static bool any_missing(struct json_object *list)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < json_object_array_length(list); i++)
+        any = any || str_eq_c(am_text_of(json_object_array_get_idx(list, i), "state"), "missing");
+    return any;
+}
+
+static int run(const struct cli_args *a)
+{
+    struct cli_answer answer = {0};
+    struct json_object *list = NULL;
+    struct err err;
+    struct am am;
+    int rc = am_start(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = get(&am, &answer, &err);
+    if (rc == 0)
+        rc = json_get_array(answer.json, "heartbeats", &list, &err);
+    if (rc == 0 && list == NULL)
+        rc = err_set(&err, -EIO, "the answer has no heartbeats");
+    if (rc == 0 && am.output == AM_JSON)
+        list_print_json(list);
+    else if (rc == 0)
+        objects_print_table(list, columns, ARRAY_SIZE(columns), "no heartbeats are configured");
+    if (rc == 0 && any_missing(list))
+        rc = 1;
+    cli_answer_clear(&answer);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : rc;
+}
+
+static const struct cli_command commands[] = {
+    {
+        .name = "heartbeats",
+        .args = "",
+        .summary = "list what must be heard of again and again",
+        .text = "Of an edge: alerts that must keep coming. Of a global node: jobs that must post. "
+                "The exit\nstatus is 1 if one is missing.",
+        .sets = {CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run,
+    },
+};
+
+const struct cli_table cli_heartbeats = {.commands = commands, .n = ARRAY_SIZE(commands)};

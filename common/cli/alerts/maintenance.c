@@ -1,0 +1,299 @@
+/* tocsinctl maintenance: planned work, announced at the global tier. */
+#include "common/base/ascii.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/alerts/silence_common.h"
+#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/table.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/zoneinfo.h"
+
+#include <stdio.h>
+
+/* What the server has against it: Alertmanager's paths answer a bare text. */
+static const char *words_of(const struct cli_answer *a)
+{
+    return json_object_is_type(a->json, json_type_string) ? json_object_get_string(a->json)
+                                                          : cli_answer_error(a);
+}
+
+static int call(const struct cli_http *http, const char *method, const char *path, const char *body,
+                struct cli_answer *ret, struct err *err)
+{
+    int rc = cli_http_call(http, method, path, body, ret, err);
+
+    return rc == 0 && ret->status != 200 ? err_set(err, -EIO, "%s", words_of(ret)) : rc;
+}
+
+/* ---- add, preview ---- */
+
+static int read_span(const struct cli_args *a, struct go_time *ret_start, struct go_time *ret_end,
+                     struct err *err)
+{
+    struct args_span span = {.start = cli_get(a, "start"),
+                             .end = cli_get(a, "end"),
+                             .duration = cli_get(a, "duration"),
+                             .zone = cli_get(a, "time-zone")};
+    struct go_time now = go_time_from_ms(clock_wall_ms());
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    bool known = zoneinfo_known(str_from(span.zone), zones);
+    int rc;
+
+    zoneinfo_free(zones);
+    if (!known)
+        return err_set(err, -EINVAL, "--time-zone %s: no such time zone here", span.zone);
+    /* Without --start, an end in the past is reported below, not as a start after the end. */
+    rc = args_span(&span, span.end != NULL ? go_time_zero() : now, ret_start, ret_end, err);
+    if (rc == 0 && span.end != NULL && go_time_cmp(*ret_end, now) <= 0)
+        return err_set(err, -EINVAL, "--end %s is in the past", span.end);
+    if (span.start == NULL)
+        *ret_start = now;
+    return rc;
+}
+
+static void put_repeat(struct json_writer *w, const struct cli_args *a)
+{
+    const char *every = cli_get(a, "every"), *zone = cli_get(a, "time-zone");
+
+    if (every == NULL)
+        return;
+    json_key_object(w, "annotations");
+    json_put_str(w, "repeat_every", str_from(every));
+    if (zone != NULL)
+        json_put_str(w, "repeat_zone", str_from(zone));
+    json_close_object(w);
+}
+
+static int make_body(const struct cli_args *a, struct arena *arena, struct buf *b, struct err *err)
+{
+    struct go_time start = go_time_from_ms(clock_wall_ms()), end = start;
+    const char *comment = cli_get(a, "comment");
+    struct matchers m = {0};
+    struct json_writer w;
+
+    if (read_span(a, &start, &end, err) < 0 ||
+        args_matchers(a->args, a->args_n, MATCHER_FALLBACK, arena, &m, err) < 0) {
+        matchers_clear(&m);
+        return -EINVAL;
+    }
+    silences_warn(&m);
+    json_writer_init(&w, b);
+    json_open_object(&w);
+    JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned work"), KV("createdBy", ""),
+             KV("startsAt", args_time_text(arena, start)),
+             KV("endsAt", args_time_text(arena, end)));
+    silences_put_matchers(&w, &m);
+    put_repeat(&w, a);
+    json_close_object(&w);
+    matchers_clear(&m);
+    return 0;
+}
+
+static uint64_t number(struct json_object *o, const char *key)
+{
+    uint64_t n = 0;
+
+    (void)!json_get_u64(o, key, &n, NULL);
+    return n;
+}
+
+static void print_incidents(struct json_object *o, FILE *to)
+{
+    struct json_object *incidents = NULL;
+
+    (void)!json_get_array(o, "incidents", &incidents, NULL);
+    JSON_EACH (incidents, it) {
+        struct json_object *title = NULL, *team = NULL;
+        struct buf line CLEARED = BUF_EMPTY;
+
+        (void)json_object_object_get_ex(it.o, "title", &title);
+        (void)json_object_object_get_ex(it.o, "team", &team);
+        cli_add_json(&line, title);
+        buf_add_str(&line, STR(" ("));
+        cli_add_json(&line, team);
+        table_print_line(to, "  %s)", line.p);
+    }
+}
+
+static void print_preview(struct json_object *o, FILE *to)
+{
+    uint64_t alerts = number(o, "alerts"), others = number(o, "of_other_teams");
+    struct json_object *next = NULL;
+    struct str warning = STR_EMPTY;
+    bool at_edges = true;
+
+    (void)fprintf(to, "of what fires now: %llu alert%s\n", (unsigned long long)alerts,
+                  alerts == 1 ? "" : "s");
+    print_incidents(o, to);
+    if (others > 0)
+        (void)fprintf(to, "%llu more match%s, but belong%s to other teams: they page on\n",
+                      (unsigned long long)others, others == 1 ? "es" : "", others == 1 ? "s" : "");
+    if (json_get_bool(o, "at_edges", &at_edges, NULL) == 0 && !at_edges)
+        (void)fprintf(to, "pages are kept back, but not what the edges send: name a team\n");
+    (void)!json_get_array(o, "next", &next, NULL);
+    JSON_EACH (next, it)
+        (void)fprintf(to, "again at %s\n", json_object_get_string(it.o));
+    if (json_get_str(o, "warning", &warning, NULL) == 0 && warning.n > 0)
+        cli_warn(STR_FMT, STR_ARG(warning));
+}
+
+/* Shows what it does and, to make it, posts it: then the id goes to stdout, for scripts, and the
+ * rest to stderr. */
+static int run(const struct cli_args *a, bool make)
+{
+    struct cli_answer preview = {0}, made = {0};
+    struct buf body = BUF_EMPTY;
+    struct str id = STR_EMPTY;
+    struct cli_http http;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = make_body(a, http.arena, &body, &err);
+    if (rc == 0)
+        rc = call(&http, "POST", "/api/v1/silences/preview", body.p, &preview, &err);
+    if (rc == 0 && make)
+        rc = call(&http, "POST", "/api/v2/silences", body.p, &made, &err);
+    if (rc == 0 && make)
+        rc = json_get_str(made.json, "silenceID", &id, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(make ? &made : &preview);
+    else if (rc == 0)
+        print_preview(preview.json, make ? stderr : stdout);
+    if (rc == 0 && make && !http.json)
+        printf(STR_FMT "\n", STR_ARG(id));
+    cli_answer_clear(&preview);
+    cli_answer_clear(&made);
+    buf_clear(&body);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static int run_preview(const struct cli_args *a)
+{
+    return run(a, false);
+}
+
+static int run_add(const struct cli_args *a)
+{
+    return run(a, true);
+}
+
+/* ---- list, end ---- */
+
+static int run_list(const struct cli_args *a)
+{
+    static const struct object_column columns[] = {
+        {"ID", {"id"}},
+        {"STATE", {"state"}},
+        {"STARTS", {"starts_at"}},
+        {"ENDS", {"ends_at"}},
+        {"EVERY", {"every"}},
+        {"ALERTS", {"alerts"}},
+        {"BY", {"created_by"}},
+        {"MATCHERS", {"matchers"}},
+        {"COMMENT", {"comment"}},
+        {"ONLY TEAMS", {"teams"}, "(none)"},
+    };
+    struct json_object *list = NULL;
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = cli_http_get(&http, "/api/v1/silences", &answer, &err);
+    if (rc == 0)
+        rc = json_get_array(answer.json, "silences", &list, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(&answer);
+    else if (rc == 0)
+        objects_print_table(list, columns, ARRAY_SIZE(columns), "nothing is planned or silenced");
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static int run_end(const struct cli_args *a)
+{
+    struct cli_http http;
+    struct err err;
+    int status = 0;
+
+    if (cli_http_open(a, &http, &err) < 0)
+        return cli_fail("%s", err.text);
+    for (size_t i = 0; i < a->args_n; i++) { /* going on after one that fails */
+        struct cli_answer answer = {0};
+        struct buf path = BUF_EMPTY;
+
+        buf_add_str(&path, STR("/api/v2/silence/"));
+        url_escape(&path, str_from(a->args[i]), "");
+        if (call(&http, "DELETE", path.p, NULL, &answer, &err) < 0)
+            status = cli_fail("%s: %s", a->args[i], err.text);
+        cli_answer_clear(&answer);
+        buf_clear(&path);
+    }
+    cli_http_close(&http);
+    return status;
+}
+
+static const struct cli_option add_options[] = {
+    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; now when absent"},
+    {.name = "duration", .letter = 'd', .value = "DURATION", .help = "how long", .fallback = "1h"},
+    {.name = "end", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; goes before --duration"},
+    {.name = "every", .value = "DURATION", .help = "comes back, as 1w or 1d"},
+    {.name = "time-zone",
+     .value = "ZONE",
+     .help = "as Europe/Berlin: of times without an offset, as 2026-01-31 13:00; with --every it "
+             "keeps its hour there"},
+    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "what is done"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "maintenance list",
+        .summary = "list what is planned or silenced, and what it silences now",
+        .text = "Also what has ended within a day, with the alerts that still fire. \"ending\" is "
+                "what has\nlasted for more than a day and has less than one left.",
+        .stands_for_group = true,
+        .sets = {CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_list,
+    },
+    {
+        .name = "maintenance add",
+        .args = "MATCHER...",
+        .args_min = 1,
+        .args_max = CLI_ARGS_ANY,
+        .summary = "announce planned work: nobody is paged for what all matchers hold for",
+        .text = "site=ams1 is a whole datacenter, its silence included. Prints the id; what it "
+                "silences now\ngoes to stderr.",
+        .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_add,
+    },
+    {
+        .name = "maintenance preview",
+        .args = "MATCHER...",
+        .args_min = 1,
+        .args_max = CLI_ARGS_ANY,
+        .summary = "show what add would silence now",
+        .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_preview,
+    },
+    {
+        .name = "maintenance end",
+        .args = "ID...",
+        .args_min = 1,
+        .args_max = CLI_ARGS_ANY,
+        .summary = "end it, for good: what still fires is paged",
+        .sets = {CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_end,
+    },
+};
+
+const struct cli_table cli_maintenance = {.commands = commands, .n = ARRAY_SIZE(commands)};

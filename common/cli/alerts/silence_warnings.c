@@ -1,0 +1,49 @@
+/* What is told of the matchers of a silence before it is made. */
+#include "common/cli/alerts/silence_common.h"
+#include "common/core/model/matcher_suggest.h"
+#include "common/core/model/matcher_warnings.h"
+
+/* What is sent is what was read; what else may have been meant is said. */
+static void warn_of_note(const struct matcher *m)
+{
+    struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;
+
+    matcher_add_text(&taken, m);
+    if (matcher_add_meant(&meant, m) && !str_eq(buf_str(&taken), buf_str(&meant)))
+        cli_warn("%s was taken as it stands; if that is not what you mean, write %s", taken.p,
+                 meant.p);
+    else
+        cli_warn("a matcher is written in a way that newer versions read otherwise; it was taken "
+                 "for %s",
+                 taken.p);
+}
+
+/* A label that an alert lacks counts as empty, which != and !~ are fond of: such matchers silence
+ * alerts that have nothing to do with the label. Every alert has an alertname. */
+static void warn_of_absence(const struct matchers *m)
+{
+    struct labels none = {0};
+
+    for (size_t i = 0; i < m->n; i++) {
+        if (str_eq_c(m->v[i].name, "alertname") || !matcher_matches(&m->v[i], none))
+            return;
+    }
+    if (m->n > 0)
+        cli_warn("this silences every alert that has no label " STR_FMT
+                 ", too; if that is not meant, add " STR_FMT "!=\"\"",
+                 STR_ARG(m->v[0].name), STR_ARG(m->v[0].name));
+}
+
+void silences_warn(const struct matchers *m)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    warn_of_absence(m);
+    for (size_t i = 0; i < m->n; i++) {
+        buf_reset(&b);
+        if (m->v[i].note != MATCHER_FINE)
+            warn_of_note(&m->v[i]);
+        else if (matcher_add_doubt(&b, &m->v[i]))
+            cli_warn("%s", b.p);
+    }
+}

@@ -1,0 +1,321 @@
+/* tocsinctl capacity: reads a planner's load, prints what each daemon needs for it. */
+#include "common/cli/config/capacity.h"
+
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/lib/table.h"
+
+#include <errno.h>
+#include <math.h>
+
+#define ALERTS_MAX 2e6    /* --alerts.max */
+#define EDGES_MAX 4096    /* of all sites */
+#define CPU_BUSY 0.5      /* of the core that a daemon decides on: beyond it answers late */
+#define MEMBERS_MANY 0.75 /* of a global node's table: from here on ended ones go early */
+
+/* ---- what is asked ---- */
+
+static const struct quantity {
+    const char *name, *key; /* of the option, in JSON */
+    size_t offset;          /* of a double in capacity_load */
+    double least, most;
+    int64_t unit_ms; /* of a duration; 0: a number */
+} quantities[] = {
+#define QUANTITY(name, field, ...) \
+    { \
+        name, #field, offsetof(struct capacity_load, field), __VA_ARGS__ \
+    }
+    QUANTITY("alerts", alerts, 1, ALERTS_MAX),
+    QUANTITY("groups", groups, 1, ALERTS_MAX),
+    QUANTITY("critical", critical, 0, CAPACITY_MEMBERS_MAX),
+    QUANTITY("incidents", incidents, 0, CAPACITY_INCIDENTS_MAX),
+    QUANTITY("new", begun, 0, 1e8),
+    QUANTITY("silences", silences, 0, 1e6),
+    QUANTITY("text", text_bytes, 1, 65536),
+    QUANTITY("sites", sites, 1, EDGES_MAX),
+    QUANTITY("edges", edges, 1, 1024),
+    QUANTITY("globals", globals, 1, 16),
+    QUANTITY("resend", resend_s, 1, 86400, MS_PER_S),
+    QUANTITY("group-interval", interval_s, 1, 86400, MS_PER_S),
+    QUANTITY("cut", cut_h, 0, 24 * 30, MS_PER_H),
+    QUANTITY("retention", retention_h, 0, 24 * 3650, MS_PER_H),
+#undef QUANTITY
+};
+
+static double *field_of(struct capacity_load *l, const struct quantity *q)
+{
+    return (double *)(void *)((char *)l + q->offset);
+}
+
+static int read_quantity(const struct quantity *q, const char *text, double *ret, struct err *err)
+{
+    struct buf most CLEARED = BUF_EMPTY;
+    uint64_t number = 0;
+    int64_t ms = 0;
+
+    if (q->unit_ms == 0) {
+        if (!str_to_u64(str_from(text), &number) || (double)number < q->least ||
+            (double)number > q->most)
+            return err_set(err, -EINVAL, "--%s %s: is no number from %.0f to %.0f", q->name, text,
+                           q->least, q->most);
+        *ret = (double)number;
+        return 0;
+    }
+    duration_add(&most, (int64_t)q->most * q->unit_ms);
+    if (duration_parse(str_from(text), &ms, NULL) < 0 ||
+        (double)ms < q->least * (double)q->unit_ms || (double)ms > q->most * (double)q->unit_ms)
+        return err_set(err, -EINVAL, "--%s %s: is no duration such as 6h, of at most %s", q->name,
+                       text, most.p);
+    *ret = (double)ms / (double)q->unit_ms;
+    return 0;
+}
+
+/* What was not given follows from the alerts. */
+static void fill_in(const struct cli_args *a, struct capacity_load *l)
+{
+    if (cli_get(a, "groups") == NULL)
+        l->groups = ceil(l->alerts / 10);
+    if (cli_get(a, "critical") == NULL)
+        l->critical = fmin(ceil(l->alerts / 10), CAPACITY_MEMBERS_MAX);
+    if (cli_get(a, "incidents") == NULL)
+        l->incidents =
+            fmin(ceil(l->critical * l->groups / l->alerts) * l->sites, CAPACITY_INCIDENTS_MAX);
+    if (cli_get(a, "new") == NULL)
+        l->begun = l->alerts;
+}
+
+int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct err *err)
+{
+    struct capacity_load l = {0};
+
+    for (size_t i = 0; i < ARRAY_SIZE(quantities); i++) {
+        const char *text = cli_get(a, quantities[i].name);
+
+        if (text != NULL &&
+            read_quantity(&quantities[i], text, field_of(&l, &quantities[i]), err) < 0)
+            return err->code;
+    }
+    fill_in(a, &l);
+    if (l.groups > l.alerts)
+        return err_set(err, -EINVAL, "--groups: there are more groups than alerts");
+    if (l.critical > l.alerts)
+        return err_set(err, -EINVAL, "--critical: these are more than all alerts");
+    if (l.incidents > l.critical * l.sites || (l.incidents < 1 && l.critical > 0))
+        return err_set(
+            err, -EINVAL,
+            "--incidents: critical alerts make one incident at least, and at most one each");
+    if (l.sites * l.edges > EDGES_MAX)
+        return err_set(err, -EINVAL, "--sites, --edges: there can be at most %d edges in all",
+                       EDGES_MAX);
+    *ret = l;
+    return 0;
+}
+
+/* ---- what is told ---- */
+
+static void add_bytes(struct buf *b, double bytes)
+{
+    static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
+    size_t i = 0;
+
+    for (bytes /= 1024; bytes >= 1000 && i + 1 < ARRAY_SIZE(units); i++)
+        bytes /= 1024;
+    buf_add_fmt(b, "%.*f %s", bytes < 10 ? 1 : 0, bytes, units[i]);
+}
+
+static void add_row(struct table *t, const char *title, double edge, double global)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    table_add(t, str_from(title));
+    add_bytes(&b, edge);
+    table_add(t, buf_str(&b));
+    buf_reset(&b);
+    add_bytes(&b, global);
+    table_add(t, buf_str(&b));
+}
+
+static void add_cpu(struct table *t, double share)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&b, "%.*f %%", share < 0.1 ? 1 : 0, 100 * share);
+    table_add(t, buf_str(&b));
+}
+
+static void print_table(const struct capacity_load *l, const struct capacity_needs *n)
+{
+    static const char *const columns[] = {"Needs", "An edge", "A global node"};
+    double edges = l->sites * l->edges;
+    struct table t;
+
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    add_row(&t, "memory", n->edge.memory, n->global.memory);
+    add_row(&t, "disk", n->edge.store + n->edge.history, n->global.store + n->global.history);
+    add_row(&t, "  of it for the history", n->edge.history, n->global.history);
+    table_add(&t, STR("CPU, of a core"));
+    add_cpu(&t, n->edge.cpu);
+    add_cpu(&t, n->global.cpu);
+    add_row(&t, "between the tiers, an hour", n->way_hour * l->globals, n->way_hour * edges);
+    add_row(&t, "  at once after the cut", n->way_after * l->globals, n->way_after * edges);
+    table_print(&t, stdout);
+    table_clear(&t);
+}
+
+static void warn_of_history(const struct capacity_node *n, const char *who, double retention_h)
+{
+    double days = n->history / n->history_hour / 24;
+
+    if (n->history < n->history_hour * retention_h)
+        cli_warn("the history of %s reaches only %.*f days back: see --history.max-bytes", who,
+                 days < 10, days);
+}
+
+/* Limits that the load reaches, each with what can be done. */
+static void warn_of_limits(const struct capacity_load *l, const struct capacity_needs *n)
+{
+    struct buf spool CLEARED = BUF_EMPTY;
+
+    add_bytes(&spool, n->spool);
+    if (n->spool > CAPACITY_SPOOL_MAX)
+        cli_warn("the cut fills the spool: edges need spool.max_bytes of at least %s", spool.p);
+    if (n->edge.cpu > CPU_BUSY)
+        cli_warn("an edge works in one thread and would answer late: %s",
+                 l->sites > 10 ? "let fewer alerts be critical, or divide the site"
+                               : "divide the site");
+    if (n->global.cpu > CPU_BUSY)
+        cli_warn("a global node works in one thread and would page late: let fewer alerts be "
+                 "critical");
+    if (n->members_max > CAPACITY_MEMBERS_MAX)
+        cli_warn("so many alerts fire that global nodes need --alerts.max=%.0f", n->members_max);
+    else if (l->begun > 0 && n->members > MEMBERS_MANY * n->members_max)
+        cli_warn("global nodes forget early what is over: they keep %.0f alerts", n->members_max);
+    if (n->retention_h < l->retention_h)
+        cli_warn("global nodes keep at most %.0f incidents, so they delete resolved incidents "
+                 "after %.1f days instead of %.1f",
+                 CAPACITY_INCIDENTS_MAX, n->retention_h / 24, l->retention_h / 24);
+    warn_of_history(&n->edge, "an edge", l->retention_h);
+    warn_of_history(&n->global, "a global node", l->retention_h);
+}
+
+static void put_bytes(struct json_writer *w, const char *key, double bytes)
+{
+    json_put_u64(w, key, (uint64_t)bytes);
+}
+
+static void put_node(struct json_writer *w, const char *key, const struct capacity_node *n)
+{
+    json_key_object(w, key);
+    put_bytes(w, "memory_bytes", n->memory);
+    put_bytes(w, "store_bytes", n->store);
+    put_bytes(w, "history_bytes", n->history);
+    put_bytes(w, "history_bytes_hour", n->history_hour);
+    json_key(w, "cpu_cores");
+    json_add_double(w, n->cpu);
+    json_close_object(w);
+}
+
+static void print_json(const struct capacity_load *l, const struct capacity_needs *n)
+{
+    struct json_writer w;
+    struct str text;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_key_object(&w, "load");
+    for (size_t i = 0; i < ARRAY_SIZE(quantities); i++) {
+        struct capacity_load copy = *l;
+
+        json_key(&w, quantities[i].key);
+        json_add_double(&w, *field_of(&copy, &quantities[i]));
+    }
+    json_close_object(&w);
+    put_node(&w, "edge", &n->edge);
+    put_node(&w, "global", &n->global);
+    json_key_object(&w, "link"); /* of one edge and one global node */
+    put_bytes(&w, "bytes_hour", n->way_hour);
+    put_bytes(&w, "bytes_after_cut", n->way_after);
+    json_close_object(&w);
+    put_bytes(&w, "spool_bytes", n->spool);
+    json_put_u64(&w, "global_alerts_max", (uint64_t)n->members_max);
+    json_put_u64(&w, "incident_retention_seconds", (uint64_t)llround(n->retention_h * 3600));
+    json_put_u64(&w, "messages_hour", (uint64_t)n->messages_hour);
+    text = json_end(&w);
+    printf(STR_FMT "\n", STR_ARG(text));
+    buf_clear(&b);
+}
+
+static int run(const struct cli_args *a)
+{
+    const char *output = cli_get(a, "output");
+    struct capacity_load load;
+    struct capacity_needs needs;
+    struct err err;
+
+    if (strcmp(output, "table") != 0 && strcmp(output, "json") != 0)
+        return cli_fail("--output %s: is neither table nor json", output);
+    if (capacity_read(a, &load, &err) < 0)
+        return cli_fail("%s", err.text);
+    capacity_estimate(&load, &capacity_costs, &needs);
+    if (strcmp(output, "json") == 0) {
+        print_json(&load, &needs);
+        return 0;
+    }
+    print_table(&load, &needs);
+    warn_of_limits(&load, &needs);
+    return 0;
+}
+
+static const struct cli_option options[] = {
+    {.name = "alerts", .value = "N", .help = "that fire at a time in a site", .fallback = "1000"},
+    {.name = "groups", .value = "N", .help = "that a site notifies them in (default: a tenth)"},
+    {.name = "critical",
+     .value = "N",
+     .help = "alerts of them that go to the global tier (default: a tenth)"},
+    {.name = "incidents",
+     .value = "N",
+     .help = "that these make (default: as many as their groups)"},
+    {.name = "new",
+     .value = "N",
+     .help = "alerts that begin in a site in an hour (default: as many as fire)"},
+    {.name = "text",
+     .value = "BYTES",
+     .help = "of an alert's labels and annotations",
+     .fallback = "500"},
+    {.name = "silences", .value = "N", .help = "at a time", .fallback = "0"},
+    {.name = "sites", .value = "N", .help = "all like this one", .fallback = "1"},
+    {.name = "edges", .value = "N", .help = "in a site", .fallback = "2"},
+    {.name = "globals", .value = "N", .help = "global nodes", .fallback = "2"},
+    {.name = "cut",
+     .value = "DURATION",
+     .help = "the longest in which a site reaches no global node",
+     .fallback = "6h"},
+    {.name = "retention",
+     .value = "DURATION",
+     .help = "of the history, and of incidents that are over",
+     .fallback = "720h"},
+    {.name = "resend",
+     .value = "DURATION",
+     .help = "after which Prometheus sends an alert again",
+     .fallback = "1m"},
+    {.name = "group-interval", .value = "DURATION", .help = "as in the routes", .fallback = "5m"},
+    {.name = "output",
+     .letter = 'o',
+     .value = "FORMAT",
+     .help = "table, or json for programs",
+     .fallback = "table"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "capacity",
+        .summary = "say how much memory, disk, CPU and network a load needs",
+        .text = "It asks no daemon, but reckons with what a benchmark has measured. Leave room for "
+                "bad days.",
+        .settings = CLI_SETTINGS_OWN,
+        .sets = {{.options = options, .n = ARRAY_SIZE(options)}},
+        .run = run,
+    },
+};
+
+const struct cli_table cli_capacity = {.commands = commands, .n = ARRAY_SIZE(commands)};

@@ -1,0 +1,151 @@
+#include "common/cli/config/capacity.h"
+
+#include <math.h>
+
+#define HOUR_S 3600.0
+#define US 1e6
+#define FIRING_SHARE 0.8 /* of a global node's table: beyond, TocsinAlertTableFills fires */
+/* Prometheus repeats for 15 minutes that an alert has ended, and an edge keeps it for 5 more. */
+#define ENDED_H (20.0 / 60)
+
+/* Changes come at random, so that some groups have several in an interval, and are notified once.
+ */
+static double messages_hour(const struct capacity_load *l)
+{
+    double intervals = HOUR_S / l->interval_s;
+    double changes = 2 * l->begun / l->groups / intervals; /* of a group, in one */
+
+    return l->groups * intervals * (1 - exp(-changes));
+}
+
+/* How often some of an hour's changes come, which takes one commit or request: those that begin in
+ * the same second do so together, and those that end. */
+static double together(double changes)
+{
+    return 2 * HOUR_S * (1 - exp(-changes / 2 / HOUR_S));
+}
+
+/* How many incidents a critical alert begins, and so ends. It may join one that is open: with
+ * `each` alerts in an open one on average, which come at random, those that might be open have
+ * `all` on average, 0 included, and exp(-all) of them are not. */
+static double incidents_begun(const struct capacity_load *l)
+{
+    double each, least = 0, most;
+
+    if (l->critical == 0)
+        return 0;
+    each = most = l->critical / l->incidents;
+    if (each <= 1) /* sites may have incidents of their own */
+        return 1 / each;
+    for (int i = 0; i < 50; i++) {
+        double all = (least + most) / 2;
+
+        if (all < each * (1 - exp(-all)))
+            least = all;
+        else
+            most = all;
+    }
+    return exp(-most);
+}
+
+/* Of all incidents, those that have an alert of one site, at most: its edges hear of no others. */
+static double share_of_site(const struct capacity_load *l)
+{
+    return l->incidents > l->critical ? l->critical / l->incidents : 1;
+}
+
+/* How many other sites such an incident has then. */
+static double sites_joined(const struct capacity_load *l)
+{
+    return fmax(l->sites * share_of_site(l) - 1, 0);
+}
+
+static double edge_kept(const struct capacity_load *l, const struct capacity_edge_kept *c,
+                        double rows)
+{
+    double alerts = l->alerts + l->begun * fmin(ENDED_H, l->retention_h);
+
+    return c->node + alerts * c->alert + l->groups * c->group + l->silences * c->silence +
+           rows * c->row + (alerts + rows) * l->text_bytes * c->text +
+           l->incidents * share_of_site(l) * l->globals * c->incident;
+}
+
+static double edge_done(const struct capacity_load *l, const struct capacity_edge_done *c,
+                        double messages, double reports, double incidents)
+{
+    return HOUR_S * (c->second + l->alerts / l->resend_s * c->repeat +
+                     (l->groups * c->flush + l->alerts * c->look) / l->interval_s) +
+           2 * l->begun * c->change + together(2 * l->begun) * c->commit +
+           messages * (c->message + l->alerts / l->groups * c->told) + reports * c->report +
+           together(reports) * c->batch +
+           incidents * share_of_site(l) * l->globals * (c->incident + sites_joined(l) * c->joined);
+}
+
+static double global_kept(const struct capacity_load *l, const struct capacity_global_kept *c,
+                          double alerts, double incidents)
+{
+    return c->node + l->sites * l->edges * c->edge + alerts * (c->alert + l->text_bytes * c->text) +
+           incidents * c->incident;
+}
+
+static double global_done(const struct capacity_load *l, const struct capacity_global_done *c,
+                          double reports, double incidents)
+{
+    return HOUR_S * c->second +
+           l->sites * l->edges *
+               (HOUR_S * c->edge + reports * c->report + together(reports) * c->batch) +
+           incidents * c->incident;
+}
+
+/* An edge carries what each global node says of an incident of its site to the others. */
+static double way_done(const struct capacity_load *l, const struct capacity_way *c,
+                       double incidents)
+{
+    return incidents * share_of_site(l) *
+           (c->incident + (l->globals - 1) * c->carried + sites_joined(l) * c->joined);
+}
+
+static void keep_history(struct capacity_node *n, double retention_h)
+{
+    n->history = fmin(n->history_hour * retention_h, CAPACITY_HISTORY_MAX);
+}
+
+void capacity_estimate(const struct capacity_load *l, const struct capacity_costs *c,
+                       struct capacity_needs *ret)
+{
+    double each = incidents_begun(l);
+    double begun = l->begun * l->critical / l->alerts, cut = begun * l->cut_h; /* critical ones */
+    double reports = 2 * begun, waited = cut + fmin(cut, l->critical);
+    double kept, incidents;
+    struct capacity_needs n = {.messages_hour = messages_hour(l)};
+
+    n.spool_rows = l->critical + cut;
+    n.spool = n.spool_rows * (c->edge_memory.row + l->text_bytes * c->edge_memory.text);
+    n.edge.memory = edge_kept(l, &c->edge_memory, n.spool_rows);
+    n.edge.store = edge_kept(l, &c->edge_store, n.spool_rows);
+    n.edge.cpu = edge_done(l, &c->edge_cpu, n.messages_hour, reports, reports * each) / HOUR_S / US;
+    n.edge.history_hour = edge_done(l, &c->edge_history, n.messages_hour, reports, reports * each);
+    keep_history(&n.edge, l->retention_h);
+
+    /* Each edge reports all alerts of its site. Those that have ended stay with their incident. */
+    n.members = (l->critical + begun * l->retention_h) * l->sites * l->edges;
+    n.members_max =
+        fmax(ceil(l->critical * l->sites * l->edges / FIRING_SHARE), CAPACITY_MEMBERS_MAX);
+    kept = fmin(n.members, n.members_max);
+    incidents = fmin(l->incidents + begun * l->retention_h * each, CAPACITY_INCIDENTS_MAX);
+    n.retention_h = l->retention_h;
+    if (incidents == CAPACITY_INCIDENTS_MAX && begun * each > 0)
+        n.retention_h = fmax(incidents - l->incidents, 0) / (begun * each);
+    n.global.memory = global_kept(l, &c->global_memory, kept, incidents);
+    n.global.store = global_kept(l, &c->global_store, kept, incidents);
+    n.global.cpu = global_done(l, &c->global_cpu, reports, reports * each) / HOUR_S / US;
+    n.global.history_hour = global_done(l, &c->global_history, reports, reports * each);
+    keep_history(&n.global, l->retention_h);
+
+    n.way_hour = HOUR_S * c->way.second + together(reports) * c->way.batch +
+                 reports * (c->way.report + l->text_bytes * c->way.text) +
+                 way_done(l, &c->way, reports * each);
+    n.way_after = waited * (c->way.waited + l->text_bytes * c->way.text) +
+                  way_done(l, &c->way, waited * each);
+    *ret = n;
+}

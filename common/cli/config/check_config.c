@@ -1,0 +1,644 @@
+/* check-config: what the daemons would say about their files, without starting one. */
+#include "common/base/vec.h"
+#include "common/cli/config/check_contacts.h"
+#include "common/cli/config/check_postgres.h"
+#include "common/cli/config/check_web.h"
+#include "common/cli/config/config_kind.h"
+#include "common/cli/lib/am_client.h"
+#include "common/core/config/lint.h"
+#include "common/core/config/lint_receivers.h"
+#include "common/core/config/reference_doc.h"
+#include "common/core/receivers/template_check.h"
+#include "common/io/sys/clock.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
+#include "edge/core/edge_config.h"
+#include "edge/core/federation_load.h"
+#include "global/core/coverage.h"
+#include "global/core/global_config.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Errors always fail the check. --strict adds warnings, and --pedantic adds warnings and notes. */
+enum strictness { CHECK_LENIENT, CHECK_STRICT, CHECK_PEDANTIC };
+
+static bool passes(const struct mistakes *warnings, enum strictness strict)
+{
+    return strict == CHECK_LENIENT ||
+           warnings->n == (strict == CHECK_PEDANTIC ? 0 : warnings->notes);
+}
+
+/* The mistakes as they are; warnings say so. */
+static void print_reports(const struct config_report *r)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    config_report_add_mistakes(&b, r);
+    (void)fwrite(b.p, 1, b.n, stdout);
+    buf_reset(&b);
+    config_report_add_warnings(&b, r);
+    (void)fwrite(b.p, 1, b.n, stdout);
+}
+
+static bool read_text(const char *path, struct buf *ret)
+{
+    struct err err = {0};
+
+    buf_init(ret, YAML_BYTES_MAX + 1);
+    if (file_read(path, YAML_BYTES_MAX, ret, &err) == 0)
+        return true;
+    (void)printf("Checking '%s'  FAILED: %s\n\n", path, err.text);
+    buf_clear(ret);
+    return false;
+}
+
+/* False: with strict it has warnings. Mistakes are the caller's. */
+static bool print_verdict(const char *path, const struct config_report *r, struct str text,
+                          enum config_kind_of kind, enum strictness strict)
+{
+    const char *other = r->mistakes.n > 0 ? config_kind_other(text, kind) : NULL;
+
+    /* amtool stops at the first mistake and puts it behind the colon: so does the first of ours. */
+    (void)printf("Checking '%s'  %s", path, r->mistakes.n > 0 ? "FAILED: " : "SUCCESS\n");
+    print_reports(r);
+    if (other != NULL)
+        (void)printf("%s: by its keys it is %s\n", path, other);
+    return passes(&r->warnings, strict);
+}
+
+/* As amtool: templates are parsed with a verdict of their own. NULL when that was a mistake. */
+static struct template_set *print_templates(struct str_list patterns)
+{
+    struct template_set *set = NULL;
+    struct mistakes m;
+    int rc;
+
+    mistakes_init(&m);
+    rc = template_files_load(patterns, &set, &m);
+    (void)printf(" - %zu templates\n", patterns.n);
+    if (patterns.n > 0 && rc == 0)
+        (void)printf("  SUCCESS\n");
+    VEC_EACH (&m, struct mistake, it)
+        (void)printf("  FAILED: %s\n", it->text);
+    mistakes_clear(&m);
+    return set;
+}
+
+/* What is valid and hardly meant: a warning, with strict a mistake. Clears found. */
+static bool print_doubts(const char *path, struct mistakes *found, enum strictness strict)
+{
+    bool good = passes(found, strict);
+
+    VEC_EACH (found, struct mistake, it)
+        (void)printf("%s:%d: %s%s\n", path, it->line, it->text,
+                     it->note ? " (note)"
+                     : strict ? ""
+                              : " (warning)");
+    if (found->left_out > 0)
+        (void)printf("%s: and %zu more\n", path, found->left_out);
+    mistakes_clear(found);
+    return good;
+}
+
+static bool print_lints(const char *path, const struct am_config *c, bool federated,
+                        enum strictness strict)
+{
+    struct lint_options options = {.wall_ms = clock_wall_ms(), .receivers_elsewhere = federated};
+    struct mistakes found;
+
+    mistakes_init(&found);
+    config_lint(c, options, &found);
+    return print_doubts(path, &found, strict);
+}
+
+/* Parses the files and tries all texts; s has everything but the templates and the world. */
+static bool check_templates(const char *path, struct str_list patterns, struct template_subject s,
+                            enum strictness strict)
+{
+    struct template_set *set = print_templates(patterns);
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct mistakes found;
+    bool good = set != NULL;
+
+    mistakes_init(&found);
+    s.templates = set;
+    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
+    s.now = clock_now();
+    if (set != NULL)
+        (void)template_faults_find(&s, &found);
+    good = print_doubts(path, &found, strict) && good;
+    zoneinfo_free(zones);
+    template_set_free(set);
+    return good;
+}
+
+static bool print_found(const char *path, const struct am_config *c, struct str text,
+                        enum strictness strict)
+{
+    struct template_subject s = {.receivers = &c->receivers, .routes = c->root, .text = text};
+
+    (void)printf("Found:\n - global config\n - route\n - %zu inhibit rules\n - %zu receivers\n",
+                 c->inhibit_rules_n, c->receivers.n);
+    return check_templates(path, c->templates, s, strict);
+}
+
+static bool check_locations(const struct edge_config *c, struct config_report *report)
+{
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    bool good = am_config_check_locations(c->am, report, zoneinfo_known, zones) == 0;
+
+    zoneinfo_free(zones);
+    return good;
+}
+
+/* What is true only with the flags that the edge is started with. False: there is a warning. */
+static bool print_peers(const char *path, const struct federation_config *f,
+                        const char *cluster_address)
+{
+    if (cluster_address == NULL || cluster_address[0] != '\0' || f->peers.expected <= 1)
+        return true;
+    (void)printf("%s:%d: %zu peers are expected, but without --cluster.listen-address the edge "
+                 "is in no cluster (warning)\n",
+                 path, f->peers.line, f->peers.expected);
+    return false;
+}
+
+enum logins { LOGINS_UNKNOWN, LOGINS_NONE, LOGINS_SOME }; /* in the --web.config.file */
+
+/* Whether any user can acknowledge an incident at an edge on standby. */
+static bool check_acts(const char *path, const struct federation_config *f, enum logins logins,
+                       enum strictness strict)
+{
+    if (logins != LOGINS_NONE || f->standby.steps_n == 0)
+        return true;
+    (void)printf("%s: without users in --web.config.file an edge takes no acknowledgements while "
+                 "it stands by (warning)\n",
+                 path);
+    return !strict;
+}
+
+static bool print_receiver_lints(const char *path, const struct receivers *all,
+                                 enum strictness strict)
+{
+    struct mistakes found;
+
+    mistakes_init(&found);
+    for (size_t i = 0; i < all->n; i++)
+        lint_receiver(&all->v[i], &found);
+    return print_doubts(path, &found, strict);
+}
+
+/* The federation file's own receivers. */
+static bool check_own_receivers(const char *path, const struct edge_config *c, struct str text,
+                                enum strictness strict)
+{
+    const struct receivers *own = &c->federation->receivers;
+    struct template_subject s = {.receivers = own, .text = text};
+
+    if (own->n == 0)
+        return true;
+    (void)printf(" - %zu receivers\n", own->n);
+    return check_templates(path, c->am->templates, s, strict) &&
+           print_receiver_lints(path, own, strict);
+}
+
+struct edge_check {
+    const char *federation;      /* path; NULL: none */
+    const char *heartbeats;      /* the same, without a federation */
+    const char *cluster_address; /* NULL: not said */
+    enum logins logins;
+    enum matcher_mode mode;
+    enum strictness strict;
+};
+
+static void print_watch(const struct watch_config *w)
+{
+    if (w->heartbeats.n > 0)
+        (void)printf(" - %zu heartbeats\n", w->heartbeats.n);
+    if (w->snitch.url.n > 0)
+        (void)printf(" - a snitch\n");
+}
+
+/* The file of --heartbeats.config, read into the edge's configuration. */
+static bool check_watch(const char *path, struct edge_config *c, const struct edge_check *check)
+{
+    struct config_report report;
+    struct buf text;
+    bool good, praised;
+
+    if (!read_text(path, &text))
+        return false;
+    config_report_init(&report, str_from(path));
+    good = edge_config_add_watch(c, buf_str(&text), check->mode, &report) == 0;
+    praised = print_verdict(path, &report, buf_str(&text), CONFIG_OF_WATCH, check->strict);
+    if (good) {
+        (void)printf("Found:\n");
+        print_watch(&c->watch);
+    }
+    (void)printf("\n");
+    config_report_clear(&report);
+    buf_clear(&text);
+    return good && praised;
+}
+
+/* One of Alertmanager's files, alone or together with the federation's. */
+static bool check_edge(const char *path, const struct edge_check *check)
+{
+    const char *federation_path = check->federation;
+    struct config_report am, federation;
+    struct edge_config *c = NULL;
+    struct buf am_text, federation_text;
+    bool praised;
+
+    if (!read_text(path, &am_text))
+        return false;
+    if (federation_path != NULL && !read_text(federation_path, &federation_text)) {
+        buf_clear(&am_text);
+        return false;
+    }
+    config_report_init(&am, str_from(path));
+    config_report_init(&federation, str_from(federation_path));
+
+    struct str text = federation_path != NULL ? buf_str(&federation_text) : STR_EMPTY;
+    bool good = edge_config_parse(buf_str(&am_text), federation_path != NULL ? &text : NULL,
+                                  check->mode, &c, &am, &federation) == 0;
+
+    good = good && check_locations(c, &am);
+    praised = print_verdict(path, &am, buf_str(&am_text), CONFIG_OF_EDGE, check->strict);
+    if (good)
+        good = print_found(path, c->am, buf_str(&am_text), check->strict) && praised;
+    if (c != NULL)
+        good = print_lints(path, c->am, federation_path != NULL, check->strict) && good;
+    (void)printf("\n");
+    if (federation_path != NULL) {
+        good = print_verdict(federation_path, &federation, text, CONFIG_OF_FEDERATION,
+                             check->strict) &&
+               good;
+        if (federation.mistakes.n == 0 && c != NULL) {
+            if (!print_peers(federation_path, c->federation, check->cluster_address))
+                good = good && !check->strict;
+            good = check_acts(federation_path, c->federation, check->logins, check->strict) && good;
+            (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n",
+                         STR_ARG(c->federation->site), c->federation->uplink.globals_n);
+            if (c->federation->standby.steps_n > 0)
+                (void)printf(" - %zu standby steps%s\n", c->federation->standby.steps_n,
+                             check->logins == LOGINS_UNKNOWN
+                                 ? ", acknowledged at an edge only by users of its "
+                                   "--web.config.file"
+                                 : "");
+            print_watch(&c->watch);
+            good = check_own_receivers(federation_path, c, text, check->strict) && good;
+        }
+        (void)printf("\n");
+        buf_clear(&federation_text);
+    }
+    if (check->heartbeats != NULL && c != NULL)
+        good = check_watch(check->heartbeats, c, check) && good;
+    edge_config_unref(c);
+    config_report_clear(&am);
+    config_report_clear(&federation);
+    buf_clear(&am_text);
+    return good;
+}
+
+static bool print_coverage(const char *path, const struct global_config *c, struct zoneinfo *zones,
+                           enum strictness strict)
+{
+    struct mistakes found;
+
+    mistakes_init(&found);
+    coverage_check(c, clock_wall_ms(),
+                   (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones}, &found);
+    return print_doubts(path, &found, strict);
+}
+
+/* 'receiver "mail": email[0]: to: user ann has no contact email', without the template's own words
+ * for where it stands. */
+static void add_lacking(const struct person *p, const char *text, const char *lacking,
+                        struct mistakes *ret)
+{
+    const char *where = strstr(text, ": template: ");
+    const char *user = lacking;
+
+    while (user > text && strncmp(user, ": user ", strlen(": user ")) != 0)
+        user--;
+    if (where != NULL && where < user)
+        mistakes_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
+    else
+        mistakes_add(ret, p->line, "%s", text);
+}
+
+/* Contacts that a user's own receivers need and the user lacks. What fails for everybody has been
+ * told. */
+static void find_lacking(const struct person *p, struct template_subject s, struct mistakes *ret)
+{
+    struct receiver own[USER_RULES_MAX];
+    struct receivers receivers = {.v = own, .n = p->rules_n};
+    struct mistakes found;
+
+    for (size_t i = 0; i < p->rules_n; i++)
+        own[i] = *p->rules[i].receiver;
+    s.receivers = &receivers;
+    s.user = &p->user;
+    mistakes_init(&found);
+    (void)template_faults_find(&s, &found);
+    VEC_EACH (&found, struct mistake, it) {
+        const char *lacking = strstr(it->text, " has no contact ");
+
+        if (lacking != NULL)
+            add_lacking(p, it->text, lacking, ret);
+    }
+    mistakes_clear(&found);
+}
+
+static bool print_contacts(const char *path, const struct global_config *c, struct zoneinfo *zones,
+                           enum strictness strict)
+{
+    struct template_subject s = {.zones = {.at = zoneinfo_at, .arg = zones}, .now = clock_now()};
+    struct template_set *set = NULL;
+    struct mistakes lacking;
+
+    mistakes_init(&lacking);
+    if (template_files_load(c->template_files, &set, &lacking) == 0) {
+        s.templates = set;
+        for (size_t i = 0; i < c->users_n; i++) {
+            find_lacking(&c->users[i], s, &lacking);
+            check_contacts(&c->users[i], &lacking);
+        }
+    }
+    template_set_free(set);
+    return print_doubts(path, &lacking, strict);
+}
+
+static bool print_postgres(const char *path, const struct postgres_config *c,
+                           enum strictness strict)
+{
+    struct mistakes doubts;
+    struct err err = {0};
+    bool good;
+
+    if (!postgres_wanted(c))
+        return true;
+    (void)printf(" - a history in PostgreSQL\n");
+    mistakes_init(&doubts);
+    good = check_postgres(c, path, &doubts, &err);
+    if (!good)
+        (void)printf("%s:%d: %s\n", path, c->line, err.text);
+    return print_doubts(path, &doubts, strict) && good;
+}
+
+static bool check_global(const char *path, enum matcher_mode mode, enum strictness strict)
+{
+    struct zoneinfo *zones;
+    struct config_report report;
+    struct global_config *c = NULL;
+    struct buf text;
+
+    if (!read_text(path, &text))
+        return false;
+    config_report_init(&report, str_from(path));
+    zones = zoneinfo_new(NULL);
+
+    bool good = global_config_parse(buf_str(&text), mode, &c, &report) == 0 &&
+                global_config_check_zones(c, &report, zoneinfo_known, zones) == 0;
+    bool praised;
+
+    praised = print_verdict(path, &report, buf_str(&text), CONFIG_OF_GLOBAL, strict);
+    if (good) {
+        struct template_subject s = {.receivers = &c->receivers, .text = buf_str(&text)};
+
+        (void)printf("Found:\n - %zu teams\n - %zu escalation policies\n - %zu rules\n"
+                     " - %zu receivers\n",
+                     c->teams_n, c->policies_n, c->rules_n - 1, c->receivers.n);
+        if (c->users_n > 0)
+            (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
+        good = check_templates(path, c->template_files, s, strict) && praised;
+        good = print_postgres(path, &c->history.postgres, strict) && good;
+        good = print_receiver_lints(path, &c->receivers, strict) && good;
+        good = print_contacts(path, c, zones, strict) && good;
+        good = print_coverage(path, c, zones, strict) && good;
+    }
+    (void)printf("\n");
+    global_config_unref(c);
+    zoneinfo_free(zones);
+    config_report_clear(&report);
+    buf_clear(&text);
+    return good;
+}
+
+static bool stdin_is_terminal(void)
+{
+    struct stat st;
+
+    return fstat(STDIN_FILENO, &st) < 0 || S_ISCHR(st.st_mode);
+}
+
+static bool check_listener(const char *path, enum config_kind_of kind, struct edge_check *check)
+{
+    struct config_report report;
+    struct buf text;
+    bool good;
+
+    if (kind == CONFIG_OF_WEB && path[0] == '\0') { /* as for the daemons, this means no file */
+        check->logins = LOGINS_NONE;
+        return true;
+    }
+    if (!read_text(path, &text))
+        return false;
+    config_report_init(&report, str_from(path));
+    if (kind == CONFIG_OF_CLUSTER_TLS)
+        check_cluster_tls(path, buf_str(&text), &report);
+    else if (check_web(path, buf_str(&text), &report))
+        check->logins = LOGINS_SOME;
+    else if (report.mistakes.n == 0 && check->logins == LOGINS_UNKNOWN)
+        check->logins = LOGINS_NONE;
+    good = print_verdict(path, &report, buf_str(&text), kind, check->strict);
+    good = good && report.mistakes.n == 0;
+    (void)printf("\n");
+    config_report_clear(&report);
+    buf_clear(&text);
+    return good;
+}
+
+/* amtool knows only Alertmanager's format, and a pipe cannot be read twice. */
+static enum config_kind_of detect_kind(const char *path)
+{
+    struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
+    struct stat st;
+    struct err err;
+
+    if (strcmp(cli_program(), "amtool") == 0 || stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
+        file_read(path, YAML_BYTES_MAX, &text, &err) < 0)
+        return CONFIG_OF_EDGE;
+    return config_kind_detect(buf_str(&text), CONFIG_OF_EDGE);
+}
+
+struct paths {
+    const char **v;
+    size_t n, cap;
+};
+
+static void sort_files(const struct cli_args *a, struct paths ret[CONFIG_KINDS])
+{
+    static const char *const flags[CONFIG_KINDS] = {[CONFIG_OF_WATCH] = "heartbeats.config",
+                                                    [CONFIG_OF_FEDERATION] = "federation.config",
+                                                    [CONFIG_OF_GLOBAL] = "global.config",
+                                                    [CONFIG_OF_WEB] = "web.config.file"};
+
+    for (size_t kind = 0; kind < CONFIG_KINDS; kind++) {
+        const char *path;
+
+        for (size_t at = 0; flags[kind] != NULL && (path = cli_next(a, flags[kind], &at)) != NULL;)
+            *VEC_PUSH(&ret[kind]) = path;
+    }
+    for (size_t i = 0; i < a->args_n; i++) {
+        struct paths *of_kind = &ret[detect_kind(a->args[i])];
+
+        *VEC_PUSH(of_kind) = a->args[i];
+    }
+}
+
+/* Returns how many checks failed. */
+static size_t check_edges(const struct paths files[CONFIG_KINDS], struct edge_check check)
+{
+    const struct paths *edges = &files[CONFIG_OF_EDGE], *watches = &files[CONFIG_OF_WATCH],
+                       *federations = &files[CONFIG_OF_FEDERATION];
+    size_t failed = 0;
+
+    for (size_t i = 0; i < federations->n; i++) {
+        check.federation = federations->v[i];
+        failed += !check_edge(edges->v[0], &check);
+    }
+    for (size_t i = 0; i < watches->n; i++) {
+        check.heartbeats = watches->v[i];
+        failed += !check_edge(edges->v[0], &check);
+    }
+    for (size_t i = 0; federations->n + watches->n == 0 && i < edges->n; i++)
+        failed += !check_edge(edges->v[i], &check);
+    return failed;
+}
+
+static int check_files(const struct paths files[CONFIG_KINDS], struct edge_check check)
+{
+    const struct paths *watches = &files[CONFIG_OF_WATCH], *globals = &files[CONFIG_OF_GLOBAL],
+                       *federations = &files[CONFIG_OF_FEDERATION];
+    size_t failed = 0;
+
+    if (federations->n + watches->n > 0 && files[CONFIG_OF_EDGE].n != 1)
+        return cli_fail("--%s.config needs exactly one FILE in Alertmanager's format to check %s "
+                        "against",
+                        federations->n > 0 ? "federation" : "heartbeats",
+                        federations->n > 0 ? federations->v[0] : watches->v[0]);
+    if (federations->n > 0 && watches->n > 0)
+        return cli_fail("--heartbeats.config: the federation file has heartbeats and snitch");
+    for (enum config_kind_of kind = CONFIG_OF_WEB; kind <= CONFIG_OF_CLUSTER_TLS; kind++) {
+        for (size_t i = 0; i < files[kind].n; i++)
+            failed += !check_listener(files[kind].v[i], kind, &check);
+    }
+    failed += check_edges(files, check);
+    for (size_t i = 0; i < globals->n; i++)
+        failed += !check_global(globals->v[i], check.mode, check.strict);
+    return failed > 0 ? cli_fail("failed to validate %zu file(s)", failed) : 0;
+}
+
+static bool stdin_has_data(void)
+{
+    int bytes = 0;
+    struct pollfd in = {.fd = STDIN_FILENO, .events = POLLIN};
+
+    return poll(&in, 1, -1) == 1 && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+static int run(const struct cli_args *a)
+{
+    struct edge_check check = {.cluster_address = cli_get(a, "cluster.listen-address"),
+                               .strict = cli_on(a, "pedantic") ? CHECK_PEDANTIC
+                                         : cli_on(a, "strict") ? CHECK_STRICT
+                                                               : CHECK_LENIENT};
+    struct paths files[CONFIG_KINDS] = {0};
+    struct err err;
+    int status;
+
+    if (am_features(cli_get(a, "enable-feature"), &check.mode, &err) < 0)
+        return cli_fail("%s", err.text);
+    sort_files(a, files);
+    if (a->args_n == 0 && files[CONFIG_OF_GLOBAL].n == 0 && files[CONFIG_OF_WATCH].n == 0 &&
+        files[CONFIG_OF_FEDERATION].n == 0) {
+        bool has_web = files[CONFIG_OF_WEB].n > 0;
+
+        if (!has_web && stdin_is_terminal())
+            return cli_fail("nothing to check: name a file, or give one on standard input");
+        if (!has_web || (!stdin_is_terminal() && stdin_has_data()))
+            *VEC_PUSH(&files[CONFIG_OF_EDGE]) = "/dev/stdin";
+    }
+    status = check_files(files, check);
+    for (size_t kind = 0; kind < CONFIG_KINDS; kind++)
+        VEC_CLEAR(&files[kind]);
+    return status;
+}
+
+static int print_reference(const struct cli_args *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    (void)a;
+    config_reference_add(&b, &federation_section, &global_section);
+    (void)fwrite(b.p, 1, b.n, stdout);
+    return 0;
+}
+
+static const struct cli_option options[] = {
+    {.name = "federation.config",
+     .repeat = true,
+     .value = "FILE",
+     .help = "the edge's federation file, checked together with its FILE"},
+    {.name = "heartbeats.config",
+     .repeat = true,
+     .value = "FILE",
+     .help = "the same of an edge without a federation file"},
+    {.name = "cluster.listen-address",
+     .value = "ADDRESS",
+     .help = "as the edge is started with: an empty one means that it is in no cluster"},
+    {.name = "web.config.file",
+     .repeat = true,
+     .value = "FILE",
+     .help = "a node's web configuration: TLS and logins"},
+    {.name = "global.config",
+     .repeat = true,
+     .value = "FILE",
+     .help = "a global node's global.yml"},
+    {.name = "strict", .help = "also fail on warnings"},
+    {.name = "pedantic", .help = "also fail on warnings and notes; a new version can add notes"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "check-config",
+        .args = "[FILE...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "check configuration files as the daemons would",
+        .text = "The kind of each FILE is detected from its keys. Without a FILE, a file in "
+                "Alertmanager's\nformat is read from standard input. Every error is printed with "
+                "its file and line, and makes\nthe exit status 1. With --strict the warnings in "
+                "docs/operate/configuration.md do so too.",
+        .sets = {CLI_SET(options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run,
+    },
+    {
+        .name = "config-reference",
+        .args = "",
+        .summary = "print the reference page of the configuration files",
+        .text =
+            "Markdown, from the tables that read the files: every key with its type, default and "
+            "meaning.",
+        .run = print_reference,
+    },
+};
+
+const struct cli_table cli_check_config = {.commands = commands, .n = ARRAY_SIZE(commands)};

@@ -1,0 +1,21 @@
+#include "common/cli/config/check_postgres.h"
+
+#include "global/io/postgres_dsn.h"
+
+bool check_postgres(const struct postgres_config *c, const char *config_file,
+                    struct mistakes *doubts, struct err *err)
+{
+    struct buf dsn CLEARED = BUF_EMPTY;
+
+    if (postgres_dsn_read(c, &dsn, err) < 0) {
+        if (err->code == -EINVAL)
+            return false;
+        mistakes_add(doubts, c->line, "%s", err->text); /* perhaps it is only on the node */
+    } else if (postgres_dsn_is_public(c, buf_str(&dsn), config_file)) {
+        mistakes_add(doubts, c->line,
+                     "the password for PostgreSQL stands in a file that everybody on this machine "
+                     "can read%s",
+                     c->dsn_file.n > 0 ? "" : ": put it into a dsn_file");
+    }
+    return true;
+}

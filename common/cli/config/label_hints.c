@@ -1,0 +1,201 @@
+#include "common/cli/config/label_hints.h"
+
+#include "common/base/text/confusables.h"
+#include "common/base/text/typo.h"
+#include "common/cli/config/routes.h"
+#include "common/core/model/label_warnings.h"
+#include "common/core/model/matcher_suggest.h"
+#include "common/core/model/matcher_warnings.h"
+#include "common/core/model/regex_prefixes.h"
+
+/* What the configuration has of one label. */
+struct search {
+    const struct label *l;
+    struct arena *arena;
+    struct literal *words;
+    bool name_known, value_known;
+    struct str name, value; /* near ones; empty: none */
+};
+
+/* ---- the configuration's words ---- */
+
+static void look_at_name(struct search *s, struct str name)
+{
+    s->name_known = s->name_known || str_eq(name, s->l->name);
+    if (s->name.n == 0 && word_is_near(name, s->l->name))
+        s->name = name;
+}
+
+static void look_at_value(struct search *s, struct str value)
+{
+    s->value_known = s->value_known || str_eq(value, s->l->value);
+    if (s->value.n == 0 && word_is_near(value, s->l->value))
+        s->value = value;
+}
+
+static void look_at_matchers(struct search *s, const struct matchers *all)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        const struct matcher *m = &all->v[i];
+
+        look_at_name(s, m->name);
+        if (!str_eq(m->name, s->l->name))
+            continue;
+        if (m->op == MATCH_EQ || m->op == MATCH_NE) {
+            look_at_value(s, m->value);
+            continue;
+        }
+        s->value_known = s->value_known || regex_match(m->regex, s->l->value);
+        for (size_t k = 0, n = literals_of(m->value, s->arena, s->words); k < n; k++) {
+            if (s->words[k].exact)
+                look_at_value(s, s->words[k].text);
+        }
+    }
+}
+
+static void look_at_names(struct search *s, const struct str *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        look_at_name(s, v[i]);
+}
+
+static void look_at_route(struct search *s, const struct route *r) /* as deep as ROUTE_DEPTH_MAX */
+{
+    look_at_matchers(s, &r->matchers);
+    look_at_names(s, r->group_by, r->group_by_n);
+    for (size_t i = 0; i < r->children_n; i++)
+        look_at_route(s, r->children[i]);
+}
+
+static void look(struct search *s, const struct am_config *c)
+{
+    look_at_name(s, STR("alertname"));
+    look_at_name(s, STR("severity"));
+    look_at_route(s, c->root);
+    for (size_t i = 0; i < c->inhibit_rules_n; i++) {
+        look_at_matchers(s, &c->inhibit_rules[i].source);
+        look_at_matchers(s, &c->inhibit_rules[i].target);
+        look_at_names(s, c->inhibit_rules[i].equal, c->inhibit_rules[i].equal_n);
+    }
+}
+
+/* ---- what is said ---- */
+
+static bool is_wrapped(struct str s)
+{
+    return !str_eq(str_trim(s), s) ||
+           (s.n >= 2 && s.p[0] == s.p[s.n - 1] && (s.p[0] == '"' || s.p[0] == '\''));
+}
+
+static void add_odd(struct buf *b, const struct label *l)
+{
+    const char *odd =
+        odd_char_name(l->name) != NULL ? odd_char_name(l->name) : odd_char_name(l->value);
+
+    if (odd == NULL && label_name_is_odd(l->name))
+        odd = "white space or signs in its name";
+    else if (odd == NULL && is_wrapped(l->value))
+        odd = "white space or quotes around its value";
+    if (odd != NULL)
+        buf_add_fmt(
+            b, "the label \"" STR_FMT "\"=\"" STR_FMT "\" has %s: hardly any route matches it\n",
+            STR_ARG(l->name), STR_ARG(l->value), odd);
+}
+
+static void add_near(struct buf *b, const struct am_config *c, struct labels all,
+                     const struct label *l)
+{
+    struct search s = {.l = l, .arena = arena_new(0)};
+
+    s.words = ARENA_ARRAY(s.arena, struct literal, LITERALS_MAX);
+    look(&s, c);
+    if (!s.name_known && s.name.n > 0 && labels_get(all, s.name).n == 0)
+        buf_add_fmt(b, "no route has a label " STR_FMT ": is " STR_FMT " meant?\n",
+                    STR_ARG(l->name), STR_ARG(s.name));
+    else if (!s.value_known && s.value.n > 0)
+        buf_add_fmt(b, "no route has " STR_FMT "=\"" STR_FMT "\": is \"" STR_FMT "\" meant?\n",
+                    STR_ARG(l->name), STR_ARG(l->value), STR_ARG(s.value));
+    arena_free(s.arena);
+}
+
+void label_hints_odd(struct buf *b, struct labels l)
+{
+    for (size_t i = 0; i < l.n; i++)
+        add_odd(b, &l.v[i]);
+}
+
+void label_hints_near(struct buf *b, const struct am_config *c, struct labels l)
+{
+    for (size_t i = 0; i < l.n; i++)
+        add_near(b, c, l, &l.v[i]);
+}
+
+/* A first argument without an operator is the alertname: "severity: critical", too. */
+static void add_misnamed(struct buf *b, struct labels l)
+{
+    struct str name = labels_get(l, STR("alertname"));
+    struct buf meant CLEARED = BUF_EMPTY;
+
+    if (matchers_add_meant(&meant, name))
+        buf_add_fmt(b, "\"" STR_FMT "\" was taken for the alertname: is '%s' meant?\n",
+                    STR_ARG(name), meant.p);
+}
+
+void label_hints_warn(const struct buf *b)
+{
+    struct str rest = buf_str(b), line;
+
+    while (rest.n > 0 && str_split(&rest, '\n', &line))
+        cli_warn(STR_FMT, STR_ARG(line));
+}
+
+int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l, struct err *err)
+{
+    struct cli_answer status = {0};
+    struct am_config *c = NULL;
+    struct buf b CLEARED = BUF_EMPTY;
+    int rc = am_connect(a, am, false, err);
+
+    if (rc < 0)
+        return rc;
+    add_misnamed(&b, l);
+    if (cli_on(a, "version-check") && am_get(am, "/status", json_type_object, &status, NULL) == 0) {
+        am_check_version(a, status.json);
+        c = routes_of_status(status.json, am->mode);
+    }
+    if (c != NULL)
+        label_hints_near(&b, c, l);
+    label_hints_warn(&b);
+    am_config_free(c);
+    cli_answer_clear(&status);
+    return 0;
+}
+
+/* False when it was read as it was meant. */
+static bool add_other(struct buf *b, const struct matcher *m)
+{
+    struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;
+    bool other;
+
+    matcher_add_text(&taken, m);
+    other = matcher_add_meant(&meant, m) && !str_eq(buf_str(&taken), buf_str(&meant));
+    if (other)
+        buf_add_fmt(b, "%s was asked for; is %s meant?", taken.p, meant.p);
+    return other;
+}
+
+void label_hints_filters(const struct am *am, const char *const *filters, size_t n)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < n; i++) {
+        struct matcher m;
+
+        buf_reset(&b);
+        if (matcher_parse(str_from(filters[i]), am->mode, am->arena, &m, NULL) < 0)
+            continue;
+        if (m.note == MATCHER_FINE ? matcher_add_doubt(&b, &m) : add_other(&b, &m))
+            cli_warn("%s", b.p);
+        matcher_clear(&m);
+    }
+}

@@ -1,0 +1,115 @@
+#include "common/cli/config/receiver_select.h"
+
+#include "common/io/sys/files.h"
+#include "common/io/sys/template_files.h"
+#include "edge/core/edge_config.h"
+
+#include <errno.h>
+
+static int report_error(struct config_report *report, int rc, struct err *err)
+{
+    if (rc < 0 && report->mistakes.n > 0)
+        err_set(err, rc, STR_FMT ":%d: %s", STR_ARG(report->name), report->mistakes.v[0].line,
+                report->mistakes.v[0].text);
+    config_report_clear(report);
+    return rc;
+}
+
+static int load_edge(struct receiver_subject *s, const char *path, const char *federation_path,
+                     struct err *err)
+{
+    struct buf text;
+    struct config_report am, federation;
+    struct str federation_text = buf_str(&s->text);
+    struct template_set *set;
+    int rc;
+
+    buf_init(&text, YAML_BYTES_MAX + 1);
+    rc = file_read(path, YAML_BYTES_MAX, &text, err);
+    if (rc == 0) {
+        config_report_init(&am, str_from(path));
+        config_report_init(&federation, str_from(federation_path));
+        rc = edge_config_parse(buf_str(&text), federation_path != NULL ? &federation_text : NULL,
+                               MATCHER_FALLBACK, &s->edge, &am,
+                               federation_path != NULL ? &federation : NULL);
+        if (rc == 0)
+            rc = template_files_load(s->edge->am->templates, &set, &am.mistakes);
+        if (rc == 0)
+            edge_config_set_templates(s->edge, set);
+        rc = report_error(&federation, report_error(&am, rc, err), err);
+    }
+    if (rc == 0)
+        s->templates = s->edge->templates;
+    buf_clear(&text);
+    return rc;
+}
+
+static int load_global(struct receiver_subject *s, const char *path, struct err *err)
+{
+    struct config_report report;
+    struct template_set *set;
+    int rc;
+
+    config_report_init(&report, str_from(path));
+    rc = global_config_parse(buf_str(&s->text), MATCHER_FALLBACK, &s->global, &report);
+    if (rc == 0)
+        rc = template_files_load(s->global->template_files, &set, &report.mistakes);
+    if (rc == 0) {
+        global_config_set_templates(s->global, set);
+        s->templates = s->global->templates;
+    }
+    return report_error(&report, rc, err);
+}
+
+bool receiver_subject_is_named(const struct cli_args *a)
+{
+    return a->args_n > 0 && strchr(a->args[0], '=') == NULL;
+}
+
+static int choose(const struct cli_args *a, struct receiver_subject *s, struct err *err)
+{
+    const char *user = cli_get(a, "user");
+    struct str name = receiver_subject_is_named(a) ? str_from(a->args[0]) : STR_EMPTY;
+
+    if (user != NULL && s->global == NULL)
+        return err_set(err, -EINVAL, "--user needs --global.config FILE: users are in that file");
+    if (name.n == 0 && user == NULL)
+        return err_set(err, -EINVAL, "name a receiver, or with --user somebody who is paged");
+    if (user != NULL && (s->person = global_config_find_user(s->global, str_from(user))) == NULL)
+        return err_set(err, -EINVAL, "there is no user \"%s\" in that file", user);
+    if (name.n == 0)
+        return 0;
+    s->receiver = s->global != NULL ? receivers_find(&s->global->receivers, name)
+                                    : edge_config_find_receiver(s->edge, name);
+    if (s->receiver == NULL)
+        return err_set(err, -EINVAL, "there is no receiver \"%s\" in that file", a->args[0]);
+    s->pages =
+        s->pages && (s->global != NULL || receivers_find(&s->edge->am->receivers, name) == NULL);
+    return 0;
+}
+
+int receiver_subject_load(const struct cli_args *a, struct receiver_subject *s, struct err *err)
+{
+    const char *edge = cli_get(a, "config.file"), *global = cli_get(a, "global.config");
+    const char *federation = cli_get(a, "federation.config");
+    int rc;
+
+    *s = (struct receiver_subject){.pages = global != NULL || federation != NULL};
+    buf_init(&s->text, YAML_BYTES_MAX + 1);
+    if ((edge != NULL) == (global != NULL) || (federation != NULL && edge == NULL))
+        return err_set(err, -EINVAL,
+                       "say where the receiver is: --config.file FILE, or --global.config FILE%s",
+                       federation != NULL ? "; --federation.config goes with the former" : "");
+    s->path = global != NULL ? global : federation != NULL ? federation : edge;
+    rc = file_read(s->path, YAML_BYTES_MAX, &s->text, err);
+    if (rc == 0)
+        rc = global != NULL ? load_global(s, global, err) : load_edge(s, edge, federation, err);
+    return rc == 0 ? choose(a, s, err) : rc;
+}
+
+void receiver_subject_clear(struct receiver_subject *s)
+{
+    edge_config_unref(s->edge);
+    global_config_unref(s->global);
+    buf_clear(&s->text);
+}

@@ -1,0 +1,301 @@
+/* tocsinctl duplicates: who was notified twice of the same, and why. */
+#include "common/base/json/json.h"
+#include "common/base/map.h"
+#include "common/base/vec.h"
+#include "common/cli/history/history.h"
+#include "common/cli/history/history_events.h"
+#include "common/cli/history/history_text.h"
+#include "common/cli/lib/table.h"
+
+#include <errno.h>
+
+struct alert_state {
+    uint64_t fp;
+    unsigned episode; /* of its firing */
+    UT_hash_handle hh;
+};
+
+struct heard { /* what an entry of a receiver knows of an alert */
+    uint64_t key;
+    unsigned episode;
+    const struct history_event *last;
+    UT_hash_handle hh;
+};
+
+struct duplicate {
+    const struct history_event *event;
+    const struct history_event *before; /* NULL: its answer was lost, or it was too long ago */
+    const char *why;
+    size_t alerts_n; /* known before */
+    uint64_t fp;     /* one of them */
+};
+
+struct counting {
+    const struct history_events *events;
+    struct alert_state *alerts;
+    struct heard *heard;
+    struct duplicate *v; /* the oldest first */
+    size_t n, cap;
+    size_t notifications;
+    size_t again; /* of these: told of an alert that had ended in between, so no duplicates */
+};
+
+/* ---- why ---- */
+
+static bool same_alerts(const struct history_event *a, const struct history_event *b)
+{
+    return a->alerts_n == b->alerts_n &&
+           memcmp(a->alerts, b->alerts, a->alerts_n * sizeof(*a->alerts)) == 0;
+}
+
+/* "{}/{severity="page"}" of the group key "{}/{severity="page"}:{alertname="DiskFull"}". */
+static struct str route_of(struct str group)
+{
+    static const char mark[] = "}:{";
+    const char *at = memmem(group.p, group.n, mark, sizeof(mark) - 1);
+
+    return str_sub(group, 0, at != NULL ? (size_t)(at - group.p) : group.n);
+}
+
+static const char *why_paged(const struct history_event *now)
+{
+    static const char *const words[][2] = {
+        {"step", "nobody had acknowledged: the policy went on"},
+        {"new_alerts", "new alerts came after the acknowledgement"},
+        {"firing_again", "the incident reopened after its resolved notification"},
+        {"severity", "it had got worse"},
+        {"threshold", "it had spread to more sites"}};
+
+    if (now->twice.n > 0)
+        return "another global node may have paged, or an answer was lost";
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
+        if (str_starts(now->cause, str_from(words[i][0])))
+            return words[i][1];
+    }
+    return "the incident was paged again";
+}
+
+static const char *why(const struct history_event *now, const struct history_event *before)
+{
+    if (now->page)
+        return why_paged(now);
+    if (now->twice.n > 0)
+        return history_twice_text(now->twice);
+    if (str_eq_c(now->cause, "repeat interval elapsed") || before == NULL)
+        return "repeat_interval had passed";
+    if (!str_eq(now->group, before->group))
+        return str_eq(route_of(now->group), route_of(before->group))
+                   ? "group_by has been changed"
+                   : "two routes lead there (continue), or routes have been changed";
+    if (now->edge != before->edge && same_alerts(now, before))
+        return "two edges sent it: they did not hear each other";
+    if (str_eq_c(now->cause, "first notification"))
+        return "the edge knew nothing of the notification before";
+    return "other alerts of its group began or ended";
+}
+
+/* ---- counting ---- */
+
+static struct alert_state *state_of(struct counting *c, uint64_t fp)
+{
+    struct alert_state *s;
+
+    HASH_FIND(hh, c->alerts, &fp, sizeof(fp), s);
+    if (s == NULL) {
+        s = ARENA_NEW(c->events->arena, struct alert_state);
+        s->fp = fp;
+        HASH_ADD(hh, c->alerts, fp, sizeof(fp), s);
+    }
+    return s;
+}
+
+static struct heard *heard_of(struct counting *c, uint64_t fp, struct str to)
+{
+    uint64_t key = hash_mix(fp, fnv1a_64(FNV1A_64_BASIS, to.p, to.n));
+    struct heard *h;
+
+    HASH_FIND(hh, c->heard, &key, sizeof(key), h);
+    if (h == NULL) {
+        h = ARENA_NEW(c->events->arena, struct heard);
+        h->key = key;
+        HASH_ADD(hh, c->heard, key, sizeof(key), h);
+    }
+    return h;
+}
+
+static void take_notification(struct counting *c, const struct history_event *ev)
+{
+    struct duplicate d = {.event = ev};
+    bool again = false;
+
+    c->notifications++;
+    for (size_t i = 0; i < ev->alerts_n; i++) {
+        struct heard *h = heard_of(c, ev->alerts[i], ev->to);
+        unsigned episode = state_of(c, ev->alerts[i])->episode;
+
+        if (h->last != NULL && h->episode == episode) {
+            if (d.alerts_n++ == 0) {
+                d.fp = ev->alerts[i];
+                d.before = h->last;
+            }
+        }
+        again |= h->last != NULL && h->episode != episode;
+        h->last = ev;
+        h->episode = episode;
+    }
+    c->again += again && d.alerts_n == 0;
+    if (d.alerts_n == 0 && ev->alerts_n > 0 &&
+        (ev->twice.n > 0 || str_eq_c(ev->cause, "repeat interval elapsed"))) {
+        d.alerts_n = ev->alerts_n;
+        d.fp = ev->alerts[0];
+    }
+    if (d.alerts_n == 0)
+        return;
+    d.why = why(ev, d.before);
+    *VEC_PUSH(c) = d;
+}
+
+static void count(struct counting *c)
+{
+    for (size_t i = 0; i < c->events->n; i++) {
+        const struct history_event *ev = &c->events->v[i];
+
+        if (ev->kind == HISTORY_TOLD)
+            take_notification(c, ev);
+        else if (ev->kind == HISTORY_ENDED && ev->alerts_n > 0)
+            state_of(c, ev->alerts[0])->episode++;
+    }
+}
+
+/* ---- what is printed ---- */
+
+static struct str edge_name(const struct counting *c, const struct history_event *ev)
+{
+    return c->events->edges[ev->edge].name;
+}
+
+/* By receiver and reason. */
+static void print_sums(const struct counting *c)
+{
+    static const char *const columns[] = {"Times", "Receiver", "Why"};
+    struct table t;
+
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    for (size_t i = 0; i < c->n; i++) {
+        const struct duplicate *d = &c->v[i];
+        size_t n = 0;
+        bool told = false;
+        char text[24];
+
+        for (size_t k = 0; k < c->n; k++) {
+            if (strcmp(c->v[k].why, d->why) != 0 || !str_eq(c->v[k].event->to, d->event->to))
+                continue;
+            told |= k < i;
+            n++;
+            if (told)
+                break;
+        }
+        if (told)
+            continue;
+        (void)snprintf(text, sizeof(text), "%zu", n);
+        table_add(&t, str_from(text));
+        table_add(&t, d->event->to);
+        table_add(&t, str_from(d->why));
+    }
+    table_print(&t, stdout);
+    table_clear(&t);
+}
+
+static void print_one(const struct counting *c, const struct duplicate *d)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct str edge = edge_name(c, d->event);
+
+    history_add_clock(&b, d->event->at_ms);
+    buf_add_fmt(&b, "  " STR_FMT, STR_ARG(d->event->to));
+    if (c->events->edges_n > 1)
+        buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge));
+    buf_add_str(&b, STR(", of "));
+    history_events_add_alert(c->events, d->fp, &b);
+    if (d->alerts_n > 1)
+        buf_add_fmt(&b, " and %zu more", d->alerts_n - 1);
+    buf_add_fmt(&b, ": %s", d->why);
+    if (d->before != NULL) {
+        buf_add_str(&b, STR("; before at "));
+        history_add_clock(&b, d->before->at_ms);
+        if (d->before->edge != d->event->edge)
+            buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge_name(c, d->before)));
+    }
+    table_print_clean("", buf_str(&b));
+}
+
+static void print_json(const struct counting *c, size_t limit)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_put_u64(&w, "notifications", c->notifications);
+    json_put_u64(&w, "duplicates_n", c->n);
+    json_put_u64(&w, "fired_again_n", c->again);
+    json_key_array(&w, "duplicates");
+    for (size_t i = c->n; i > 0 && c->n - i < limit; i--) {
+        const struct duplicate *d = &c->v[i - 1];
+
+        json_open_object(&w);
+        JSON_PUT(&w, KV("at_ms", d->event->at_ms), KV("to", d->event->to),
+                 KV("edge", edge_name(c, d->event)), KV("why", d->why), KV_HEX("alert", d->fp),
+                 KV("alerts_n", d->alerts_n));
+        if (d->before != NULL)
+            JSON_PUT(&w, KV("before_at_ms", d->before->at_ms),
+                     KV("before_edge", edge_name(c, d->before)));
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    history_events_end_json(c->events, &w, &b);
+}
+
+/* Who does not hear of ends takes these for duplicates. */
+static void print_again(const struct counting *c)
+{
+    if (c->again > 0)
+        printf(
+            "not counted: %zu of alerts that had ended and fired again; keep_firing_for in their "
+            "rules bridges short gaps\n",
+            c->again);
+}
+
+static void print_all(const struct counting *c, size_t limit)
+{
+    if (c->n == 0) {
+        printf("nobody was notified twice of the same, in %zu notifications\n", c->notifications);
+        print_again(c);
+        return;
+    }
+    print_sums(c);
+    printf("\n");
+    for (size_t i = c->n; i > 0 && c->n - i < limit; i--)
+        print_one(c, &c->v[i - 1]);
+    if (c->n > limit)
+        printf("… %zu earlier: --limit\n", c->n - limit);
+    print_again(c);
+}
+
+static void tell(const struct history_events *events, bool json, size_t limit)
+{
+    struct counting c = {.events = events};
+
+    count(&c);
+    if (json)
+        print_json(&c, limit);
+    else
+        print_all(&c, limit);
+    HASH_CLEAR(hh, c.alerts);
+    HASH_CLEAR(hh, c.heard);
+    VEC_CLEAR(&c);
+}
+
+int duplicates_run(const struct cli_args *a)
+{
+    return history_events_run(a, tell);
+}

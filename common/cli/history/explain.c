@@ -1,0 +1,341 @@
+/* tocsinctl explain: why somebody was notified of an alert or paged for it, or why nobody was. */
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/cli/history/explain_facts.h"
+#include "common/cli/history/history_text.h"
+#include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/table.h"
+#include "common/core/model/labels_json.h"
+#include "common/io/sys/clock.h"
+
+#include <stdio.h>
+
+#define ALERTS_MAX 3 /* that are explained at once */
+#define LINES_MAX 10 /* behind the reasons, of all of them together */
+#define READ_MAX 1000
+#define SINCE_MS (7 * MS_PER_DAY)
+#define SAME_MS (10 * MS_PER_S) /* in which several nodes say the same */
+
+static const struct cli_option options[] = {
+    {.name = "at", .value = "TIME", .help = "as it was then; default: now"},
+    {.name = "receiver", .value = "NAME", .help = "why this receiver was notified, or was not"},
+    {.name = "user", .value = "NAME", .help = "why this user was paged, or was not"},
+    {.name = "global.url", .value = "URL", .help = "a global node, as https://g1:9193"},
+};
+
+/* ---- what is printed ---- */
+
+static void print_state(const struct firing *f)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    history_add_labels(&b, f->labels);
+    if (f->over_ms != 0) {
+        buf_add_str(&b, f->timed_out ? STR(" is over, as its source no longer repeated it, since ")
+                                     : STR(" is over since "));
+        history_add_clock(&b, f->over_ms);
+    } else if (f->begun_ms != 0) {
+        buf_add_str(&b, STR(" fires since "));
+        history_add_clock(&b, f->begun_ms);
+    } else {
+        buf_add_str(&b, firing_last(f, "refused") != NULL
+                            ? STR(" was not taken in")
+                            : STR(" fires since before what is remembered"));
+    }
+    table_print_clean("", buf_str(&b));
+}
+
+/* None of those who would know has answered, or it is none of their affairs. */
+static void print_unknown(const struct story *s)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    bool global = false;
+
+    VEC_EACH (&s->witnesses->all, const struct witness, w)
+        global |= w->global && w->silent.n == 0;
+    if (s->user == NULL)
+        buf_add_str(&b, STR("who was notified is not known: no edge of its site has answered"));
+    else if (global)
+        buf_add_fmt(&b,
+                    "%s was not paged: the global tier has not heard of it. Only what matches "
+                    "forward.matchers goes there, by default severity=\"critical\"",
+                    s->user);
+    else
+        buf_add_fmt(&b, "whether %s was paged is not known: no global node has answered", s->user);
+    table_print_clean("  ", buf_str(&b));
+}
+
+/* What nobody was told of comes first, then pages. */
+static void print_reasons(const struct story *s, const struct firing *f)
+{
+    struct buf paged CLEARED = BUF_EMPTY, notified CLEARED = BUF_EMPTY;
+    struct buf paged_hint CLEARED = BUF_EMPTY, notified_hint CLEARED = BUF_EMPTY;
+    enum verdict page = explain_paged(s, f, &paged, &paged_hint);
+    enum verdict notice =
+        s->user == NULL ? explain_notified(s, f, &notified, &notified_hint) : VERDICT_NONE;
+    bool notice_first = notice == VERDICT_NO && page != VERDICT_NO;
+
+    if (page == VERDICT_NONE && notice == VERDICT_NONE)
+        print_unknown(s);
+    if (notice_first)
+        table_print_clean("  ", buf_str(&notified));
+    if (page != VERDICT_NONE)
+        table_print_clean("  ", buf_str(&paged));
+    if (notice != VERDICT_NONE && !notice_first)
+        table_print_clean("  ", buf_str(&notified));
+    if (notified_hint.n > 0)
+        table_print_clean("  ", buf_str(&notified_hint));
+    if (paged_hint.n > 0 && !str_eq(buf_str(&paged_hint), buf_str(&notified_hint)))
+        table_print_clean("  ", buf_str(&paged_hint));
+}
+
+/* Each node has its own line of what all of them have heard. */
+static bool is_said(const struct story *s, const struct firing *f, size_t at, struct str text)
+{
+    struct json_object *line = f->lines.v[at];
+
+    if (line_is(line, "notified_by_another") && firing_last(f, "notified") != NULL)
+        return true;
+    for (size_t i = at; i > 0; i--) {
+        struct buf b CLEARED = BUF_EMPTY;
+
+        if (json_object_object_get_ex(line, "fp", NULL) &&
+            str_eq(am_text_of(f->lines.v[i - 1], "what"), am_text_of(line, "what")))
+            return true;
+        if (line_time(f->lines.v[i - 1], "at_ms") - line_time(f->lines.v[at], "at_ms") > SAME_MS)
+            return false;
+        history_add_text(&b, f->lines.v[i - 1], s->told->alerts, s->arena);
+        if (str_eq(buf_str(&b), text))
+            return true;
+    }
+    return false;
+}
+
+static void print_lines(const struct story *s, const struct firing *f, int max)
+{
+    struct buf b CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
+    int n = 0;
+
+    for (size_t i = 0; i < f->lines.n; i++) {
+        buf_reset(&b);
+        buf_reset(&text);
+        history_add_text(&text, f->lines.v[i], s->told->alerts, s->arena);
+        if (line_time(f->lines.v[i], "at_ms") == 0 || is_said(s, f, i, buf_str(&text)) ||
+            n++ >= max)
+            continue;
+        history_add_time(&b, f->lines.v[i]);
+        buf_add_str(&b, buf_str(&text));
+        table_print_clean("  ", buf_str(&b));
+    }
+    if (n > max)
+        printf("  … %d earlier: tocsinctl history\n", n - max);
+}
+
+static void print_firings(const struct story *s, const struct firings *all)
+{
+    int shown = all->n < ALERTS_MAX ? (int)all->n : ALERTS_MAX;
+
+    for (int i = 0; i < shown; i++) {
+        if (i > 0)
+            printf("\n");
+        print_state(&all->v[i]);
+        print_reasons(s, &all->v[i]);
+        printf("\n");
+        print_lines(s, &all->v[i], LINES_MAX / shown);
+    }
+    if (all->n > ALERTS_MAX)
+        printf("\n… and %zu other alerts with these labels\n", all->n - ALERTS_MAX);
+}
+
+static void print_silent(const struct witnesses *w)
+{
+    const char *before = "\n";
+
+    VEC_EACH (&w->all, const struct witness, x) {
+        if (x->silent.n == 0)
+            continue;
+        printf("%s", before);
+        table_print_line(stdout, "not asked: " STR_FMT " (" STR_FMT ")", STR_ARG(x->name),
+                         STR_ARG(x->silent));
+        before = "";
+    }
+}
+
+/* ---- no such alert ---- */
+
+/* What the alert has in place of what was asked for. */
+static void add_difference(struct buf *b, const struct matcher *m, struct labels l)
+{
+    struct str value = labels_get(l, m->name);
+
+    buf_add_str(b, STR(", whose "));
+    buf_add_str(b, m->name);
+    if (value.n > 0)
+        buf_add_fmt(b, " is \"" STR_FMT "\"", STR_ARG(value));
+    else
+        buf_add_str(b, STR(" is missing"));
+}
+
+/* The newest alert that all matchers fit but one. */
+static bool print_near(const struct story *s, const struct history_wanted *q, size_t left_out)
+{
+    const char **others = ARENA_ARRAY(s->arena, const char *, q->filters_n);
+    struct history_wanted w = *q;
+    struct testimony told = {0};
+    struct story near = *s;
+    struct firings found;
+    struct matcher m = {0};
+    bool any;
+
+    w.filters = others;
+    w.filters_n = 0;
+    w.limit = 20;
+    for (size_t i = 0; i < q->filters_n; i++) {
+        if (i != left_out)
+            others[w.filters_n++] = q->filters[i];
+    }
+    if (witnesses_ask(s->witnesses, &w, &told, NULL) < 0) {
+        testimony_clear(&told);
+        return false;
+    }
+    near.told = &told;
+    story_read(&near, &found);
+    any = found.n > 0 && matcher_parse(str_from(q->filters[left_out]), s->witnesses->am->mode,
+                                       s->arena, &m, NULL) == 0;
+    if (any) {
+        struct buf b CLEARED = BUF_EMPTY;
+
+        buf_add_str(&b, STR("closest is "));
+        history_add_labels(&b, found.v[0].labels);
+        add_difference(&b, &m, found.v[0].labels);
+        table_print_clean("  ", buf_str(&b));
+        matcher_clear(&m);
+    }
+    firings_clear(&found);
+    testimony_clear(&told);
+    return any;
+}
+
+static void print_closest(const struct story *s, const struct history_wanted *q)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    bool any = false, all_answer = s->witnesses->am->http.url != NULL;
+
+    VEC_EACH (&s->witnesses->all, const struct witness, w)
+        all_answer &= w->global || w->silent.n == 0;
+    buf_add_str(&b, all_answer ? STR("no such alert has arrived since ")
+                               : STR("those who answered know of no such alert since "));
+    history_add_clock(&b, q->since_wall_ms);
+    table_print_clean("", buf_str(&b));
+    for (size_t i = 0; q->filters_n > 1 && i < q->filters_n; i++)
+        any |= print_near(s, q, i);
+    if (!any && !all_answer)
+        printf("  nor of one that is like it\n");
+    else if (!any)
+        printf("  nor one that is like it: its Prometheus has not sent it, or elsewhere\n");
+}
+
+/* ---- the command ---- */
+
+static void print_json(const struct story *s)
+{
+    struct json_object *o = json_object_new_object();
+
+    (void)json_object_object_add(o, "lines", json_object_get(s->told->lines));
+    (void)json_object_object_add(o, "alerts", json_object_get(s->told->alerts));
+    printf("%s\n", json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN |
+                                                         JSON_C_TO_STRING_NOSLASHESCAPE));
+    json_object_put(o);
+}
+
+/* What has been so for longer than SINCE_MS has no line since; what no history has any more may
+ * still fire. */
+static void find_older(struct story *s, const struct history_wanted *q, struct testimony *told,
+                       struct firings *all)
+{
+    struct history_wanted ever = *q;
+    struct testimony older = {0};
+
+    ever.since_wall_ms = 0;
+    if (witnesses_ask(s->witnesses, &ever, &older, NULL) == 0) {
+        testimony_clear(told);
+        *told = older;
+        story_read(s, all);
+    } else {
+        testimony_clear(&older);
+    }
+    if (all->n == 0 && story_add_present(s, q, told))
+        story_read(s, all);
+}
+
+static int explain(struct story *s, const struct history_wanted *q, struct err *err)
+{
+    struct testimony told = {0};
+    struct firings all = {0};
+    int rc = witnesses_ask(s->witnesses, q, &told, err);
+
+    s->told = &told;
+    s->at_ms = q->until_wall_ms;
+    if (rc == 0 && s->witnesses->am->output == AM_JSON) {
+        print_json(s);
+    } else if (rc == 0) {
+        story_read(s, &all);
+        if (all.n == 0)
+            find_older(s, q, &told, &all);
+        if (all.n > 0)
+            print_firings(s, &all);
+        else if (!explain_heartbeats(s, q))
+            print_closest(s, q);
+        print_silent(s->witnesses);
+    }
+    firings_clear(&all);
+    testimony_clear(&told);
+    return rc;
+}
+
+static int run(const struct cli_args *a)
+{
+    struct history_wanted q = {.limit = READ_MAX, .until_wall_ms = clock_wall_ms()};
+    struct witnesses witnesses;
+    struct err err = {0};
+    struct story s = {.witnesses = &witnesses,
+                      .receiver = cli_get(a, "receiver"),
+                      .user = cli_get(a, "user"),
+                      .now = cli_get(a, "at") == NULL};
+    struct am am;
+    int rc = am_open(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    s.arena = am.arena;
+    q.filters_n = a->args_n;
+    q.filters = args_plain(a->args, &q.filters_n, am.mode, am.arena);
+    rc = history_time("at", cli_get(a, "at"), &q.until_wall_ms, &err);
+    q.since_wall_ms = q.until_wall_ms - SINCE_MS;
+    if (rc == 0)
+        rc = witnesses_find(a, &am, &witnesses, &err);
+    if (rc == 0) {
+        rc = explain(&s, &q, &err);
+        witnesses_clear(&witnesses);
+    }
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static const struct cli_command commands[] = {
+    {
+        .name = "explain",
+        .args = "MATCHER...",
+        .args_min = 1,
+        .args_max = CLI_ARGS_ANY,
+        .summary = "tell why somebody was notified of an alert or paged, or why nobody was",
+        .text =
+            "Asks the edge, its peers and the global nodes for what they remember, and says who "
+            "did not\nanswer.",
+        .sets = {CLI_SET(options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run,
+    },
+};
+
+const struct cli_table cli_explain = {.commands = commands, .n = ARRAY_SIZE(commands)};

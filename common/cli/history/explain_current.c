@@ -1,0 +1,136 @@
+/* What fires now, as the edge's API has it, in the words of a history. */
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/history/explain_facts.h"
+
+#define TAKEN_MAX 100 /* alerts: more than explain tells of */
+
+static void put(struct json_object *line, const char *key, struct str text)
+{
+    (void)json_object_object_add(line, key, json_object_new_string_len(text.p, (int)text.n));
+}
+
+static struct json_object *add_line(const struct story *s, struct testimony *told, const char *what,
+                                    struct str fp, int64_t at_ms)
+{
+    struct json_object *line = json_object_new_object();
+
+    put(line, "what", str_from(what));
+    put(line, "fp", fp);
+    put(line, "node", s->witnesses->all.v[0].name);
+    (void)json_object_object_add(line, "at_ms", json_object_new_int64(at_ms));
+    (void)json_object_array_add(told->lines, line);
+    return line;
+}
+
+/* Since when it is muted, the API does not say. */
+static void add_mutes(const struct story *s, struct json_object *status, struct str fp,
+                      struct testimony *told)
+{
+    static const struct {
+        const char *key, *by, *cause;
+    } mutes[] = {{"inhibitedBy", "inhibition", "inhibited"},
+                 {"silencedBy", "silence", "silence"},
+                 {"mutedBy", "mute_time_interval", "muted"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(mutes); i++) {
+        struct json_object *list = NULL, *line;
+
+        if (json_get_array(status, mutes[i].key, &list, NULL) < 0 || list == NULL ||
+            json_object_array_length(list) == 0)
+            continue;
+        line = add_line(s, told, "muted", fp, 0);
+        put(line, "by", str_from(mutes[i].by));
+        put(line, "cause",
+            arena_fmt(s->arena, "%s:" STR_FMT, mutes[i].cause,
+                      STR_ARG(json_str(json_object_array_get_idx(list, 0)))));
+        return;
+    }
+}
+
+static void add_alert(const struct story *s, struct json_object *alert, struct testimony *told)
+{
+    struct json_object *labels = NULL, *status = NULL;
+    struct str fp = am_text_of(alert, "fingerprint");
+    int64_t starts_ms = 0;
+
+    if (fp.n == 0 || json_get_object(alert, "labels", &labels, NULL) < 0 || labels == NULL ||
+        time_parse(am_text_of(alert, "startsAt"), &starts_ms, NULL) < 0)
+        return;
+    (void)json_object_object_add(told->alerts, arena_str(s->arena, fp).p, json_object_get(labels));
+    if (json_get_object(alert, "status", &status, NULL) == 0 && status != NULL)
+        add_mutes(s, status, fp, told);
+    (void)add_line(s, told, "fires", fp, starts_ms);
+}
+
+/* By groups: only there it is said which time intervals mute an alert. */
+static int get_groups(const struct story *s, const char *const *filters, size_t n,
+                      struct cli_answer *ret)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+
+    buf_add_str(&path, STR("/alerts/groups?"));
+    for (size_t i = 0; i < n; i++) {
+        buf_add_str(&path, STR("&filter="));
+        url_escape(&path, str_from(filters[i]), "");
+    }
+    return am_get(s->witnesses->am, path.p, json_type_array, ret, NULL);
+}
+
+static struct json_object *alerts_of(struct json_object *group)
+{
+    struct json_object *alerts = NULL;
+
+    return json_get_array(group, "alerts", &alerts, NULL) == 0 ? alerts : NULL;
+}
+
+bool story_add_present(const struct story *s, const struct history_wanted *q,
+                       struct testimony *told)
+{
+    struct cli_answer answer = {0};
+    size_t n = 0;
+
+    if (!s->now || s->witnesses->am->http.url == NULL)
+        return false;
+    if (get_groups(s, q->filters, q->filters_n, &answer) == 0) {
+        JSON_EACH (answer.json, group) {
+            JSON_EACH (alerts_of(group.o), it) {
+                if (n++ < TAKEN_MAX)
+                    add_alert(s, it.o, told);
+            }
+        }
+    }
+    cli_answer_clear(&answer);
+    return n > 0;
+}
+
+bool story_is_muted(const struct story *s, const struct firing *f)
+{
+    struct label *v = ARENA_ARRAY(s->arena, struct label, f->labels.n + 1);
+    struct labels own = {.v = v};
+    struct cli_answer answer = {0};
+    bool known = false, muted = false;
+
+    if (!s->now || f->over_ms != 0 || s->witnesses->am->http.url == NULL)
+        return true;
+    LABELS_EACH (&f->labels, it) {
+        if (!str_eq_c(it->name, "site")) /* it may be the global tier's */
+            v[own.n++] = *it;
+    }
+    if (get_groups(s, filters_of(own, s->arena), own.n, &answer) == 0) {
+        JSON_EACH (answer.json, group) {
+            JSON_EACH (alerts_of(group.o), it) {
+                struct json_object *status = NULL;
+
+                if (!firing_has(f, am_text_of(it.o, "fingerprint")) ||
+                    json_get_object(it.o, "status", &status, NULL) < 0)
+                    continue;
+                known = true;
+                muted |= !str_eq_c(am_text_of(status, "state"), "active");
+            }
+        }
+    }
+    cli_answer_clear(&answer);
+    return muted || !known;
+}

@@ -1,0 +1,245 @@
+#include "common/cli/history/explain_facts.h"
+
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/config/am_config.h"
+#include "common/core/model/labels_json.h"
+
+#define TOGETHER_MS MS_PER_MIN /* in which all edges of a site hear of an alert */
+
+bool line_is(struct json_object *line, const char *what)
+{
+    return str_eq_c(am_text_of(line, "what"), what);
+}
+
+int64_t line_time(struct json_object *line, const char *key)
+{
+    int64_t at_ms = 0;
+
+    (void)!json_get_i64(line, key, &at_ms, NULL);
+    return at_ms;
+}
+
+/* ---- which alerts there are ---- */
+
+static bool is_state(struct json_object *line)
+{
+    return line_is(line, "fires") || line_is(line, "ended") || line_is(line, "timed_out");
+}
+
+static bool labels_of(const struct story *s, struct str fp, struct labels *ret)
+{
+    struct json_object *o = NULL;
+
+    return fp.n > 0 && json_object_object_get_ex(s->told->alerts, arena_str(s->arena, fp).p, &o) &&
+           labels_read_json(o, s->arena, ret, NULL) == 0;
+}
+
+/* An edge may not know the site's name, and the global tier does. */
+static bool is_same(struct labels a, struct labels b)
+{
+    size_t i = 0, k = 0;
+
+    while (i < a.n || k < b.n) {
+        bool at_site = i < a.n && str_eq_c(a.v[i].name, "site");
+        bool bt_site = k < b.n && str_eq_c(b.v[k].name, "site");
+
+        if (at_site != bt_site) {
+            i += at_site;
+            k += bt_site;
+            continue;
+        }
+        if (i >= a.n || k >= b.n || !str_eq(a.v[i].name, b.v[k].name) ||
+            !str_eq(a.v[i].value, b.v[k].value))
+            return false;
+        i++;
+        k++;
+    }
+    return true;
+}
+
+bool firing_has(const struct firing *f, struct str fp)
+{
+    VEC_EACH (&f->fps, const struct str, v) {
+        if (str_eq(*v, fp))
+            return true;
+    }
+    return false;
+}
+
+static struct firing *firing_of(struct firings *all, struct labels l)
+{
+    VEC_EACH (all, struct firing, f) {
+        if (is_same(f->labels, l))
+            return f;
+    }
+    return NULL;
+}
+
+static void find_alert(const struct story *s, struct firings *all, struct str fp)
+{
+    struct labels l = {0};
+    struct firing *f;
+
+    VEC_EACH (all, const struct firing, known) {
+        if (firing_has(known, fp))
+            return;
+    }
+    if (!labels_of(s, fp, &l))
+        return;
+    f = firing_of(all, l);
+    if (f == NULL) {
+        f = VEC_PUSH(all);
+        *f = (struct firing){.labels = l};
+    } else if (l.n > f->labels.n) {
+        f->labels = l;
+    }
+    *VEC_PUSH(&f->fps) = fp;
+}
+
+/* ---- what happened to one ---- */
+
+bool line_names(const struct firing *f, struct json_object *line, const char *key)
+{
+    struct json_object *list = NULL;
+
+    if (json_get_array(line, key, &list, NULL) < 0)
+        return false;
+    JSON_EACH (list, it) {
+        if (json_object_is_type(it.o, json_type_string) && firing_has(f, json_str(it.o)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_about(const struct firing *f, struct json_object *line)
+{
+    return firing_has(f, am_text_of(line, "fp")) || line_names(f, line, "alerts") ||
+           line_names(f, line, "ended");
+}
+
+/* Into what is known of the firing. False: it is of an earlier one. */
+static bool take_state(struct firing *f, struct json_object *line)
+{
+    int64_t at_ms = line_time(line, "at_ms"), starts_ms = line_time(line, "starts_at_ms");
+
+    if (line_is(line, "fires")) {
+        if (f->begun_ms != 0 && at_ms < f->begun_ms - TOGETHER_MS && starts_ms != f->starts_ms)
+            return false;
+        f->begun_ms = at_ms;
+        f->starts_ms = starts_ms;
+        return true;
+    }
+    if (f->begun_ms != 0)
+        return at_ms >= f->begun_ms;
+    if (f->over_ms != 0 && at_ms < f->over_ms - TOGETHER_MS)
+        return false; /* the end of one whose beginning nobody knows */
+    f->over_ms = at_ms;
+    f->ends_ms = line_time(line, "ends_at_ms");
+    f->starts_ms = starts_ms;
+    f->timed_out = line_is(line, "timed_out");
+    return true;
+}
+
+static void read_firing(const struct story *s, struct firing *f)
+{
+    bool earlier = false;
+
+    JSON_EACH (s->told->lines, it) {
+        if (f->incident.n == 0 && is_about(f, it.o))
+            f->incident = am_text_of(it.o, "incident");
+    }
+    JSON_EACH (s->told->lines, it) {
+        struct str incident = am_text_of(it.o, "incident");
+        bool about = is_about(f, it.o);
+
+        if (about && !earlier && is_state(it.o))
+            earlier = !take_state(f, it.o);
+        else if (about && f->begun_ms != 0 && line_time(it.o, "at_ms") < f->begun_ms - TOGETHER_MS)
+            continue; /* of the firing before */
+        /* What was done before it joined its incident is part of the reason. */
+        if (about ? !earlier : incident.n > 0 && str_eq(incident, f->incident))
+            *VEC_PUSH(&f->lines) = it.o;
+    }
+}
+
+void story_read(const struct story *s, struct firings *ret)
+{
+    *ret = (struct firings){0};
+    JSON_EACH (s->told->lines, it) {
+        struct json_object *refused = NULL;
+
+        if (line_is(it.o, "refused") && json_get_array(it.o, "alerts", &refused, NULL) == 0 &&
+            refused != NULL && json_object_array_length(refused) > 0)
+            find_alert(s, ret, json_str(json_object_array_get_idx(refused, 0)));
+        else
+            find_alert(s, ret, am_text_of(it.o, "fp"));
+    }
+    VEC_EACH (ret, struct firing, f)
+        read_firing(s, f);
+}
+
+void firings_clear(struct firings *f)
+{
+    VEC_EACH (f, struct firing, x) {
+        VEC_CLEAR(&x->fps);
+        VEC_CLEAR(&x->lines);
+    }
+    VEC_CLEAR(f);
+}
+
+struct json_object *firing_last(const struct firing *f, const char *what)
+{
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (line_is(*line, what))
+            return *line;
+    }
+    return NULL;
+}
+
+bool firing_edge_knows(const struct firing *f)
+{
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (str_starts(am_text_of(*line, "node"), STR("edge ")))
+            return true;
+    }
+    return false;
+}
+
+bool story_edge_has(const struct story *s, const char *receiver)
+{
+    const struct am_config *c = s->witnesses->config;
+    bool found = false;
+
+    for (size_t i = 0; c != NULL && i < c->receivers.n; i++)
+        found |= str_eq_c(c->receivers.v[i].name, receiver);
+    return found;
+}
+
+/* ---- texts ---- */
+
+const char *const *filters_of(struct labels l, struct arena *a)
+{
+    const char **v = ARENA_ARRAY(a, const char *, l.n + 1);
+    size_t n = 0;
+
+    LABELS_EACH (&l, it) {
+        struct matcher m = {.op = MATCH_EQ, .name = it->name, .value = it->value};
+        struct buf b CLEARED = BUF_EMPTY;
+
+        matcher_add_text(&b, &m);
+        v[n++] = arena_str(a, buf_str(&b)).p;
+    }
+    return v;
+}
+
+void add_delay(struct buf *b, const struct firing *f, int64_t at_ms, const char *after)
+{
+    int64_t ms = at_ms - f->begun_ms;
+
+    if (f->begun_ms == 0 || ms < 0)
+        return;
+    buf_add_str(b, STR(", "));
+    duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
+    buf_add_fmt(b, " after %s", after);
+}

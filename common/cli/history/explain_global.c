@@ -1,0 +1,151 @@
+/* The current state of the global tier, which no history records: silences and heartbeats. */
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/history/explain_facts.h"
+#include "common/cli/history/history_text.h"
+#include "common/cli/lib/table.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
+#include "common/core/mute/org_silence_copy.h"
+
+#define END_COMMAND "to end the global silence, run: tocsinctl maintenance end"
+
+bool story_ask_global(const struct story *s, const char *path, struct cli_answer *ret)
+{
+    VEC_EACH (&s->witnesses->all, const struct witness, w) {
+        if (!w->global || w->silent.n > 0)
+            continue;
+        if (cli_http_call(&w->http, "GET", path, NULL, ret, NULL) == 0 && ret->status == 200 &&
+            ret->json != NULL)
+            return true;
+        cli_answer_clear(ret);
+    }
+    return false;
+}
+
+/* ---- silences ---- */
+
+bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint)
+{
+    struct json_object *silences = NULL;
+    size_t n = 0;
+
+    if (incident == NULL || json_get_array(incident, "silenced_by", &silences, NULL) < 0)
+        return false;
+    JSON_EACH (silences, it) {
+        struct str id = am_text_of(it.o, "id");
+
+        buf_add_fmt(b, "%sglobal silence " STR_FMT " of " STR_FMT " (\"" STR_FMT "\")",
+                    n > 0 ? " and " : "it is silenced by ", STR_ARG(id),
+                    STR_ARG(am_text_of(it.o, "created_by")), STR_ARG(am_text_of(it.o, "comment")));
+        if (n++ == 0)
+            buf_add_str(hint, STR(END_COMMAND));
+        buf_add_fmt(hint, " " STR_FMT, STR_ARG(id));
+    }
+    return n > 0;
+}
+
+/* The id of a copy cannot be traced back, but a copy has these fields of its original. */
+static bool is_copy_of(struct json_object *copy, struct json_object *original)
+{
+    static const char *const keys[] = {"createdBy", "comment", "startsAt", "endsAt", "updatedAt"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        if (!str_eq(am_text_of(copy, keys[i]), am_text_of(original, keys[i])))
+            return false;
+    }
+    return true;
+}
+
+static bool add_original(const struct story *s, struct str copy_id, struct buf *hint)
+{
+    struct cli_answer copy = {0}, all = {0};
+    struct str id = STR_EMPTY;
+    size_t n = 0;
+
+    if (s->witnesses->am->http.url != NULL &&
+        am_get(s->witnesses->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(copy_id)).p,
+               json_type_object, &copy, NULL) == 0 &&
+        story_ask_global(s, "/api/v2/silences", &all) &&
+        json_object_is_type(all.json, json_type_array)) {
+        JSON_EACH (all.json, it) {
+            if (is_copy_of(copy.json, it.o) && n++ == 0)
+                id = am_text_of(it.o, "id");
+        }
+    }
+    if (n == 1)
+        buf_add_fmt(hint, END_COMMAND " " STR_FMT, STR_ARG(id));
+    cli_answer_clear(&copy);
+    cli_answer_clear(&all);
+    return n == 1;
+}
+
+void explain_silence_end(const struct story *s, struct str id, struct buf *hint)
+{
+    if (!silence_is_plain_id(id))
+        buf_add_fmt(hint, "tocsinctl silence expire " STR_FMT " ends that", STR_ARG(id));
+    else if (!add_original(s, id, hint))
+        buf_add_str(hint, STR("this is the edge's copy of a global silence; find the original with "
+                              "tocsinctl maintenance list, and end it there"));
+}
+
+/* ---- heartbeats ---- */
+
+static bool is_named(const struct story *s, const struct history_wanted *q, struct str name)
+{
+    bool named = false;
+
+    for (size_t i = 0; i < q->filters_n && !named; i++) {
+        struct matcher m;
+
+        if (matcher_parse(str_from(q->filters[i]), s->witnesses->am->mode, s->arena, &m, NULL) < 0)
+            continue;
+        named = m.op == MATCH_EQ && str_eq(m.value, name) &&
+                (str_eq_c(m.name, "name") || str_eq_c(m.name, "alertname"));
+        matcher_clear(&m);
+    }
+    return named;
+}
+
+static void print_heartbeat(struct json_object *heartbeat)
+{
+    struct str name = am_text_of(heartbeat, "name");
+    struct buf b CLEARED = BUF_EMPTY;
+    int64_t last_ms = 0;
+
+    buf_add_fmt(&b, "heartbeat " STR_FMT " is " STR_FMT "; it is expected every " STR_FMT " and ",
+                STR_ARG(name), STR_ARG(am_text_of(heartbeat, "state")),
+                STR_ARG(am_text_of(heartbeat, "every")));
+    if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0) {
+        buf_add_str(&b, STR("was last received at "));
+        history_add_clock(&b, last_ms);
+    } else {
+        buf_add_str(&b, STR("has never been received"));
+    }
+    table_print_clean("", buf_str(&b));
+    if (!str_eq_c(am_text_of(heartbeat, "state"), "missing"))
+        return;
+    buf_reset(&b);
+    buf_add_fmt(&b,
+                "its incident is \"" MONITOR_ALERTNAME " " STR_FMT "\" in tocsinctl incidents list",
+                STR_ARG(name));
+    table_print_clean("  ", buf_str(&b));
+}
+
+bool explain_heartbeats(const struct story *s, const struct history_wanted *q)
+{
+    struct json_object *heartbeats = NULL;
+    struct cli_answer answer = {0};
+    bool any = false;
+
+    if (s->now && story_ask_global(s, "/api/v1/heartbeats", &answer))
+        (void)!json_get_array(answer.json, "heartbeats", &heartbeats, NULL);
+    JSON_EACH (heartbeats, it) {
+        if (!is_named(s, q, am_text_of(it.o, "name")))
+            continue;
+        print_heartbeat(it.o);
+        any = true;
+    }
+    cli_answer_clear(&answer);
+    return any;
+}

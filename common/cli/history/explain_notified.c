@@ -1,0 +1,548 @@
+/* Who was notified of an alert by the edges of its site, or why nobody was. */
+#include "common/cli/history/explain_facts.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/config/label_hints.h"
+#include "common/cli/history/history_text.h"
+#include "common/core/config/am_config.h"
+#include "common/core/model/labels_json.h"
+
+#define CLOCK_MS MS_PER_MIN /* a sender's clock that is wrong by less does no harm */
+#define WAITED_MS (2 * MS_PER_S)
+#define DUE_MS (5 * MS_PER_S) /* what may lie between a group's turn and the receiver's answer */
+
+/* ---- by the edge's configuration ---- */
+
+static const struct route *route_of(const struct story *s, const struct firing *f)
+{
+    if (s->witnesses->config == NULL)
+        return NULL;
+    return route_match(s->witnesses->config->root, f->labels, s->arena).v[0];
+}
+
+static void add_setting(struct buf *b, const char *name, int64_t ms)
+{
+    buf_add_fmt(b, "%s is ", name);
+    duration_add(b, ms);
+}
+
+/* ---- lines ---- */
+
+/* Entries are named "team/webhook[0]". */
+static bool is_for(struct json_object *line, const char *receiver)
+{
+    struct str to = am_text_of(line, "to"), name = str_from(receiver);
+
+    return receiver == NULL || (str_starts(to, name) && (to.n == name.n || to.p[name.n] == '/'));
+}
+
+static struct json_object *find(const struct story *s, const struct firing *f, const char *what,
+                                bool first)
+{
+    struct json_object *found = NULL;
+
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (!line_is(*line, what) || !is_for(*line, s->receiver) || !line_names(f, *line, "alerts"))
+            continue;
+        found = *line;
+        if (!first)
+            break;
+    }
+    return found;
+}
+
+static void add_node(const struct story *s, struct json_object *line, struct buf *b)
+{
+    size_t edges = 0;
+
+    VEC_EACH (&s->witnesses->all, const struct witness, w)
+        edges += !w->global;
+    if (edges > 1)
+        buf_add_fmt(b, " by " STR_FMT, STR_ARG(am_text_of(line, "node")));
+}
+
+/* ---- muted ---- */
+
+/* As the history has it, else as the edge does. */
+static struct json_object *find_silence(const struct story *s, struct str id,
+                                        struct cli_answer *answer)
+{
+    JSON_EACH (s->told->lines, it) {
+        if (line_is(it.o, "silence") && str_eq(am_text_of(it.o, "id"), id))
+            return it.o;
+    }
+    if (s->witnesses->am->http.url == NULL ||
+        am_get(s->witnesses->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
+               json_type_object, answer, NULL) < 0)
+        return NULL;
+    return answer->json;
+}
+
+static void add_silence(const struct story *s, struct str id, struct buf *b)
+{
+    struct cli_answer answer = {0};
+    struct json_object *silence = find_silence(s, id, &answer);
+    struct str by = am_text_of(silence, "created_by"), comment = am_text_of(silence, "comment");
+
+    if (by.n == 0)
+        by = am_text_of(silence, "createdBy");
+    buf_add_fmt(b, "silence " STR_FMT, STR_ARG(id));
+    if (by.n > 0)
+        buf_add_fmt(b, " of " STR_FMT " (\"" STR_FMT "\")", STR_ARG(by), STR_ARG(comment));
+    cli_answer_clear(&answer);
+}
+
+/* When the alert that inhibits was over: 0 while it fires, or when nobody knows. */
+static int64_t end_of(const struct story *s, struct str fp, int64_t since_ms)
+{
+    struct history_wanted q = {.limit = 50, .since_wall_ms = since_ms};
+    struct json_object *labels = NULL;
+    struct testimony told = {0};
+    struct labels l = {0};
+    int64_t over_ms = 0;
+
+    if (!json_object_object_get_ex(s->told->alerts, arena_str(s->arena, fp).p, &labels) ||
+        labels_read_json(labels, s->arena, &l, NULL) < 0)
+        return 0;
+    q.filters = filters_of(l, s->arena);
+    q.filters_n = l.n;
+    if (witnesses_ask(s->witnesses, &q, &told, NULL) == 0) {
+        JSON_EACH (told.lines, it) {
+            if (line_is(it.o, "fires"))
+                break;
+            if (line_is(it.o, "ended") || line_is(it.o, "timed_out"))
+                over_ms = line_time(it.o, "at_ms");
+        }
+    }
+    testimony_clear(&told);
+    return over_ms;
+}
+
+/* What its route says of the next notification. */
+static void add_next(const struct story *s, const struct firing *f, struct buf *hint)
+{
+    const struct route *r = route_of(s, f);
+    bool again =
+        find(s, f, "notified", false) != NULL || find(s, f, "notified_by_another", false) != NULL;
+
+    if (f->over_ms != 0 || r == NULL)
+        return;
+    buf_add_str(hint, again ? STR("it is sent again in its time: ")
+                            : STR("it is sent when its group is due next: "));
+    add_setting(hint, again ? "repeat_interval" : "group_interval",
+                again ? r->repeat_interval_ms : r->group_interval_ms);
+}
+
+/* " silences it, since 03:01", or " silenced it, from 03:01 on; that is over". */
+static void add_span(struct json_object *line, const char *now, const char *then, bool over,
+                     struct buf *b)
+{
+    buf_add_str(b, str_from(over ? then : now));
+    if (line_time(line, "at_ms") != 0) {
+        buf_add_str(b, over ? STR(", from ") : STR(", since "));
+        history_add_clock(b, line_time(line, "at_ms"));
+        buf_add_str(b, over ? STR(" on") : STR_EMPTY);
+    }
+    buf_add_str(b, over ? STR("; that is over") : STR_EMPTY);
+}
+
+static void add_inhibition(const struct story *s, struct json_object *line, struct str fp,
+                           bool *over, struct buf *b)
+{
+    int64_t over_ms = end_of(s, fp, line_time(line, "at_ms"));
+
+    history_add_alert(b, fp, s->told->alerts, s->arena);
+    if (over_ms == 0) {
+        add_span(line, " inhibits it", " inhibited it", *over, b);
+        return;
+    }
+    *over = true;
+    buf_add_str(b, STR(" inhibited it from "));
+    history_add_clock(b, line_time(line, "at_ms"));
+    buf_add_str(b, STR(" until its own end at "));
+    history_add_clock(b, over_ms);
+}
+
+/* A mute has a line when it begins, and none when it ends: the edge knows whether it still does. */
+void explain_mute(const struct story *s, const struct firing *f, struct json_object *line,
+                  struct buf *b, struct buf *hint)
+{
+    struct str cause = am_text_of(line, "cause"), by = am_text_of(line, "by");
+    struct str what = str_sub(cause, str_find_char(cause, ':') + 1, cause.n);
+    bool over = str_starts(am_text_of(line, "node"), STR("edge ")) && !story_is_muted(s, f);
+
+    if (str_eq_c(by, "silence")) {
+        add_silence(s, what, b);
+        add_span(line, " silences it", " silenced it", over, b);
+        if (f->over_ms == 0 && !over)
+            explain_silence_end(s, what, hint);
+    } else if (str_eq_c(by, "inhibition")) {
+        add_inhibition(s, line, what, &over, b);
+    } else if (str_eq_c(by, "active_time_interval")) {
+        add_span(line, "its route notifies within its active_time_intervals only",
+                 "it was not one of its route's active_time_intervals", over, b);
+    } else {
+        buf_add_fmt(b, "its route %s muted by the time interval " STR_FMT, over ? "was" : "is",
+                    STR_ARG(what));
+        add_span(line, "", "", over, b);
+    }
+    if (over)
+        add_next(s, f, hint);
+}
+
+/* ---- notified ---- */
+
+/* Others that came with it, so that its name may not have stood in the first line of the message.
+ */
+static void add_others(const struct story *s, const struct firing *f, struct json_object *line,
+                       struct buf *b)
+{
+    int64_t n = line_time(line, "alerts_n");
+    struct json_object *list = NULL;
+
+    if (n < 2 || json_get_array(line, "alerts", &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct str fp = json_str(it.o);
+        bool own = false;
+
+        VEC_EACH (&f->fps, const struct str, v)
+            own |= str_eq(*v, fp);
+        if (own)
+            continue;
+        buf_add_str(b, STR(", in one message with "));
+        history_add_alert(b, fp, s->told->alerts, s->arena);
+        if (n > 2)
+            buf_add_fmt(b, " and %lld more", (long long)n - 2);
+        return;
+    }
+}
+
+/* What the clock has to do with it: the time from the alert to its notification, and why. */
+static void add_reckoning(const struct story *s, const struct firing *f, struct json_object *line,
+                          struct buf *b)
+{
+    struct str cause = am_text_of(line, "cause");
+    const struct route *r = route_of(s, f);
+    int64_t due_ms = line_time(line, "flushed_at_ms"), turn_ms = line_time(line, "begun_at_ms");
+
+    buf_add_fmt(b, ": " STR_FMT, STR_ARG(cause));
+    add_delay(b, f, due_ms != 0 ? due_ms : line_time(line, "at_ms"), "it fired");
+    if (r != NULL && str_eq_c(cause, "first notification")) {
+        buf_add_str(b, STR(" ("));
+        add_setting(b, "group_wait", r->group_wait_ms);
+        buf_add_char(b, ')');
+    } else if (r != NULL && str_eq_c(cause, "new alerts added")) {
+        buf_add_str(b, STR(" (its group had been notified before, and "));
+        add_setting(b, "group_interval", r->group_interval_ms);
+        buf_add_char(b, ')');
+    } else if (r != NULL && str_eq_c(cause, "repeat interval elapsed")) {
+        buf_add_str(b, STR(" ("));
+        add_setting(b, "repeat_interval", r->repeat_interval_ms);
+        buf_add_char(b, ')');
+    }
+    if (turn_ms - due_ms >= WAITED_MS && due_ms != 0) {
+        buf_add_str(b, STR(", and "));
+        duration_add(b, turn_ms - due_ms);
+        buf_add_str(b, STR(" later, as it was another edge's turn"));
+    }
+}
+
+static void add_twice(struct json_object *line, struct buf *b)
+{
+    struct str twice = am_text_of(line, "maybe_twice");
+
+    if (twice.n > 0)
+        buf_add_fmt(b, "; perhaps a second time, as %s", history_twice_text(twice));
+}
+
+/* A receiver that has refused, and who was notified in its place. */
+static void add_failure(struct json_object *line, struct buf *b)
+{
+    buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(am_text_of(line, "to")),
+                STR_ARG(am_text_of(line, "cause")));
+}
+
+static void add_notified(const struct story *s, const struct firing *f, struct json_object *line,
+                         struct json_object *failed, struct buf *b)
+{
+    if (failed != NULL && !str_eq(am_text_of(failed, "to"), am_text_of(line, "to"))) {
+        add_failure(failed, b);
+        buf_add_str(b, STR(", and "));
+    }
+    buf_add_fmt(b, STR_FMT " was notified at ", STR_ARG(am_text_of(line, "to")));
+    history_add_clock(b, line_time(line, "at_ms"));
+    add_node(s, line, b);
+    add_reckoning(s, f, line, b);
+    add_others(s, f, line, b);
+    add_twice(line, b);
+}
+
+/* A route that was probably meant: the alert's label differs from it by a letter. */
+static void add_near(const struct story *s, const struct firing *f, struct buf *b)
+{
+    struct buf near CLEARED = BUF_EMPTY;
+
+    if (s->witnesses->config == NULL)
+        return;
+    label_hints_near(&near, s->witnesses->config, f->labels);
+    if (near.n > 0)
+        buf_add_fmt(b, "; " STR_FMT,
+                    STR_ARG(str_sub(buf_str(&near), 0, str_find_char(buf_str(&near), '\n'))));
+}
+
+/* ---- not notified ---- */
+
+/* The matchers of the receiver's routes that do not match; the route with the fewest of them. */
+static size_t find_mismatch(const struct route *r, const char *receiver, struct labels l,
+                            size_t above, size_t best, struct buf *ret)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    size_t n = above;
+
+    for (size_t i = 0; i < r->matchers.n; i++) {
+        if (matcher_matches(&r->matchers.v[i], l))
+            continue;
+        buf_add_str(&b, b.n > 0 ? STR(", ") : STR_EMPTY);
+        matcher_add_text(&b, &r->matchers.v[i]);
+        if (labels_get(l, r->matchers.v[i].name).n > 0)
+            buf_add_fmt(&b, " (it has " STR_FMT "=\"" STR_FMT "\")", STR_ARG(r->matchers.v[i].name),
+                        STR_ARG(labels_get(l, r->matchers.v[i].name)));
+        else
+            buf_add_fmt(&b, " (it has no " STR_FMT ")", STR_ARG(r->matchers.v[i].name));
+        n++;
+    }
+    if (str_eq_c(r->receiver->name, receiver) && n > above && n < best) {
+        best = n;
+        buf_reset(ret);
+        buf_add_str(ret, buf_str(&b));
+    }
+    for (size_t i = 0; i < r->children_n; i++)
+        best = find_mismatch(r->children[i], receiver, l, n, best, ret);
+    return best;
+}
+
+/* The receiver that was asked for is none of this alert's. */
+static bool is_not_routed(const struct story *s, const struct firing *f, struct buf *b)
+{
+    const struct am_config *c = s->witnesses->config;
+    struct buf why CLEARED = BUF_EMPTY;
+    struct route_list routes;
+
+    if (s->receiver == NULL || c == NULL)
+        return false;
+    routes = route_match(c->root, f->labels, s->arena);
+    for (size_t i = 0; i < routes.n; i++) {
+        if (str_eq_c(routes.v[i]->receiver->name, s->receiver))
+            return false;
+    }
+    buf_add_fmt(b, "%s was not notified: ", s->receiver);
+    if (find_mismatch(c->root, s->receiver, f->labels, 0, SIZE_MAX, &why) < SIZE_MAX)
+        buf_add_fmt(b, "its route wants " STR_FMT, STR_ARG(buf_str(&why)));
+    else
+        buf_add_str(b, STR("no route of this edge leads to it"));
+    buf_add_fmt(b, "; " STR_FMT " gets it", STR_ARG(routes.v[0]->receiver->name));
+    return true;
+}
+
+static void add_nobody(const struct story *s, struct buf *b)
+{
+    buf_add_fmt(b, "%s was notified: ", s->receiver != NULL ? s->receiver : "nobody");
+    if (s->receiver != NULL) {
+        buf_reset(b);
+        buf_add_fmt(b, "%s was not notified: ", s->receiver);
+    }
+}
+
+static void add_too_late(const struct firing *f, struct buf *b)
+{
+    int64_t late_ms = f->over_ms - f->ends_ms;
+
+    buf_add_str(b, STR("it was over when it arrived: its endsAt was "));
+    duration_add(b, late_ms - late_ms % MS_PER_S);
+    buf_add_str(b, late_ms >= CLOCK_MS
+                       ? STR(" before that. The clock of its sender is slow, or it was held up")
+                       : STR(" before that"));
+}
+
+/* Of other alerts of its group, which it joined later: the newest before it fired. */
+static int64_t find_joined(const struct story *s, const struct firing *f, const struct route *r,
+                           struct buf *to)
+{
+    struct history_wanted q = {.limit = 1000, .until_wall_ms = f->begun_ms};
+    struct labels of = route_group_labels(r, f->labels, s->arena);
+    struct testimony told = {0};
+    struct buf key CLEARED = BUF_EMPTY;
+    int64_t at_ms = 0;
+
+    route_add_group_key(&key, r, of);
+    q.filters = filters_of(of, s->arena);
+    q.filters_n = of.n;
+    q.since_wall_ms = f->begun_ms - r->group_interval_ms;
+    if (witnesses_ask(s->witnesses, &q, &told, NULL) == 0) {
+        JSON_EACH (told.lines, it) {
+            if (at_ms != 0 || !line_is(it.o, "notified") ||
+                !str_eq(am_text_of(it.o, "group"), buf_str(&key)))
+                continue;
+            at_ms = line_time(it.o, "at_ms");
+            buf_add_str(to, am_text_of(it.o, "to"));
+        }
+    }
+    testimony_clear(&told);
+    return at_ms;
+}
+
+/* Its turn has come, and nobody has written down what came of it: that is no proof that nobody was
+ * notified. */
+static void add_overdue(const struct story *s, const struct route *r, int64_t due_ms, struct buf *b)
+{
+    buf_reset(b);
+    buf_add_str(b, STR("no notification is remembered, though its group was due at "));
+    history_add_clock(b, due_ms);
+    buf_add_fmt(b, ": " STR_FMT " has not accepted it yet, or the history has a gap",
+                STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
+}
+
+/* It has ended, or waits still. */
+static void add_waiting(const struct story *s, const struct firing *f, struct buf *b,
+                        struct buf *hint)
+{
+    const struct route *r = route_of(s, f);
+    int64_t until_ms = f->over_ms != 0 ? f->over_ms : s->at_ms, joined_ms = 0, due_ms = INT64_MAX;
+    struct buf to CLEARED = BUF_EMPTY;
+
+    if (f->over_ms != 0 && f->begun_ms == 0) {
+        add_too_late(f, b);
+        return;
+    }
+    if (r != NULL) {
+        joined_ms = find_joined(s, f, r, &to);
+        due_ms = joined_ms != 0 ? joined_ms + r->group_interval_ms : f->begun_ms + r->group_wait_ms;
+    }
+    if (until_ms > due_ms && until_ms - due_ms > DUE_MS) {
+        add_overdue(s, r, due_ms, b);
+        return;
+    }
+    if (f->over_ms != 0) {
+        int64_t ms = f->over_ms - f->begun_ms;
+
+        buf_add_str(b, STR("it was over after "));
+        duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
+        buf_add_str(b, STR(", before its group was due"));
+        if (r != NULL)
+            buf_add_str(hint,
+                        STR("`for` in its rule, or group_wait, decides what is too short to tell"));
+    } else if (joined_ms != 0) {
+        buf_add_fmt(b, "it joined a group of which " STR_FMT " had been notified at ",
+                    STR_ARG(buf_str(&to)));
+        history_add_clock(b, joined_ms);
+        buf_add_str(b, STR("; what is new in it waits"));
+    } else {
+        buf_add_str(b, STR("its group is not due yet"));
+    }
+    if (r != NULL) {
+        buf_add_str(b, STR(": "));
+        add_setting(b, joined_ms != 0 ? "group_interval" : "group_wait",
+                    joined_ms != 0 ? r->group_interval_ms : r->group_wait_ms);
+    }
+}
+
+/* As those named "null" that many configurations have. */
+static bool is_for_nobody(const struct story *s, const struct firing *f, struct buf *b)
+{
+    const struct am_config *c = s->witnesses->config;
+    struct route_list routes = {0};
+
+    if (c != NULL)
+        routes = route_match(c->root, f->labels, s->arena);
+    for (size_t i = 0; i < routes.n; i++) {
+        if (routes.v[i]->receiver->n > 0 &&
+            (s->receiver == NULL || str_eq_c(routes.v[i]->receiver->name, s->receiver)))
+            return false;
+    }
+    if (routes.n > 0)
+        buf_add_fmt(
+            b, "its receiver " STR_FMT " has no integration, so it tells nobody",
+            STR_ARG(s->receiver != NULL ? str_from(s->receiver) : routes.v[0]->receiver->name));
+    return routes.n > 0;
+}
+
+/* It has ended, and must have fired here before: its end came by itself, or was told. */
+static bool is_forgotten(const struct firing *f)
+{
+    bool told = f->timed_out;
+
+    VEC_EACH (&f->lines, struct json_object *const, line)
+        told |= line_is(*line, "notified") && line_names(f, *line, "ended");
+    return told && f->over_ms != 0 && f->begun_ms == 0;
+}
+
+static void add_left(const struct story *s, struct json_object *line, struct buf *b)
+{
+    buf_add_fmt(b, STR_FMT " was notified by another edge of the cluster at ",
+                STR_ARG(am_text_of(line, "to")));
+    history_add_clock(b, line_time(line, "at_ms"));
+    VEC_EACH (&s->witnesses->all, const struct witness, w) {
+        if (!w->global && w->silent.n > 0) {
+            buf_add_fmt(b, "; " STR_FMT ", which could tell why, does not answer",
+                        STR_ARG(w->name));
+            break;
+        }
+    }
+}
+
+enum verdict explain_notified(const struct story *s, const struct firing *f, struct buf *b,
+                              struct buf *hint)
+{
+    struct json_object *told = find(s, f, "notified", false), *muted = firing_last(f, "muted");
+    struct json_object *failed = find(s, f, "not_notified", false);
+    struct json_object *left = find(s, f, "notified_by_another", false);
+    struct json_object *known = find(s, f, "no_notification", false);
+    struct json_object *refused = firing_last(f, "refused");
+
+    if (told == NULL && s->receiver != NULL && f->incident.n > 0 && !story_edge_has(s, s->receiver))
+        return VERDICT_NONE; /* it is a global node's */
+    if (!firing_edge_knows(f))
+        return VERDICT_NONE;
+    if (told == NULL && is_not_routed(s, f, b))
+        return VERDICT_NO;
+    if (muted != NULL && (told == NULL || line_time(muted, "at_ms") > line_time(told, "at_ms")) &&
+        (left == NULL || line_time(muted, "at_ms") > line_time(left, "at_ms"))) {
+        if (told != NULL || left != NULL)
+            buf_add_str(b, STR("not notified again: "));
+        else
+            add_nobody(s, b);
+        explain_mute(s, f, muted, b, hint);
+        return VERDICT_NO;
+    }
+    if (told != NULL) {
+        add_notified(s, f, told, failed, b);
+        add_near(s, f, b);
+        return VERDICT_YES;
+    }
+    if (left != NULL) {
+        add_left(s, left, b);
+        return VERDICT_YES;
+    }
+    if (known != NULL && str_eq_c(am_text_of(known, "cause"), "known")) {
+        buf_add_fmt(b,
+                    STR_FMT " was not notified again: it was told of an earlier firing, and has "
+                            "heard of no end since",
+                    STR_ARG(am_text_of(known, "to")));
+        return VERDICT_NO;
+    }
+    if (failed == NULL && is_forgotten(f)) {
+        buf_add_str(b, STR("who was notified of it is no longer remembered: only its end is"));
+        return VERDICT_YES;
+    }
+    add_nobody(s, b);
+    if (failed != NULL)
+        add_failure(failed, b);
+    else if (refused != NULL && f->begun_ms == 0 && f->over_ms == 0)
+        buf_add_str(b, am_text_of(refused, "cause"));
+    else if (!is_for_nobody(s, f, b))
+        add_waiting(s, f, b, hint);
+    return VERDICT_NO;
+}

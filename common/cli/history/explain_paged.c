@@ -1,0 +1,308 @@
+/* Whom the global tier has paged for an alert's incident, or why it has paged nobody (any more). */
+#include "common/cli/history/explain_facts.h"
+
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/history/history_text.h"
+
+#define SHORT_ID_N 8
+#define LATE_MS MS_PER_MIN /* from the site's edges to the global tier */
+
+/* "pager" or "ann/sms" of the integration "ann/sms/webhook[0]". */
+static struct str target_of(struct json_object *line)
+{
+    struct str to = am_text_of(line, "to");
+    size_t n = to.n;
+
+    while (n > 0 && to.p[n - 1] != '/')
+        n--;
+    return n > 1 && str_ends(to, STR("]")) ? str_sub(to, 0, n - 1) : to;
+}
+
+static bool is_for(const struct story *s, struct json_object *line)
+{
+    struct str target = target_of(line), user = am_text_of(line, "user");
+
+    if (s->user != NULL)
+        return str_eq_c(user, s->user);
+    if (user.n > 0)
+        target = str_sub(target, user.n + 1, target.n);
+    return s->receiver == NULL || str_eq_c(target, s->receiver);
+}
+
+static struct json_object *find(const struct story *s, const struct firing *f, const char *what,
+                                size_t *ret_n)
+{
+    struct json_object *newest = NULL;
+
+    *ret_n = 0;
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (!line_is(*line, what) || !is_for(s, *line))
+            continue;
+        if (newest == NULL)
+            newest = *line;
+        ++*ret_n;
+    }
+    return newest;
+}
+
+/* The newest line before that one, in time. */
+static struct json_object *before(const struct firing *f, struct json_object *line,
+                                  const char *what)
+{
+    bool passed = false;
+
+    VEC_EACH (&f->lines, struct json_object *const, l) {
+        passed |= *l == line;
+        if (passed && line_is(*l, what))
+            return *l;
+    }
+    return NULL;
+}
+
+/* The step by which it came, and whoever did not wait for it. */
+static void add_step(const struct firing *f, struct json_object *line, struct buf *b)
+{
+    struct json_object *step = before(f, line, "step"), *deed = before(f, line, "escalated");
+
+    if (step == NULL)
+        return;
+    buf_add_fmt(b, ", by " STR_FMT, STR_ARG(am_text_of(step, "cause")));
+    if (deed != NULL && line_time(deed, "at_ms") >= line_time(step, "at_ms") - MS_PER_S)
+        buf_add_fmt(b, ", which " STR_FMT " did not wait for", STR_ARG(am_text_of(deed, "user")));
+}
+
+static void add_deed(const struct firing *f, struct json_object *line, const char *what,
+                     struct buf *b)
+{
+    struct json_object *deed = before(f, line, what);
+
+    if (deed != NULL)
+        buf_add_fmt(b, ", as " STR_FMT " wanted", STR_ARG(am_text_of(deed, "user")));
+}
+
+static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
+{
+    struct str cause = am_text_of(line, "cause");
+
+    if (str_starts(cause, STR("responder:")))
+        add_deed(f, line, "responder", b);
+    else if (str_eq_c(cause, "owner"))
+        add_deed(f, line, "reassigned", b);
+    else if (str_starts(cause, STR("new_alerts:")))
+        buf_add_str(b, STR(", for alerts that no acknowledgement covers"));
+    else if (str_eq_c(cause, "ack_ended"))
+        buf_add_str(b, STR(", because the acknowledgement ended"));
+    else if (str_eq_c(cause, "shift_change"))
+        buf_add_str(b, STR(", because their shift began"));
+    else if (str_starts(cause, STR("firing_again")))
+        buf_add_str(b, STR(", because it reopened after its resolved notification"));
+    else if (str_eq_c(cause, "reopened"))
+        buf_add_str(b, STR(", as it fires again"));
+    else if (str_starts(cause, STR("severity:")))
+        buf_add_str(b, STR(", as it has got worse"));
+    else if (str_starts(cause, STR("threshold:")))
+        buf_add_str(b, STR(", as it has spread to more sites"));
+    else if (str_starts(cause, STR("standby")))
+        buf_add_fmt(b, ", by the site's own edges while they were cut off (" STR_FMT ")",
+                    STR_ARG(cause));
+    else
+        add_step(f, line, b);
+}
+
+/* The global tier heard of it long after the edges did. */
+static void add_late(const struct firing *f, struct buf *b)
+{
+    int64_t first_ms = 0;
+
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (line_is(*line, "fires") && am_text_of(*line, "site").n > 0)
+            first_ms = line_time(*line, "at_ms");
+    }
+    if (first_ms == 0 || f->begun_ms == 0 || first_ms - f->begun_ms < LATE_MS)
+        return;
+    buf_add_str(b, STR(", as the site was cut off: the global tier heard of it "));
+    duration_add(b, (first_ms - f->begun_ms) / MS_PER_S * MS_PER_S);
+    buf_add_str(b, STR(" late"));
+}
+
+static void add_page(const struct firing *f, struct json_object *line, size_t n, struct buf *b)
+{
+    int64_t at_ms = line_time(line, "happened_at_ms");
+    struct str twice = am_text_of(line, "maybe_twice");
+
+    buf_add_fmt(b, STR_FMT " was paged at ", STR_ARG(target_of(line)));
+    history_add_clock(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
+    add_cause(f, line, b);
+    add_late(f, b);
+    if (twice.n > 0)
+        buf_add_fmt(b, ", perhaps a second time (" STR_FMT ")", STR_ARG(twice));
+    if (n > 1)
+        buf_add_fmt(b, ", after %zu other page%s", n - 1, n > 2 ? "s" : "");
+}
+
+/* Who has it, unless they have given it back. */
+static struct json_object *find_ack(const struct firing *f)
+{
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (line_is(*line, "acknowledged"))
+            return *line;
+        if (line_is(*line, "unacknowledged") || line_is(*line, "reopened"))
+            return NULL;
+    }
+    return NULL;
+}
+
+static void add_ack(struct json_object *line, struct buf *b)
+{
+    struct str comment = am_text_of(line, "cause");
+
+    buf_add_fmt(b, STR_FMT " acknowledged it at ", STR_ARG(am_text_of(line, "user")));
+    history_add_clock(b, line_time(line, "at_ms"));
+    if (comment.n > 0 && !str_eq_c(comment, "told by another node"))
+        buf_add_fmt(b, " (\"" STR_FMT "\")", STR_ARG(comment));
+}
+
+static void add_incident(const struct firing *f, struct buf *b)
+{
+    struct str team = STR_EMPTY;
+
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (team.n == 0)
+            team = am_text_of(*line, "team");
+    }
+    buf_add_fmt(b, " [incident " STR_FMT, STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
+    if (team.n > 0)
+        buf_add_fmt(b, " of team " STR_FMT, STR_ARG(team));
+    buf_add_char(b, ']');
+}
+
+/* ---- nobody, or not the one who was asked for ---- */
+
+/* False: the site's edges have said why already. */
+static bool add_reason(const struct story *s, const struct firing *f, struct json_object *ack,
+                       struct buf *b, struct buf *hint)
+{
+    size_t n;
+    struct json_object *refused = find(s, f, "page_refused", &n);
+    struct json_object *nobody = firing_last(f, "nobody"), *muted = firing_last(f, "muted");
+    struct json_object *unmuted = firing_last(f, "unmuted");
+    struct story all = *s;
+    struct json_object *other;
+
+    all.user = all.receiver = NULL;
+    other = find(&all, f, "paged", &n);
+    if (refused != NULL) {
+        buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(target_of(refused)),
+                    STR_ARG(am_text_of(refused, "cause")));
+    } else if (ack != NULL) {
+        add_ack(ack, b);
+    } else if (other != NULL) {
+        add_page(f, other, n, b);
+    } else if (nobody != NULL) {
+        buf_add_str(b, am_text_of(nobody, "cause"));
+    } else if (muted != NULL &&
+               (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
+        explain_mute(s, f, muted, b, hint);
+        return s->user != NULL;
+    } else if (f->over_ms != 0) {
+        buf_add_str(b, STR("it was over before the first step of its policy was due"));
+    } else {
+        buf_add_str(b, STR("the first step of its policy is not due yet"));
+    }
+    return true;
+}
+
+/* By default critical alerts go up. */
+static enum verdict explain_cut(const struct story *s, const struct firing *f, struct buf *b)
+{
+    if (s->witnesses->cut.n == 0 || f->over_ms != 0 ||
+        !str_eq_c(labels_get(f->labels, STR("severity")), "critical"))
+        return VERDICT_NONE;
+    buf_add_fmt(b,
+                "the global tier has paged nobody, as it has not heard of it: the site is cut off "
+                "from it (" STR_FMT ")",
+                STR_ARG(s->witnesses->cut));
+    return VERDICT_NO;
+}
+
+/* Describes the next escalation step. A suppressed incident has no next_step_at. */
+static void add_next(struct json_object *incident, struct buf *hint)
+{
+    struct json_object *next = NULL;
+    int64_t at_ms = 0;
+
+    if (json_get_array(incident, "next", &next, NULL) < 0 || next == NULL ||
+        json_object_array_length(next) == 0 ||
+        time_parse(am_text_of(incident, "next_step_at"), &at_ms, NULL) < 0 || at_ms == 0)
+        return;
+    buf_add_str(hint, STR("unless somebody acknowledges it, "));
+    cli_add_json(hint, next);
+    buf_add_str(hint, STR(" is next, at "));
+    history_add_clock(hint, at_ms);
+}
+
+/* Explains why the incident is suppressed. Adds nothing if it is not suppressed. */
+static void add_suppression(struct json_object *incident, struct buf *b, struct buf *hint)
+{
+    struct str how = incident != NULL ? am_text_of(incident, "suppressed") : STR_EMPTY;
+
+    if (how.n > 0 && !explain_global_silences(incident, b, hint))
+        buf_add_fmt(b, "it is " STR_FMT " at its site", STR_ARG(how));
+}
+
+/* `incident` is the API's current view of it, or NULL. */
+static enum verdict explain_incident(const struct story *s, const struct firing *f,
+                                     struct json_object *incident, struct buf *b, struct buf *hint)
+{
+    const char *who = s->user != NULL ? s->user : s->receiver;
+    struct json_object *ack = find_ack(f), *page;
+    struct buf suppression CLEARED = BUF_EMPTY;
+    bool stands = true;
+    size_t n;
+
+    page = find(s, f, "paged", &n);
+    if (page == NULL && s->receiver != NULL && story_edge_has(s, s->receiver))
+        return VERDICT_NONE;
+    add_suppression(incident, &suppression, hint);
+    if (page == NULL) {
+        buf_add_fmt(b, "%s was %spaged: ", who != NULL ? who : "nobody", who != NULL ? "not " : "");
+        if (hint->n > 0) /* a global silence, of which no history has a line */
+            buf_add_str(b, buf_str(&suppression));
+        else
+            stands = add_reason(s, f, ack, b, hint);
+    } else {
+        add_page(f, page, n, b);
+        if (ack != NULL && line_time(ack, "at_ms") >= line_time(page, "at_ms")) {
+            buf_add_str(b, STR(", and nobody since: "));
+            add_ack(ack, b);
+        }
+        if (suppression.n > 0)
+            buf_add_fmt(b, "; escalation is paused because " STR_FMT,
+                        STR_ARG(buf_str(&suppression)));
+    }
+    add_incident(f, b);
+    if (suppression.n == 0 && f->over_ms == 0 && ack != NULL)
+        buf_add_fmt(hint, "tocsinctl incidents unack " STR_FMT " has it paged again",
+                    STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
+    else if (suppression.n == 0 && incident != NULL && hint->n == 0)
+        add_next(incident, hint);
+    return stands && (page == NULL || ack != NULL) ? VERDICT_NO : VERDICT_YES;
+}
+
+enum verdict explain_paged(const struct story *s, const struct firing *f, struct buf *b,
+                           struct buf *hint)
+{
+    struct cli_answer answer = {0};
+    enum verdict verdict;
+
+    if (f->incident.n == 0)
+        return explain_cut(s, f, b);
+    if (s->now && f->over_ms == 0)
+        (void)story_ask_global(
+            s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p, &answer);
+    verdict = explain_incident(s, f, answer.json, b, hint);
+    cli_answer_clear(&answer);
+    return verdict;
+}

@@ -1,0 +1,288 @@
+/* tocsinctl history: what happened to alerts, as an edge remembers it. */
+#include "common/cli/history/history.h"
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/history/history_text.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
+#include "common/io/sys/clock.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#define PATH "/api/tocsin/v1/history"
+#define PLACE_CHARS 48
+#define FOLLOW_MS MS_PER_S
+#define FOLLOW_REST 4 /* times as long as the edge has searched for the last answer */
+
+static const struct cli_option options[] = {
+    {.name = "since",
+     .value = "TIME",
+     .help = "how far back (24h), or from when on",
+     .fallback = "24h"},
+    {.name = "until", .value = "TIME", .help = "not what came after that"},
+    {.name = "limit", .value = "N", .help = "lines at most", .fallback = "100"},
+    {.name = "follow", .help = "go on with what happens; the newest comes last then"},
+};
+
+/* Of duplicates and latency. */
+static const struct cli_option counting_options[] = {
+    {.name = "since",
+     .value = "TIME",
+     .help = "how far back (24h), or from when on",
+     .fallback = "24h"},
+    {.name = "cluster",
+     .help = "ask the cluster's other edges and the global nodes, too",
+     .fallback = "true"},
+    {.name = "global.url", .value = "URL", .help = "a global node (or TOCSIN_GLOBAL_URL)"},
+    {.name = "limit", .value = "N", .help = "notifications that are listed", .fallback = "10"},
+};
+
+/* A span back from now, a time of day, or a time. */
+int history_time(const char *name, const char *text, int64_t *ret_wall_ms, struct err *err)
+{
+    struct time_context c = {.flag = name, .past = true, .now_wall_ms = clock_wall_ms()};
+    struct go_time t;
+
+    if (text == NULL)
+        return 0;
+    if (time_arg(&c, str_from(text), &t, err) < 0)
+        return err_wrap(err, "--%s", name);
+    *ret_wall_ms = t.sec * MS_PER_S + t.nsec / 1000000;
+    return 0;
+}
+
+int history_get(const struct am *am, const struct history_wanted *q, struct cli_answer *ret,
+                struct err *err)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&path, PATH "?limit=%u&since=" STR_FMT, q->limit,
+                STR_ARG(time_rfc3339_ms(am->arena, q->since_wall_ms)));
+    if (q->until_wall_ms != 0)
+        buf_add_fmt(&path, "&until=" STR_FMT,
+                    STR_ARG(time_rfc3339_ms(am->arena, q->until_wall_ms)));
+    if (q->after != NULL)
+        buf_add_fmt(&path, "&after=%s", q->after);
+    if (q->before != NULL)
+        buf_add_fmt(&path, "&before=%s", q->before);
+    if (q->names != 0)
+        buf_add_fmt(&path, "&names=%u", q->names);
+    for (size_t i = 0; i < q->filters_n; i++) {
+        buf_add_str(&path, STR("&filter="));
+        url_escape(&path, str_from(q->filters[i]), "");
+    }
+    return cli_http_get(&am->http, path.p, ret, err);
+}
+
+static int read_wanted(const struct cli_args *a, const struct am *am, struct history_wanted *q,
+                       struct err *err)
+{
+    uint64_t limit = 0;
+
+    q->filters_n = a->args_n;
+    q->filters = args_plain(a->args, &q->filters_n, am->mode, am->arena);
+    if (!str_to_u64(str_from(cli_get(a, "limit")), &limit) || limit == 0 || limit > 1000)
+        return err_set(err, -EINVAL, "--limit is a number from 1 to 1000");
+    q->limit = (unsigned)limit;
+    if (history_time("since", cli_get(a, "since"), &q->since_wall_ms, err) < 0)
+        return err->code;
+    return history_time("until", cli_get(a, "until"), &q->until_wall_ms, err);
+}
+
+struct told {
+    struct cli_answer answer;
+    struct json_object *lines, *alerts;
+    struct str newest, next;
+    bool more;
+};
+
+static int get(const struct am *am, const struct history_wanted *q, struct told *ret,
+               struct err *err)
+{
+    int rc;
+
+    *ret = (struct told){0};
+    rc = history_get(am, q, &ret->answer, err);
+    if (rc < 0)
+        return rc;
+    return JSON_GET(ret->answer.json, err, INTO_ARRAY("lines", &ret->lines),
+                    INTO_OBJECT("alerts", &ret->alerts), INTO("newest", &ret->newest),
+                    INTO("next", &ret->next), INTO("more", &ret->more));
+}
+
+static size_t count(const struct told *t)
+{
+    return t->lines != NULL ? json_object_array_length(t->lines) : 0;
+}
+
+static void print_lines(const struct am *am, const struct told *t, bool newest_last)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    size_t n = count(t);
+
+    for (size_t i = 0; i < n; i++) {
+        struct json_object *line = json_object_array_get_idx(t->lines, newest_last ? n - 1 - i : i);
+
+        buf_reset(&b);
+        history_add_time(&b, line);
+        history_add_text(&b, line, t->alerts, am->arena);
+        table_print_clean("", buf_str(&b));
+    }
+}
+
+static void print(const struct am *am, const struct told *t, bool newest_last)
+{
+    if (am->output == AM_JSON)
+        printf(STR_FMT "\n", STR_ARG(buf_str(&t->answer.body)));
+    else
+        print_lines(am, t, newest_last);
+}
+
+/* ---- --follow ---- */
+
+/* An answer begins with the newest lines: those before them are read and shown first. */
+static int print_since(const struct am *am, const struct history_wanted *q, bool older,
+                       struct told *ret, struct err *err)
+{
+    struct history_wanted before = *q;
+    struct told t;
+    int rc = get(am, q, ret, err);
+
+    if (rc == 0 && older && ret->more) {
+        before.before = arena_str(am->arena, ret->next).p;
+        rc = print_since(am, &before, true, &t, err);
+        cli_answer_clear(&t.answer);
+    }
+    if (rc == 0 && count(ret) > 0)
+        print(am, ret, true);
+    return rc;
+}
+
+/* What has come since, with memory and a time of its own. */
+static int print_news(const struct am *am, const struct history_wanted *q, bool first,
+                      char place[PLACE_CHARS], struct err *err)
+{
+    struct am once = *am;
+    struct told t;
+    int rc;
+
+    once.arena = arena_new(0);
+    once.http.deadline_mono_ms = clock_mono_ms() + am->http.timeout_ms;
+    rc = print_since(&once, q, !first, &t, err);
+    if (rc == 0)
+        (void)snprintf(place, PLACE_CHARS, STR_FMT, STR_ARG(t.newest));
+    cli_answer_clear(&t.answer);
+    arena_free(once.arena);
+    return rc;
+}
+
+static void wait_ms(int64_t ms)
+{
+    struct timespec t = {.tv_sec = ms / MS_PER_S, .tv_nsec = ms % MS_PER_S * 1000000};
+
+    (void)nanosleep(&t, NULL);
+}
+
+/* Until somebody ends it. An edge that has to search for long is asked less often. */
+static int follow(const struct am *am, struct history_wanted *q, struct err *err)
+{
+    char place[PLACE_CHARS] = "";
+    int rc = print_news(am, q, true, place, err);
+    bool answers = true;
+
+    if (rc < 0)
+        return rc;
+    q->limit = 1000;
+    while (fflush(stdout) == 0) {
+        int64_t began_ms = clock_mono_ms();
+        struct err why = {0};
+
+        /* "0.0": the edge has begun another history. */
+        q->after = strcmp(place, "0.0") != 0 ? place : NULL;
+        rc = print_news(am, q, false, place, &why);
+        if (rc < 0 && answers)
+            cli_warn("%s; trying again", why.text);
+        answers = rc == 0;
+        wait_ms(max_i64(FOLLOW_MS, FOLLOW_REST * (clock_mono_ms() - began_ms)));
+    }
+    return err_set(err, -EIO, "stdout: %s", strerror(errno));
+}
+
+static int print_once(const struct am *am, const struct history_wanted *q, struct err *err)
+{
+    struct told t;
+    int rc = get(am, q, &t, err);
+
+    if (rc == 0) {
+        print(am, &t, false);
+        if (count(&t) == 0 && am->output != AM_JSON)
+            printf("nothing is remembered of that\n");
+        if (t.more && am->output != AM_JSON)
+            cli_warn("there is more: --limit, --until, or matchers");
+    }
+    cli_answer_clear(&t.answer);
+    return rc;
+}
+
+static int run(const struct cli_args *a)
+{
+    struct history_wanted wanted = {0};
+    struct err err = {0};
+    struct am am;
+    int rc = am_start(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = read_wanted(a, &am, &wanted, &err);
+    if (rc == 0 && cli_on(a, "follow") && wanted.until_wall_ms != 0)
+        rc = err_set(&err, -EINVAL, "--follow has no --until");
+    if (rc == 0)
+        rc = cli_on(a, "follow") ? follow(&am, &wanted, &err) : print_once(&am, &wanted, &err);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static const struct cli_command commands[] = {
+    {
+        .name = "history",
+        .args = "[MATCHER...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "tell what happened to alerts, the newest first",
+        .text = "Of one edge: what fired and ended, who was notified of it, and what muted it. "
+                "Without a matcher\nof all alerts.",
+        .sets = {CLI_SET(options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run,
+    },
+    {
+        .name = "duplicates",
+        .args = "[MATCHER...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "tell who was notified twice of the same, and why",
+        .text = "Asks the edge, its peers and the global nodes for what they remember.",
+        .sets = {CLI_SET(counting_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = duplicates_run,
+    },
+    {
+        .name = "latency",
+        .args = "[MATCHER...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "tell how long notifications took, and where the time went",
+        .text =
+            "From startsAt, which the source of the alert has set, to the receiver's answer. Each "
+            "firing counts once\nfor each receiver. Asks the edge, its peers and the global nodes "
+            "for what they remember.",
+        .sets = {CLI_SET(counting_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = latency_run,
+    },
+};
+
+const struct cli_table cli_history = {.commands = commands, .n = ARRAY_SIZE(commands)};

@@ -1,0 +1,241 @@
+#include "common/cli/history/history_sources.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/cli/config/routes.h"
+
+#include <errno.h>
+
+#define OTHERS_MS (5 * MS_PER_S) /* for one that nobody has named: it may be gone */
+
+/* ---- who they are ---- */
+
+static struct witness *add(struct witnesses *w, bool global, struct str name,
+                           const struct cli_http *http)
+{
+    struct witness *x = VEC_PUSH(&w->all);
+
+    *x = (struct witness){.global = global, .http = *http};
+    x->name =
+        arena_fmt(w->am->arena, "%s " STR_FMT, global ? "global node" : "edge", STR_ARG(name));
+    return x;
+}
+
+/* Another node of a tier, where one of them says that it is. Credentials go along, so never from
+ * https to http. */
+static void add_other(struct witnesses *w, bool global, struct str name, struct str url,
+                      const struct cli_http *first)
+{
+    struct witness *x = add(w, global, name, first);
+
+    x->http.timeout_ms = min_i64(x->http.timeout_ms, OTHERS_MS);
+    x->http.url = arena_str(w->am->arena, url).p;
+    if (url.n == 0)
+        x->silent = STR("an Alertmanager, or an older edge: it remembers nothing");
+    else if (str_starts(str_from(first->url), STR("https://")) && !str_starts(url, STR("https://")))
+        x->silent = STR("its address is not https");
+}
+
+static void add_peers(struct witnesses *w, struct json_object *status)
+{
+    struct json_object *cluster = NULL, *peers = NULL;
+    struct str self = STR_EMPTY;
+
+    if (json_get_object(status, "cluster", &cluster, NULL) < 0 || cluster == NULL ||
+        JSON_GET(cluster, NULL, INTO("name", &self), INTO_ARRAY("peers", &peers)) < 0)
+        return;
+    if (self.n > 0)
+        w->all.v[0].name = arena_fmt(w->am->arena, "edge " STR_FMT, STR_ARG(self));
+    JSON_EACH (peers, it) {
+        struct str name = am_text_of(it.o, "name");
+
+        if (!str_eq(name, self))
+            add_other(w, false, arena_str(w->am->arena, name), am_text_of(it.o, "url"),
+                      &w->am->http);
+    }
+}
+
+/* Whether a global tier is there at all, and is reached. */
+static bool read_uplink(struct witnesses *w, struct json_object *status)
+{
+    struct json_object *cluster = NULL, *nodes = NULL;
+    struct str why = STR_EMPTY;
+    bool any = false, reached = false;
+
+    if (json_get_object(status, "cluster", &cluster, NULL) < 0 || cluster == NULL ||
+        json_get_array(cluster, "globalNodes", &nodes, NULL) < 0)
+        return false;
+    JSON_EACH (nodes, it) {
+        bool answers = false;
+
+        any = true;
+        if (json_get_bool(it.o, "answers", &answers, NULL) == 0)
+            reached |= answers;
+        why = am_text_of(it.o, "error");
+    }
+    if (any && !reached)
+        w->cut = why.n > 0 ? arena_str(w->am->arena, why) : STR("they do not answer");
+    return any;
+}
+
+static bool add_edges(struct witnesses *w)
+{
+    struct cli_answer answer = {0};
+    bool uplink = false;
+
+    (void)add(w, false, str_from(w->am->http.url), &w->am->http);
+    if (am_get(w->am, "/status", json_type_object, &answer, NULL) == 0) {
+        add_peers(w, answer.json);
+        uplink = read_uplink(w, answer.json);
+        w->config = routes_of_status(answer.json, w->am->mode);
+    }
+    cli_answer_clear(&answer);
+    return uplink;
+}
+
+static void add_globals(struct witnesses *w, const struct cli_http *first)
+{
+    size_t at = w->all.n;
+    struct cli_answer answer = {0};
+    struct json_object *globals = NULL;
+    struct str self = STR_EMPTY;
+
+    (void)add(w, true, str_from(first->url), first);
+    if (cli_http_get(first, "/api/v1/incidents?limit=1", &answer, NULL) == 0 &&
+        JSON_GET(answer.json, NULL, INTO("node", &self), INTO_ARRAY("globals", &globals)) == 0 &&
+        self.n > 0) {
+        w->all.v[at].name = arena_fmt(w->am->arena, "global node " STR_FMT, STR_ARG(self));
+        JSON_EACH (globals, it) {
+            struct str name = am_text_of(it.o, "name");
+
+            if (!str_eq(name, self))
+                add_other(w, true, arena_str(w->am->arena, name), am_text_of(it.o, "url"), first);
+        }
+    }
+    cli_answer_clear(&answer);
+}
+
+int witnesses_find(const struct cli_args *a, struct am *am, struct witnesses *ret, struct err *err)
+{
+    struct witnesses w = {.am = am};
+    const char *edge = cli_get(a, "alertmanager.url");
+    bool has_edge = edge != NULL && edge[0] != '\0', uplink = false;
+    struct cli_http global;
+    struct err why = {0};
+    int rc = am_connect(a, am, false, err); /* without an edge it says which option is missing */
+
+    if (rc < 0 && (has_edge || cli_http_timeout(cli_get(a, "timeout"), &am->http.timeout_ms, err)))
+        return rc;
+    am->http.arena = am->arena;
+    if (has_edge)
+        uplink = add_edges(&w);
+    rc = cli_http_beside(a, &am->http, &global, &why);
+    if (rc < 0 && (rc != -ENOENT || !has_edge)) {
+        if (rc != -ENOENT)
+            *err = why;
+        witnesses_clear(&w);
+        return rc;
+    }
+    if (rc == 0)
+        add_globals(&w, &global);
+    else if (uplink)
+        add(&w, true, STR("of this site"), &am->http)->silent =
+            arena_str(am->arena, str_from(why.text));
+    *ret = w;
+    return 0;
+}
+
+void witnesses_clear(struct witnesses *w)
+{
+    am_config_free(w->config);
+    VEC_CLEAR(&w->all);
+}
+
+/* ---- what they say ---- */
+
+struct said {
+    struct json_object *line;
+    int64_t at_ms;
+    size_t n; /* as they came: one node's lines keep their order */
+};
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct said *x = a, *y = b;
+
+    if (x->at_ms != y->at_ms)
+        return x->at_ms > y->at_ms ? -1 : 1;
+    return x->n < y->n ? -1 : x->n > y->n;
+}
+
+static void sort(struct testimony *t)
+{
+    size_t n = json_object_array_length(t->lines);
+    struct said *v = xcalloc(n + 1, sizeof(*v));
+    struct json_object *sorted = json_object_new_array();
+
+    for (size_t i = 0; i < n; i++) {
+        v[i] = (struct said){.line = json_object_array_get_idx(t->lines, i), .n = i};
+        (void)!json_get_i64(v[i].line, "at_ms", &v[i].at_ms, NULL);
+    }
+    qsort(v, n, sizeof(*v), newest_first);
+    for (size_t i = 0; i < n; i++)
+        (void)json_object_array_add(sorted, json_object_get(v[i].line));
+    json_object_put(t->lines);
+    t->lines = sorted;
+    free(v);
+}
+
+static void take(struct testimony *t, const struct witness *x, struct json_object *answer)
+{
+    struct json_object *lines = NULL, *alerts = NULL;
+
+    if (JSON_GET(answer, NULL, INTO_ARRAY("lines", &lines), INTO_OBJECT("alerts", &alerts)) < 0)
+        return;
+    JSON_EACH (lines, it) {
+        (void)json_object_object_add(it.o, "node",
+                                     json_object_new_string_len(x->name.p, (int)x->name.n));
+        (void)json_object_array_add(t->lines, json_object_get(it.o));
+    }
+    if (alerts == NULL)
+        return;
+    json_object_object_foreach(alerts, fp, labels)
+    {
+        (void)json_object_object_add(t->alerts, fp, json_object_get(labels));
+    }
+}
+
+int witnesses_ask(struct witnesses *w, const struct history_wanted *q, struct testimony *ret,
+                  struct err *err)
+{
+    bool any = false;
+
+    *ret = (struct testimony){json_object_new_array(), json_object_new_object()};
+    VEC_EACH (&w->all, struct witness, x) {
+        struct cli_answer answer = {0};
+        struct am am = *w->am;
+        struct err why = {0};
+
+        if (x->silent.n > 0)
+            continue;
+        am.http = x->http;
+        if (history_get(&am, q, &answer, &why) == 0) {
+            take(ret, x, answer.json);
+            any = true;
+        } else {
+            x->silent = arena_str(w->am->arena, str_from(why.text));
+        }
+        cli_answer_clear(&answer);
+    }
+    sort(ret);
+    if (!any)
+        return err_set(err, -EIO, STR_FMT ": " STR_FMT, STR_ARG(w->all.v[0].name),
+                       STR_ARG(w->all.v[0].silent));
+    return 0;
+}
+
+void testimony_clear(struct testimony *t)
+{
+    json_object_put(t->lines);
+    json_object_put(t->alerts);
+}

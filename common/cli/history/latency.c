@@ -1,0 +1,303 @@
+/* tocsinctl latency: from the time at which Prometheus saw an alert begin to the notification, by
+ * stage. */
+#include "common/base/json/json.h"
+#include "common/base/map.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/history/history.h"
+#include "common/cli/history/history_events.h"
+#include "common/cli/history/history_text.h"
+#include "common/cli/lib/table.h"
+
+#include <errno.h>
+
+#define STARTS_MS MS_PER_MIN
+
+enum stage { STAGE_RECEIVED, STAGE_WAITED, STAGE_ANSWERED, STAGE_ALL, STAGES };
+
+static const char *const stage_keys[STAGES] = {"received", "waited", "answered", "all"};
+static const char *const stage_texts[STAGES] = {"from startsAt to the edge",
+                                                "there, until it was sent",
+                                                "until the receiver had taken it", "all"};
+
+struct firing { /* one alert, until it ends */
+    uint64_t fp;
+    bool fires;
+    int64_t starts_at_ms, received_ms;
+    struct str muted_by; /* "": it was not */
+    struct str told[8];  /* receivers' entries */
+    size_t told_n;
+    UT_hash_handle hh;
+};
+
+struct way { /* of one alert to one receiver */
+    uint64_t fp;
+    const struct history_event *told;
+    int64_t ms[STAGES];
+    struct str muted_by;
+    bool edge_began; /* it waits for its cluster then */
+};
+
+struct measuring {
+    const struct history_events *events;
+    int64_t *started_ms; /* each edge, last */
+    struct firing *firing;
+    struct way *v;
+    size_t n, cap;
+};
+
+/* ---- measuring ---- */
+
+static struct firing *firing_of(struct measuring *m, uint64_t fp)
+{
+    struct firing *f;
+
+    HASH_FIND(hh, m->firing, &fp, sizeof(fp), f);
+    if (f == NULL) {
+        f = ARENA_NEW(m->events->arena, struct firing);
+        f->fp = fp;
+        HASH_ADD(hh, m->firing, fp, sizeof(fp), f);
+    }
+    return f;
+}
+
+/* The first time in this firing. */
+static bool is_news(struct firing *f, struct str to)
+{
+    for (size_t i = 0; i < f->told_n; i++) {
+        if (str_eq(f->told[i], to))
+            return false;
+    }
+    if (!f->fires || f->told_n == ARRAY_SIZE(f->told))
+        return false;
+    f->told[f->told_n++] = to;
+    return true;
+}
+
+static void measure_one(struct measuring *m, const struct history_event *ev, struct firing *f)
+{
+    struct way w = {.fp = f->fp, .told = ev, .muted_by = f->muted_by};
+    int64_t begun_ms = ev->begun_at_ms != 0 ? ev->begun_at_ms : ev->at_ms;
+
+    w.edge_began = begun_ms - m->started_ms[ev->edge] < STARTS_MS;
+    w.ms[STAGE_RECEIVED] = max_i64(f->received_ms - f->starts_at_ms, 0);
+    w.ms[STAGE_WAITED] = max_i64(begun_ms - f->received_ms, 0);
+    w.ms[STAGE_ANSWERED] = max_i64(ev->at_ms - begun_ms, 0);
+    w.ms[STAGE_ALL] = w.ms[STAGE_RECEIVED] + w.ms[STAGE_WAITED] + w.ms[STAGE_ANSWERED];
+    *VEC_PUSH(m) = w;
+}
+
+static void take(struct measuring *m, const struct history_event *ev)
+{
+    struct firing *f;
+
+    if (ev->kind == HISTORY_STARTED)
+        m->started_ms[ev->edge] = ev->at_ms;
+    for (size_t i = 0; i < ev->alerts_n; i++) {
+        f = firing_of(m, ev->alerts[i]);
+        switch (ev->kind) {
+        case HISTORY_STARTED:
+            break;
+        case HISTORY_FIRES:
+            if (!f->fires) /* else another edge has it, too */
+                *f = (struct firing){.fp = f->fp,
+                                     .fires = true,
+                                     .starts_at_ms = ev->starts_at_ms,
+                                     .received_ms = ev->at_ms,
+                                     .hh = f->hh};
+            break;
+        case HISTORY_ENDED:
+            f->fires = false;
+            break;
+        case HISTORY_MUTED:
+            f->muted_by = ev->cause;
+            break;
+        case HISTORY_TOLD:
+            if (is_news(f, ev->to))
+                measure_one(m, ev, f);
+            break;
+        }
+    }
+}
+
+/* ---- why it took so long ---- */
+
+static void add_span(struct buf *b, int64_t ms)
+{
+    if (ms < 10 * MS_PER_S)
+        buf_add_fmt(b, "%lld.%03llds", (long long)(ms / MS_PER_S), (long long)(ms % MS_PER_S));
+    else
+        duration_add(b, (ms + MS_PER_S / 2) / MS_PER_S * MS_PER_S);
+}
+
+static void add_wait(const struct way *w, struct buf *b)
+{
+    int64_t peers_ms = w->told->begun_at_ms - w->told->flushed_at_ms;
+
+    if (w->muted_by.n > 0)
+        buf_add_fmt(b, "it was muted (" STR_FMT ")", STR_ARG(w->muted_by));
+    else if (w->told->flushed_at_ms != 0 && peers_ms > w->ms[STAGE_WAITED] / 2)
+        buf_add_str(b, STR("the edge waited for another one, whose turn it was"));
+    else if (w->told->page)
+        buf_add_str(b, STR("the delay of the policy's step"));
+    else if (w->edge_began)
+        buf_add_str(b, STR("the edge had just started"));
+    else if (str_eq_c(w->told->cause, "first notification"))
+        buf_add_str(b, STR("group_wait"));
+    else
+        buf_add_str(b, STR("its group had been notified before: group_interval"));
+}
+
+static void add_why(const struct way *w, struct buf *b)
+{
+    enum stage longest = STAGE_RECEIVED;
+
+    for (enum stage s = STAGE_WAITED; s <= STAGE_ANSWERED; s++) {
+        if (w->ms[s] > w->ms[longest])
+            longest = s;
+    }
+    add_span(b, w->ms[longest]);
+    buf_add_char(b, ' ');
+    if (longest == STAGE_RECEIVED)
+        buf_add_str(b, STR("until its source had sent it"));
+    else if (longest == STAGE_WAITED)
+        add_wait(w, b);
+    else if (w->told->tries > 1)
+        buf_add_fmt(b, "until the receiver took it, at attempt %lld", (long long)w->told->tries);
+    else
+        buf_add_str(b, STR("until the receiver answered"));
+}
+
+/* ---- what is printed ---- */
+
+static int by_number(const void *a, const void *b)
+{
+    const int64_t *x = a, *y = b;
+
+    return (*x > *y) - (*x < *y);
+}
+
+static int slowest_first(const void *a, const void *b)
+{
+    const struct way *x = a, *y = b;
+
+    return (x->ms[STAGE_ALL] < y->ms[STAGE_ALL]) - (x->ms[STAGE_ALL] > y->ms[STAGE_ALL]);
+}
+
+static const unsigned percents[] = {50, 90, 99, 100};
+
+/* The smallest one that so many are not above. */
+static void percentiles(const struct measuring *m, enum stage s, int64_t *ret)
+{
+    int64_t *v = ARENA_ARRAY(m->events->arena, int64_t, m->n);
+
+    for (size_t i = 0; i < m->n; i++)
+        v[i] = m->v[i].ms[s];
+    qsort(v, m->n, sizeof(*v), by_number);
+    for (size_t i = 0; i < ARRAY_SIZE(percents); i++)
+        ret[i] = v[(m->n * percents[i] + 99) / 100 - 1];
+}
+
+static void print_stages(const struct measuring *m)
+{
+    static const char *const columns[] = {"Stage", "Half", "90 %", "99 %", "Slowest"};
+    int64_t ms[ARRAY_SIZE(percents)];
+    struct buf b CLEARED = BUF_EMPTY;
+    struct table t;
+
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    for (enum stage s = 0; s < STAGES; s++) {
+        percentiles(m, s, ms);
+        table_add(&t, str_from(stage_texts[s]));
+        for (size_t i = 0; i < ARRAY_SIZE(ms); i++) {
+            buf_reset(&b);
+            add_span(&b, ms[i]);
+            table_add(&t, buf_str(&b));
+        }
+    }
+    table_print(&t, stdout);
+    table_clear(&t);
+}
+
+static void print_one(const struct measuring *m, const struct way *w)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    add_span(&b, w->ms[STAGE_ALL]);
+    buf_add_str(&b, STR("  "));
+    history_events_add_alert(m->events, w->fp, &b);
+    buf_add_fmt(&b, " to " STR_FMT " at ", STR_ARG(w->told->to));
+    history_add_clock(&b, w->told->at_ms);
+    buf_add_str(&b, STR(": "));
+    add_why(w, &b);
+    table_print_clean("", buf_str(&b));
+}
+
+static void print_json(const struct measuring *m, size_t limit)
+{
+    int64_t ms[ARRAY_SIZE(percents)];
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_put_u64(&w, "n", m->n);
+    json_key_object(&w, "stages");
+    for (enum stage s = 0; s < STAGES && m->n > 0; s++) {
+        percentiles(m, s, ms);
+        json_key(&w, stage_keys[s]);
+        JSON_OBJECT(&w, KV("p50_ms", ms[0]), KV("p90_ms", ms[1]), KV("p99_ms", ms[2]),
+                    KV("max_ms", ms[3]));
+    }
+    json_close_object(&w);
+    json_key_array(&w, "slowest");
+    for (size_t i = 0; i < m->n && i < limit; i++) {
+        const struct way *way = &m->v[i];
+        struct buf why CLEARED = BUF_EMPTY;
+
+        add_why(way, &why);
+        json_open_object(&w);
+        JSON_PUT(&w, KV_HEX("alert", way->fp), KV("to", way->told->to),
+                 KV("at_ms", way->told->at_ms), KV("why", buf_str(&why)));
+        for (enum stage s = 0; s < STAGES; s++) {
+            json_key(&w, arena_fmt(m->events->arena, "%s_ms", stage_keys[s]).p);
+            json_add_i64(&w, way->ms[s]);
+        }
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    history_events_end_json(m->events, &w, &b);
+}
+
+static void print_all(const struct measuring *m, size_t limit)
+{
+    if (m->n == 0) {
+        printf("nobody was notified of a new alert\n");
+        return;
+    }
+    print_stages(m);
+    printf("\n%zu notifications of new alerts. The slowest:\n", m->n);
+    for (size_t i = 0; i < m->n && i < limit; i++)
+        print_one(m, &m->v[i]);
+}
+
+static void tell(const struct history_events *events, bool json, size_t limit)
+{
+    struct measuring m = {.events = events};
+
+    m.started_ms = ARENA_ARRAY(events->arena, int64_t, events->edges_n);
+    for (size_t i = 0; i < events->n; i++)
+        take(&m, &events->v[i]);
+    if (m.n > 0)
+        qsort(m.v, m.n, sizeof(*m.v), slowest_first);
+    if (json)
+        print_json(&m, limit);
+    else
+        print_all(&m, limit);
+    HASH_CLEAR(hh, m.firing);
+    VEC_CLEAR(&m);
+}
+
+int latency_run(const struct cli_args *a)
+{
+    return history_events_run(a, tell);
+}

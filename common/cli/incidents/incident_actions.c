@@ -1,0 +1,466 @@
+/* tocsinctl incidents ack, resolve, note …: what one does about incidents that are named, or about
+ * all that match. */
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "common/cli/incidents/incidents.h"
+#include "common/cli/lib/json_print.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define API "/api/v1/incidents"
+#define ID_MIN 6 /* digits by which the server finds an incident */
+
+struct verb {
+    const char *name; /* of the endpoint */
+    const char *done, *question;
+};
+
+/* ---- one incident ---- */
+
+/* What options say; a switch is true. As --user says whose password it is, and --team which
+ * incidents, "user" and "team" are --to-user and --to-team. */
+static void put_options(struct json_writer *w, const struct cli_args *a)
+{
+    const struct cli_option_set *own = &a->command->sets[0];
+
+    json_open_object(w);
+    for (size_t i = 0; i < own->n; i++) {
+        const struct cli_option *o = &own->options[i];
+        const char *key = strncmp(o->name, "to-", 3) == 0 ? o->name + 3 : o->name;
+
+        if (o->value == NULL && cli_on(a, o->name))
+            json_put_bool(w, key, true);
+        else if (o->value != NULL && cli_get(a, o->name) != NULL)
+            json_put_str(w, key, str_from(cli_get(a, o->name)));
+    }
+    json_close_object(w);
+}
+
+/* "ams1, fra1"; empty: every site knows. */
+static void add_cut_off(struct buf *b, struct json_object *answer)
+{
+    struct json_object *sites = NULL;
+
+    if (answer == NULL || json_get_array(answer, "cut_off", &sites, NULL) < 0)
+        return;
+    JSON_EACH (sites, it)
+        buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", json_object_get_string(it.o));
+}
+
+/* What the answer means for the person who asked. */
+static int tell(const char *id, const struct verb *v, const struct cli_answer *answer)
+{
+    struct buf cut_off CLEARED = BUF_EMPTY;
+
+    if (answer->status == 200) {
+        printf("incident %s: %s\n", id, v->done);
+        return 0;
+    }
+    add_cut_off(&cut_off, answer->json);
+    if (answer->status == 202 && cut_off.n > 0 &&
+        (strcmp(v->name, "ack") == 0 || strcmp(v->name, "resolve") == 0)) {
+        printf("incident %s: %s, but not at %s, which is cut off: if its edges page, they go on; "
+               "acknowledge there, too\n",
+               id, v->done, cut_off.p);
+        return 0;
+    }
+    if (answer->status == 202) {
+        printf("incident %s: %s, but the node that pages does not know yet%s\n", id, v->done,
+               strcmp(v->name, "ack") == 0 ? "; a step may still be sent" : "");
+        return 0;
+    }
+    /* The server speaks of force where it would help: not when the incident is resolved already. */
+    if (answer->status == 409 && strcmp(v->name, "resolve") == 0 &&
+        strstr(cli_answer_error(answer), "force") != NULL)
+        return cli_fail("incident %s: %s (give --force)", id, cli_answer_error(answer));
+    return cli_fail("incident %s: %s (status %ld)", id, cli_answer_error(answer), answer->status);
+}
+
+static int change_one(const struct cli_http *http, const char *id, const struct verb *v,
+                      const char *body)
+{
+    struct cli_answer answer;
+    struct buf path CLEARED = BUF_EMPTY;
+    struct err err;
+    int rc;
+
+    buf_add_fmt(&path, API "/");
+    url_escape(&path, str_from(id), "");
+    buf_add_fmt(&path, "/%s", v->name);
+    if (cli_http_call(http, "POST", path.p, body, &answer, &err) < 0) {
+        rc = cli_fail("incident %s: %s", id, err.text);
+    } else if (http->json && answer.json != NULL) {
+        objects_print_json(&answer);
+        rc = answer.status == 200 || answer.status == 202 ? 0 : 1;
+    } else {
+        rc = tell(id, v, &answer);
+    }
+    cli_answer_clear(&answer);
+    return rc;
+}
+
+/* ---- all that match ---- */
+
+static bool is_matcher(const char *text)
+{
+    return strpbrk(text, "=~{") != NULL;
+}
+
+static bool wants_matching(const struct cli_args *a, size_t args_n)
+{
+    for (size_t i = 0; i < args_n; i++) {
+        if (is_matcher(a->args[i]))
+            return true;
+    }
+    return cli_get(a, "team") != NULL || cli_get(a, "site") != NULL;
+}
+
+/* only: those that were shown; NULL: before that, or nobody is asked. */
+static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
+                         const struct verb *v, const char *with, struct json_object *only,
+                         bool dry_run)
+{
+    static const char *const filters[] = {"team", "site"};
+    struct json_writer w = {.out = b};
+    uint64_t most;
+
+    json_open_object(&w);
+    json_put_str(&w, "act", str_from(v->name));
+    json_key_array(&w, "matchers");
+    for (size_t i = 0; i < args_n; i++)
+        json_add_str(&w, str_from(a->args[i]));
+    json_close_array(&w);
+    for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
+        if (cli_get(a, filters[i]) != NULL)
+            json_put_str(&w, filters[i], str_from(cli_get(a, filters[i])));
+    }
+    if (str_to_u64(str_from(cli_get(a, "most")), &most))
+        json_put_u64(&w, "most", most);
+    json_key(&w, "with");
+    json_add_raw(&w, str_from(with));
+    if (only != NULL) {
+        json_key_array(&w, "only");
+        JSON_EACH (only, it) {
+            struct str id = STR_EMPTY;
+
+            if (json_get_str(it.o, "id", &id, NULL) == 0)
+                json_add_str(&w, id);
+        }
+        json_close_array(&w);
+    }
+    json_put_bool(&w, "dry_run", dry_run);
+    json_close_object(&w);
+}
+
+static int post(const struct cli_http *http, const char *body, struct cli_answer *ret,
+                struct json_object **ret_list, struct err *err)
+{
+    int rc = cli_http_call(http, "POST", API "/acts", body, ret, err);
+
+    if (rc < 0)
+        return rc;
+    if (ret->json == NULL || json_get_array(ret->json, "incidents", ret_list, err) < 0 ||
+        *ret_list == NULL)
+        return err_set(err, -EIO, "%s (status %ld)", cli_answer_error(ret), ret->status);
+    return 0;
+}
+
+static bool confirm(const struct verb *v, size_t n)
+{
+    char line[16] = "";
+
+    (void)fflush(stdout); /* they come first, also in a file */
+    (void)fprintf(stderr, "%s %zu incident%s? [y/N] ", v->question, n, n == 1 ? "" : "s");
+    return fgets(line, sizeof(line), stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
+}
+
+/* Some acts are for the node that pages to decide: they are sent there, one by one. */
+static int tell_all(const struct cli_http *http, const struct verb *v, struct json_object *list,
+                    const char *with)
+{
+    int rc = 0;
+
+    JSON_EACH (list, it) {
+        struct cli_answer answer = {.status = 0};
+        struct str id = STR_EMPTY, url = STR_EMPTY;
+        int64_t status = 0;
+
+        if (JSON_GET(it.o, NULL, INTO("id", &id), INTO("status", &status),
+                     INTO_OBJECT("answer", &answer.json)) < 0)
+            continue;
+        answer.status = (long)status;
+        if (status != 202 && answer.json != NULL)
+            (void)!json_get_str(answer.json, "url", &url, NULL);
+        if (url.n > 0)
+            rc |= change_one(http, id.p, v, with);
+        else
+            rc |= tell(id.p, v, &answer);
+    }
+    return rc;
+}
+
+/* Shows them and asks, then takes those and no others. */
+static int change_matching(const struct cli_http *http, const struct cli_args *a, size_t args_n,
+                           const struct verb *v, const char *with)
+{
+    struct buf body CLEARED = BUF_EMPTY;
+    struct cli_answer shown = {.status = 0}, answer = {.status = 0};
+    struct json_object *only = NULL, *list = NULL;
+    struct err err;
+    uint64_t most;
+    int rc = 0;
+
+    if (!str_to_u64(str_from(cli_get(a, "most")), &most))
+        return cli_fail("--most is a number");
+    if (http->json && !cli_on(a, "yes"))
+        return cli_fail("-o json asks nobody: give --yes");
+    if (!cli_on(a, "yes")) {
+        make_request(&body, a, args_n, v, with, NULL, true);
+        rc = post(http, body.p, &shown, &only, &err);
+        if (rc == 0)
+            incidents_print(only);
+        if (rc == 0 && json_object_array_length(only) > 0 &&
+            !confirm(v, json_object_array_length(only)))
+            rc = err_set(&err, -ECANCELED, "nothing was done (--yes asks nobody)");
+        buf_reset(&body);
+    }
+    if (rc == 0 && (only == NULL || json_object_array_length(only) > 0)) {
+        make_request(&body, a, args_n, v, with, only, false);
+        rc = post(http, body.p, &answer, &list, &err);
+        if (rc == 0 && http->json) {
+            objects_print_json(&answer);
+            rc = answer.status == 200 || answer.status == 202 ? 0 : 1;
+        } else if (rc == 0 && json_object_array_length(list) == 0)
+            (void)printf("no incidents\n");
+        else if (rc == 0 && tell_all(http, v, list, with) != 0)
+            rc = 1;
+    }
+    cli_answer_clear(&shown);
+    cli_answer_clear(&answer);
+    return rc < 0 ? cli_fail("%s", err.text) : rc;
+}
+
+/* ---- commands ---- */
+
+/* An id, or a beginning of it: at least `least` digits. */
+static bool is_id(const char *text, size_t least)
+{
+    size_t n = strspn(text, "0123456789abcdefABCDEF");
+
+    return n >= least && text[n] == '\0';
+}
+
+/* Before anything is done: a note whose text has no quotes would say its last word about some. */
+static int check_ids(const struct cli_args *a, size_t args_n, const struct verb *v)
+{
+    bool notes = strcmp(v->name, "note") == 0;
+
+    for (size_t i = 0; i < args_n; i++) {
+        const char *text = a->args[i];
+
+        if (is_id(text, notes && i > 0 ? ID_MIN : 1))
+            continue;
+        if (notes && i > 0)
+            return cli_fail("\"%s\" is no incident's ID: put the text into quotes", text);
+        return cli_fail("\"%s\" is no incident's ID, which has digits and the letters a to f; "
+                        "matchers are such as 'alertname=\"%s\"'",
+                        text, text);
+    }
+    return 0;
+}
+
+/* All incidents named, going on after one that fails. */
+static int change(const struct cli_args *a, size_t args_n, const struct verb *v, const char *with)
+{
+    struct cli_http http;
+    struct err err;
+    int status = 0;
+
+    if (args_n == 0 && !wants_matching(a, 0))
+        return cli_fail("which incidents? Give IDs, matchers, --team or --site");
+    if (!wants_matching(a, args_n) && check_ids(a, args_n, v) != 0)
+        return 1;
+    if (cli_http_open(a, &http, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (wants_matching(a, args_n)) {
+        status = change_matching(&http, a, args_n, v, with);
+    } else {
+        for (size_t i = 0; i < args_n; i++)
+            status |= change_one(&http, a->args[i], v, with);
+    }
+    cli_http_close(&http);
+    return status;
+}
+
+static int change_by_options(const struct cli_args *a, const struct verb *v)
+{
+    struct buf with CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &with};
+
+    put_options(&w, a);
+    return change(a, a->args_n, v, with.p);
+}
+
+static int run_ack(const struct cli_args *a)
+{
+    return change_by_options(a, &(struct verb){"ack", "acknowledged", "acknowledge"});
+}
+
+static int run_note(const struct cli_args *a)
+{
+    struct buf with CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &with};
+    const char *text = a->args[a->args_n - 1];
+
+    if (text[strspn(text, " \t\n")] == '\0')
+        return cli_fail("the note is empty");
+    JSON_OBJECT(&w, KV("comment", text));
+    return change(a, a->args_n - 1, &(struct verb){"note", "noted", "note this about"}, with.p);
+}
+
+static int run_unack(const struct cli_args *a)
+{
+    return change_by_options(
+        a, &(struct verb){"unack", "acknowledgement taken back", "take back the acks of"});
+}
+
+static int run_escalate(const struct cli_args *a)
+{
+    return change_by_options(a, &(struct verb){"escalate", "the next step is due", "escalate"});
+}
+
+static int run_page(const struct cli_args *a)
+{
+    if (cli_get(a, "to-user") == NULL && cli_get(a, "to-schedule") == NULL &&
+        cli_get(a, "to-team") == NULL)
+        return cli_fail("page whom? Give --to-user, --to-schedule or --to-team");
+    return change_by_options(a, &(struct verb){"responders", "they are paged", "page them for"});
+}
+
+static int run_reassign(const struct cli_args *a)
+{
+    if (cli_get(a, "to-user") == NULL && cli_get(a, "to-team") == NULL)
+        return cli_fail("to whom? Give --to-team or --to-user");
+    return change_by_options(a, &(struct verb){"reassign", "reassigned", "reassign"});
+}
+
+static int run_resolve(const struct cli_args *a)
+{
+    return change_by_options(a, &(struct verb){"resolve", "resolved", "resolve"});
+}
+
+#define COMMENT \
+    { \
+        .name = "comment", .letter = 'c', .value = "TEXT", .help = "kept in the timeline" \
+    }
+static const struct cli_option comment_options[] = {COMMENT};
+static const struct cli_option page_options[] = {
+    {.name = "to-user", .value = "USER", .help = "this one, by their own rules"},
+    {.name = "to-schedule", .value = "SCHEDULE", .help = "whoever is on call by it now"},
+    {.name = "to-team", .value = "TEAM", .help = "those whom the first step of its policy names"},
+    COMMENT,
+};
+static const struct cli_option reassign_options[] = {
+    {.name = "to-team", .value = "TEAM", .help = "it becomes the owner"},
+    {.name = "to-user", .value = "USER", .help = "paged by their own rules"},
+    COMMENT,
+};
+static const struct cli_option resolve_options[] = {
+    COMMENT,
+    {.name = "force", .help = "resolve although an alert is still firing"},
+};
+static const struct cli_option matching_options[] = {
+    {.name = "team", .value = "TEAM", .help = "all that this team owns"},
+    {.name = "site", .value = "SITE", .help = "all that affect this site"},
+    {.name = "most", .value = "N", .fallback = "100", .help = "refuse when more match"},
+    {.name = "yes", .letter = 'y', .help = "show and ask nothing, for scripts"},
+};
+
+#define WHICH "\nMatchers take all open incidents with such an alert. They are shown first."
+
+static const struct cli_command commands[] = {
+    {
+        .name = "incidents ack",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "acknowledge: stop the escalation, take it into your care",
+        .text = "Recorded under the user of the credentials. When the node asked is not the one\n"
+                "that pages, the request goes there. An edge that escalates by itself takes it, "
+                "too." WHICH,
+        .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_ack,
+    },
+    {
+        .name = "incidents note",
+        .args = "ID|MATCHER... TEXT",
+        .args_min = 1,
+        .args_max = CLI_ARGS_ANY,
+        .summary = "note something about an incident, also after its end",
+        .text =
+            "Recorded under the user of the credentials, and shown in the incident's timeline at\n"
+            "all global nodes. An edge that escalates by itself takes it, too." WHICH,
+        .sets = {{.n = 0}, CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_note,
+    },
+    {
+        .name = "incidents unack",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "take an acknowledgement back: the escalation goes on",
+        .text = "Decided by the node that pages: the request goes there." WHICH,
+        .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_unack,
+    },
+    {
+        .name = "incidents escalate",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "page the next step now",
+        .text = "The policy goes on from there, also when the incident was acknowledged." WHICH,
+        .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_escalate,
+    },
+    {
+        .name = "incidents page",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "page somebody else, too",
+        .text = "The policy continues as before. They are paged until they, or someone from the\n"
+                "requested team or schedule, acknowledge." WHICH,
+        .sets = {CLI_SET(page_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_page,
+    },
+    {
+        .name = "incidents reassign",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "give it to another team, or to a user",
+        .text =
+            "The first step of the team's policy is paged now. Acknowledgements end. It needs a "
+            "member\nof the team that has the incident, of the one that gets it, or of one above "
+            "them." WHICH,
+        .sets = {CLI_SET(reassign_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_reassign,
+    },
+    {
+        .name = "incidents resolve",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "resolve by hand",
+        .text = "Refused while an alert of the incident is still firing, unless --force is given.\n"
+                "Decided by the node that pages: the request goes there." WHICH,
+        .sets = {CLI_SET(resolve_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_resolve,
+    },
+};
+
+const struct cli_table cli_incident_acts = {.commands = commands, .n = ARRAY_SIZE(commands)};

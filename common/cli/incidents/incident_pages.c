@@ -1,0 +1,273 @@
+/* tocsinctl incidents pages: who was paged for what, and who took it, over all incidents. */
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/json_print.h"
+#include "common/io/sys/clock.h"
+
+#define INCIDENTS "/api/v1/incidents"
+
+/* Times of the API are of one form, so their texts compare as they do. */
+static bool is_since(struct json_object *o, const char *key, struct str since)
+{
+    struct str at = STR_EMPTY;
+
+    return json_get_str(o, key, &at, NULL) == 0 && str_cmp(at, since) >= 0;
+}
+
+/* What the timeline says of people; its other rows are steps, sites and alerts. Acks are known to
+ * every node, so one of them tells of them. */
+static bool is_about_people(struct json_object *entry, bool acks)
+{
+    static const char *const kinds[] = {"paged", "page refused", "acknowledged", "unacknowledged"};
+    struct str what = STR_EMPTY;
+
+    for (size_t i = 0; i < (acks ? ARRAY_SIZE(kinds) : 2); i++) {
+        if (json_get_str(entry, "what", &what, NULL) == 0 && str_eq_c(what, kinds[i]))
+            return true;
+    }
+    return false;
+}
+
+static void copy_field(struct json_object *to, const char *name, struct json_object *from,
+                       const char *key)
+{
+    struct json_object *v = NULL;
+
+    if (json_object_object_get_ex(from, key, &v))
+        json_object_object_add(to, name, json_object_get(v));
+}
+
+/* A page's reason is mostly that a step was due: say which one, as the row before it does. */
+static void explain(struct json_object *row, struct str step)
+{
+    struct str why = STR_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (step.n == 0 || json_get_str(row, "text", &why, NULL) < 0 ||
+        !(str_eq_c(why, "step") || str_starts(why, STR("step,")) || str_starts(why, STR("step:"))))
+        return;
+    buf_add_str(&b, step);
+    why = str_sub(why, strlen("step"), why.n);
+    if (str_starts(why, STR(":reminder:"))) {
+        buf_add_fmt(&b, ", reminder ");
+        why = str_sub(why, strlen(":reminder:"), why.n);
+    }
+    buf_add_str(&b, why);
+    json_object_object_add(row, "text", json_object_new_string_len(b.p, (int)b.n));
+}
+
+static bool is_same(struct json_object *a, struct json_object *b, const char *key)
+{
+    struct str x = STR_EMPTY, y = STR_EMPTY;
+
+    return json_get_str(a, key, &x, NULL) == 0 && json_get_str(b, key, &y, NULL) == 0 && x.n > 0 &&
+           str_eq(x, y);
+}
+
+/* All global nodes tell it, but for what has not come to them yet. */
+static bool is_told(struct json_object *rows, struct json_object *entry,
+                    struct json_object *incident)
+{
+    struct str id = STR_EMPTY, of = STR_EMPTY;
+
+    if (json_get_str(entry, "incident", &id, NULL) < 0 || id.n == 0)
+        (void)!json_get_str(incident, "id", &id, NULL);
+    JSON_EACH (rows, it) {
+        if (is_same(it.o, entry, "id") ||
+            (json_get_str(it.o, "incident", &of, NULL) == 0 && str_eq(of, id) &&
+             is_same(it.o, entry, "node") && is_same(it.o, entry, "at") &&
+             is_same(it.o, entry, "what") && is_same(it.o, entry, "who")))
+            return true;
+    }
+    return false;
+}
+
+static void add_rows(struct json_object *rows, struct json_object *answer, struct str since,
+                     bool acks)
+{
+    struct json_object *timeline = NULL, *incident = objects_about(answer, "incident");
+    struct str step = STR_EMPTY;
+
+    if (json_get_array(answer, "timeline", &timeline, NULL) < 0)
+        return;
+    JSON_EACH (timeline, it) {
+        static const char *const keys[] = {"at", "what", "who", "text", "id", "node"};
+        struct json_object *entry = it.o, *row;
+        struct str what = STR_EMPTY;
+
+        if (json_get_str(entry, "what", &what, NULL) == 0 && str_eq_c(what, "step") &&
+            json_get_str(entry, "text", &step, NULL) < 0)
+            step = STR_EMPTY;
+        if (!is_since(entry, "at", since) || !is_about_people(entry, acks) ||
+            is_told(rows, entry, incident))
+            continue;
+        row = json_object_new_object();
+        for (size_t k = 0; k < ARRAY_SIZE(keys); k++)
+            copy_field(row, keys[k], entry, keys[k]);
+        copy_field(row, "incident", incident, "id");
+        copy_field(row, "incident", entry,
+                   "incident"); /* the id in the page, if that was another */
+        copy_field(row, "title", incident, "title");
+        explain(row, step);
+        json_object_array_add(rows, row);
+    }
+}
+
+static int add_incident(const struct cli_http *http, struct json_object *listed, struct str since,
+                        bool acks, struct json_object *rows, struct err *err)
+{
+    struct cli_answer answer = {0};
+    struct str id = STR_EMPTY;
+    struct buf path CLEARED = BUF_EMPTY;
+    int rc = json_get_str(listed, "id", &id, err);
+
+    if (rc < 0)
+        return rc;
+    /* What was over before has no page since. */
+    if (json_object_object_get_ex(listed, "resolved_at", NULL) &&
+        !is_since(listed, "resolved_at", since))
+        return 0;
+    buf_add_fmt(&path, INCIDENTS "/");
+    url_escape(&path, id, "");
+    rc = cli_http_get(http, path.p, &answer, err);
+    if (rc == 0)
+        add_rows(rows, answer.json, since, acks);
+    cli_answer_clear(&answer);
+    return rc;
+}
+
+/* ret_list: the node's answer, for whom else to ask; NULL: it is one of those. */
+static int collect(const struct cli_http *http, struct str since, struct json_object *rows,
+                   struct cli_answer *ret_list, struct err *err)
+{
+    struct cli_answer answer = {0};
+    struct json_object *list = NULL;
+    int rc = cli_http_get(http, INCIDENTS "?limit=10000", &answer, err);
+
+    if (rc == 0)
+        rc = json_get_array(answer.json, "incidents", &list, err);
+    for (size_t i = 0; rc == 0 && list != NULL && i < json_object_array_length(list); i++)
+        rc = add_incident(http, json_object_array_get_idx(list, i), since, ret_list != NULL, rows,
+                          err);
+    if (rc == 0 && ret_list != NULL)
+        *ret_list = answer;
+    else
+        cli_answer_clear(&answer);
+    return rc;
+}
+
+/* What happened last may not have come to the first one. False: one could not be asked, which has
+ * been told. */
+static bool collect_others(const struct cli_http *http, struct json_object *first, struct str since,
+                           struct json_object *rows)
+{
+    struct json_object *globals = NULL;
+    struct str self = STR_EMPTY;
+    bool all = true;
+
+    if (JSON_GET(first, NULL, INTO("node", &self), INTO_ARRAY("globals", &globals)) < 0)
+        return true; /* of a version that does not say */
+    JSON_EACH (globals, it) {
+        struct str name = STR_EMPTY, url = STR_EMPTY;
+        struct cli_http other = *http;
+        struct err err = {0};
+        int rc;
+
+        if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
+            continue;
+        other.url = arena_str(http->arena, url).p;
+        /* Never from https to http: credentials go along. */
+        if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://")))
+            rc = err_set(&err, -EINVAL, "its URL in `globals` is not https");
+        else
+            rc = collect(&other, since, rows, NULL, &err);
+        if (rc < 0)
+            cli_warn("what " STR_FMT " has paged is missing: %s", STR_ARG(name), err.text);
+        all &= rc == 0;
+    }
+    return all;
+}
+
+static struct json_object *sorted(struct json_object *rows)
+{
+    struct json_object *ret = json_object_new_array();
+    struct json_object **v = list_by_time(rows, "at");
+
+    for (size_t i = 0; i < json_object_array_length(rows); i++)
+        json_object_array_add(ret, json_object_get(v[i]));
+    free(v);
+    return ret;
+}
+
+static void print_rows(struct json_object *rows, bool all, bool json)
+{
+    static const struct object_column columns[] = {
+        {"AT", {"at"}},       {"WHAT", {"what"}}, {"WHO", {"who"}}, {"INCIDENT", {"incident"}},
+        {"TITLE", {"title"}}, {"WHY", {"text"}},
+    };
+
+    if (json)
+        list_print_json(rows);
+    else
+        objects_print_table(rows, columns, ARRAY_SIZE(columns),
+                            all ? "nobody was paged" : "no pages are known");
+}
+
+static int run_pages(const struct cli_args *a)
+{
+    const char *within = cli_get(a, "within");
+    struct json_object *rows, *in_order;
+    struct cli_answer first = {0};
+    struct cli_http http;
+    struct str since;
+    bool all = true, edge;
+    struct err err;
+    int64_t within_ms;
+    int rc;
+
+    if (duration_parse(str_from(within), &within_ms, NULL) < 0)
+        return cli_fail("--within %s: is no duration such as 8h or 1d", within);
+    if (cli_http_open(a, &http, &err) < 0)
+        return cli_fail("%s", err.text);
+    rows = json_object_new_array();
+    since = time_rfc3339_ms(http.arena, max_i64(0, clock_wall_ms() - within_ms));
+    rc = collect(&http, since, rows, &first, &err);
+    if (rc == 0)
+        all = collect_others(&http, first.json, since, rows);
+    in_order = sorted(rows);
+    /* What the others of its site have paged comes to the global nodes only. */
+    edge = rc == 0 && json_object_object_get_ex(first.json, "standby", NULL);
+    if (edge)
+        cli_warn("this edge tells what it has paged itself: ask the others of the site, too");
+    if (rc == 0)
+        print_rows(in_order, all && !edge, http.json);
+    json_object_put(in_order);
+    json_object_put(rows);
+    cli_answer_clear(&first);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : !all;
+}
+
+static const struct cli_option options[] = {
+    {.name = "within",
+     .value = "DURATION",
+     .help = "only what happened within this time: 12h, 7d",
+     .fallback = "24h"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "incidents pages",
+        .summary = "show who was paged for what, and who acknowledged",
+        .text =
+            "Asks every global node, as the last pages may not be known to all. Exits with 1 when\n"
+            "one can't be asked: then some may be missing.",
+        .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_pages,
+    },
+};
+
+const struct cli_table cli_incident_pages = {.commands = commands, .n = ARRAY_SIZE(commands)};

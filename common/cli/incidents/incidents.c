@@ -1,0 +1,200 @@
+/* tocsinctl incidents: what is wrong. What one does about it: incident_acts.c. */
+#include "common/cli/incidents/incidents.h"
+#include "common/base/ascii.h"
+#include "common/base/json/json.h"
+#include "common/cli/lib/json_print.h"
+
+#include <stdio.h>
+
+#define API "/api/v1/incidents"
+
+/* An edge that does not stand by says so. */
+static void warn_of_idle(struct json_object *answer)
+{
+    struct str idle = STR_EMPTY;
+
+    if (json_get_str(answer, "idle", &idle, NULL) == 0 && idle.n > 0)
+        cli_warn(STR_FMT, STR_ARG(idle));
+}
+
+void incidents_print(struct json_object *list)
+{
+    static const struct object_column columns[] = {
+        {"ID", {"short_id", "id"}},    {"STATE", {"suppressed", "state"}},
+        {"SEVERITY", {"severity"}},    {"TEAM", {"team"}},
+        {"SITES", {"affected_sites"}}, {"OPENED", {"opened_at"}},
+        {"ACKED BY", {"acked_by"}},    {"TITLE", {"title"}},
+    };
+
+    objects_print_table(list, columns, ARRAY_SIZE(columns), "no incidents");
+}
+
+static void print_list(struct json_object *answer, struct json_object *list)
+{
+    size_t shown = list != NULL ? json_object_array_length(list) : 0;
+    uint64_t matching = shown;
+    bool standby = false;
+
+    if (json_get_bool(answer, "standby", &standby, NULL) == 0 && standby)
+        cli_warn("this site is on standby, so only its own open incidents are listed");
+    incidents_print(list);
+    if (json_get_u64(answer, "matching", &matching, NULL) == 0 && matching > shown)
+        printf("%zu of %llu; --limit shows more\n", shown, (unsigned long long)matching);
+}
+
+static int run_list(const struct cli_args *a)
+{
+    static const char *const filters[] = {"state", "team", "site", "limit"};
+    struct json_object *list = NULL;
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct buf path CLEARED = BUF_EMPTY;
+    struct err err;
+    char sep = '?';
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    buf_add_fmt(&path, API);
+    for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
+        const char *value = cli_get(a, filters[i]);
+
+        if (value == NULL)
+            continue;
+        buf_add_fmt(&path, "%c%s=", sep, filters[i]);
+        url_escape(&path, str_from(value), "");
+        sep = '&';
+    }
+    rc = cli_http_get(&http, path.p, &answer, &err);
+    if (rc == 0)
+        rc = json_get_array(answer.json, "incidents", &list, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(&answer);
+    else if (rc == 0)
+        print_list(answer.json, list);
+    if (rc == 0 && !http.json)
+        warn_of_idle(answer.json);
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+/* Counted from zero, for programs, or said by the timeline in people's words. */
+static void drop_details(struct json_object *o)
+{
+    static const char *const details[] = {"dedup_key", "phase",   "round", "step",
+                                          "notified",  "by_link", "you",   "called"};
+    static const char *const counts[] = {"stale_members", "members_left_out", "alerts_left_out",
+                                         "timeline_left_out"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(details); i++)
+        json_object_object_del(o, details[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(counts); i++) {
+        uint64_t n = 1;
+
+        if (json_get_u64(o, counts[i], &n, NULL) == 0 && n == 0)
+            json_object_object_del(o, counts[i]);
+    }
+}
+
+static void print_list_of(const char *key, struct json_object *list)
+{
+    static const struct object_column timeline[] = {
+        {"at", {"at"}},     {"what", {"what"}}, {"who", {"who"}},
+        {"text", {"text"}}, {"node", {"node"}},
+    };
+    bool known = strcmp(key, "timeline") == 0;
+
+    objects_print_table(list, known ? timeline : NULL, known ? ARRAY_SIZE(timeline) : 0, "");
+}
+
+/* The API has a row for each edge that reports an alert. */
+static void drop_duplicate_members(struct json_object *o)
+{
+    struct json_object *members = NULL;
+
+    if (json_get_array(o, "members", &members, NULL) < 0 || members == NULL)
+        return;
+    for (size_t i = json_object_array_length(members); i-- > 0;) {
+        if (json_object_object_get_ex(json_object_array_get_idx(members, i), "duplicate", NULL))
+            (void)json_object_array_del_idx(members, i, 1);
+    }
+    if (json_object_object_get_ex(o, "alerts_left_out", NULL))
+        json_object_object_del(o, "members_left_out");
+}
+
+static void print_lists(struct json_object *o)
+{
+    json_object_object_foreach(o, key, value)
+    {
+        if (!json_object_is_type(value, json_type_array) || json_object_array_length(value) == 0 ||
+            !json_object_is_type(json_object_array_get_idx(value, 0), json_type_object))
+            continue;
+        printf("\n%s%s%s\n", cli_colour(CLI_BOLD), key, cli_colour(CLI_PLAIN));
+        print_list_of(key, value);
+    }
+}
+
+static void print_incident(struct json_object *answer)
+{
+    struct json_object *o = objects_about(answer, "incident");
+
+    drop_duplicate_members(o);
+    drop_details(o);
+    objects_print_fields(o);
+    print_lists(o);
+    if (o != answer)
+        print_lists(answer);
+    warn_of_idle(answer);
+}
+
+static int run_show(const struct cli_args *a)
+{
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct buf path CLEARED = BUF_EMPTY;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    buf_add_fmt(&path, API "/");
+    url_escape(&path, str_from(a->args[0]), "");
+    rc = cli_http_get(&http, path.p, &answer, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(&answer);
+    else if (rc == 0)
+        print_incident(answer.json);
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("incident %s: %s", a->args[0], err.text) : 0;
+}
+
+static const struct cli_option list_options[] = {
+    {.name = "state", .value = "STATE", .help = "triggered, acknowledged, resolved or open"},
+    {.name = "team", .value = "TEAM", .help = "owned by this team"},
+    {.name = "site", .value = "SITE", .help = "affecting this site"},
+    {.name = "limit", .value = "N", .help = "at most so many, the newest (default the server's)"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "incidents list",
+        .summary = "list incidents",
+        .sets = {CLI_SET(list_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_list,
+    },
+    {
+        .name = "incidents show",
+        .args = "ID",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "show an incident with its members and timeline",
+        .sets = {CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_show,
+    },
+};
+
+const struct cli_table cli_incidents = {.commands = commands, .n = ARRAY_SIZE(commands)};

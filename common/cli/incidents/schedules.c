@@ -1,0 +1,409 @@
+/* tocsinctl oncall, schedule: who is on call, and who takes over. */
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/time_args.h"
+#include "common/io/sys/clock.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#define API "/api/v1/schedules"
+
+/* Appends name=value to the query; value NULL: nothing. */
+static void add_param(struct buf *path, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    buf_add_fmt(path, "%c%s=", str_contains(buf_str(path), STR("?")) ? '&' : '?', name);
+    url_escape(path, str_from(value), "");
+}
+
+static void add_name(struct buf *path, const char *name)
+{
+    buf_add_char(path, '/');
+    url_escape(path, str_from(name), "");
+}
+
+/* ---- reading ---- */
+
+typedef void (*print_fn)(struct json_object *answer);
+
+static int get(const struct cli_args *a, const char *path, print_fn print)
+{
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = cli_http_get(&http, path, &answer, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(&answer);
+    else if (rc == 0)
+        print(answer.json);
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static struct json_object *list_of(struct json_object *answer, const char *name)
+{
+    struct json_object *list = NULL;
+
+    return json_get_array(answer, name, &list, NULL) == 0 ? list : NULL;
+}
+
+static bool has_warning(struct json_object *list)
+{
+    JSON_EACH (list, it) {
+        if (json_object_object_get_ex(it.o, "warning", NULL))
+            return true;
+    }
+    return false;
+}
+
+static void print_on_call(struct json_object *answer)
+{
+    static const struct object_column columns[] = {
+        {"TEAM", {"team"}},
+        {"ROLE", {"role"}},
+        {"ON CALL", {"user", "receiver"}, "NOBODY"},
+        {"UNTIL", {"until"}},
+        {"SCHEDULE", {"schedule"}},
+        {"WARNING", {"warning"}}, /* shown only if a row has one */
+    };
+    struct json_object *list = list_of(answer, "oncall");
+
+    objects_print_table(list, columns, ARRAY_SIZE(columns) - !has_warning(list),
+                        "no team has roles");
+}
+
+static int run_on_call(const struct cli_args *a)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct buf at_text CLEARED = BUF_EMPTY;
+    const char *at = cli_get(a, "at");
+    struct time_context c = {.flag = "at", .now_wall_ms = clock_wall_ms()};
+    struct go_time t;
+    struct err err;
+
+    buf_add_fmt(&path, "/api/v1/oncall");
+    if (at != NULL && time_arg(&c, str_from(at), &t, &err) < 0)
+        return cli_fail("--at: %s", err.text);
+    if (at != NULL) {
+        go_time_rfc3339(&at_text, t);
+        add_param(&path, "at", at_text.p);
+    }
+    add_param(&path, "team", cli_get(a, "team"));
+    return get(a, path.p, print_on_call);
+}
+
+/* If the zone cannot be looked up, the command's own request reports the error. */
+static void print_zone(const struct cli_args *a, const char *flag, const char *time)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct cli_answer answer = {0};
+    struct str zone = STR_EMPTY;
+    struct cli_http http;
+    struct err err;
+
+    if (cli_http_open(a, &http, &err) < 0)
+        return;
+    buf_add_fmt(&path, API);
+    add_name(&path, a->args[0]);
+    if (cli_http_get(&http, path.p, &answer, &err) == 0 &&
+        json_get_str(answer.json, "time_zone", &zone, NULL) == 0)
+        (void)fprintf(stderr, "--%s: using %s (" STR_FMT ", the time zone of the schedule)\n", flag,
+                      time, STR_ARG(zone));
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+}
+
+/* Reads --from or --until into ret, which stays empty without the flag. Prints the error. */
+static bool read_time(const struct cli_args *a, const char *flag, struct buf *ret)
+{
+    struct time_context c = {.flag = flag, .now_wall_ms = clock_wall_ms()};
+    struct str text = str_from(cli_get(a, flag));
+    bool has_zone = true;
+    struct err err;
+
+    if (text.n > 0 && time_arg_for_schedule(&c, text, ret, &has_zone, &err) < 0) {
+        (void)cli_fail("--%s: %s", flag, err.text);
+        return false;
+    }
+    if (!has_zone)
+        print_zone(a, flag, ret->p);
+    return true;
+}
+
+static void print_schedules(struct json_object *answer)
+{
+    static const struct object_column columns[] = {
+        {"SCHEDULE", {"name"}},
+        {"ON CALL", {"user"}, "NOBODY"},
+        {"UNTIL", {"until"}},
+        {"TIME ZONE", {"time_zone"}},
+    };
+
+    objects_print_table(list_of(answer, "schedules"), columns, ARRAY_SIZE(columns),
+                        "global.yml has no schedules");
+}
+
+/* In words, and nothing about what is as usual. */
+static void put_override(struct json_object *o)
+{
+    struct str with = STR_EMPTY;
+    bool swap = false, cancelled = false;
+
+    if (JSON_GET(o, NULL, INTO("instead_of", &with), INTO("swap", &swap),
+                 INTO("cancelled", &cancelled)) < 0)
+        return;
+    if (swap) {
+        struct buf text CLEARED = BUF_EMPTY;
+
+        buf_add_fmt(&text, "swaps with " STR_FMT, STR_ARG(with));
+        json_object_object_add(o, "instead_of", json_object_new_string(text.p));
+    }
+    if (!cancelled)
+        json_object_object_del(o, "cancelled");
+}
+
+static void print_shifts(struct json_object *answer)
+{
+    static const struct object_column shifts[] = {
+        {"FROM", {"from"}},
+        {"UNTIL", {"until"}},
+        {"ON CALL", {"user"}, "NOBODY"},
+        {"INSTEAD OF", {"planned"}},
+    };
+    static const struct object_column overrides[] = {
+        {"OVERRIDE", {"id"}},           {"FROM", {"from"}},
+        {"UNTIL", {"until"}},           {"USER", {"user"}},
+        {"INSTEAD OF", {"instead_of"}}, {"BY", {"by"}},
+        {"CANCELLED", {"cancelled"}},   {"COMMENT", {"comment"}},
+    };
+    struct json_object *list = list_of(answer, "overrides");
+
+    objects_print_table(list_of(answer, "shifts"), shifts, ARRAY_SIZE(shifts), "no shifts");
+    if (list == NULL || json_object_array_length(list) == 0)
+        return;
+    JSON_EACH (list, it)
+        put_override(it.o);
+    (void)printf("\n");
+    objects_print_table(list, overrides, ARRAY_SIZE(overrides), "");
+}
+
+static int run_show(const struct cli_args *a)
+{
+    struct buf path CLEARED = BUF_EMPTY, from CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&path, API);
+    if (a->args_n == 0)
+        return get(a, path.p, print_schedules);
+    add_name(&path, a->args[0]);
+    if (!read_time(a, "from", &from) || !read_time(a, "until", &until))
+        return 1;
+    add_param(&path, "from", from.n > 0 ? from.p : NULL);
+    add_param(&path, "until", until.n > 0 ? until.p : NULL);
+    return get(a, path.p, print_shifts);
+}
+
+static void print_address(struct json_object *answer)
+{
+    struct str url = STR_EMPTY;
+
+    if (json_get_str(answer, "url", &url, NULL) == 0)
+        (void)printf(STR_FMT "\n", STR_ARG(url));
+}
+
+static int run_calendar(const struct cli_args *a)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    const char *user = cli_get(a, "of");
+
+    if ((a->args_n == 0) == (user == NULL))
+        return cli_fail("name a schedule, or a user by --of");
+    buf_add_fmt(&path, "%s", user != NULL ? "/api/v1/users" : API);
+    add_name(&path, user != NULL ? user : a->args[0]);
+    buf_add_fmt(&path, "/calendar");
+    return get(a, path.p, print_address);
+}
+
+/* ---- overrides ---- */
+
+static int call(const struct cli_args *a, const char *method, const char *path, const char *body,
+                const char *done)
+{
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = cli_http_call(&http, method, path, body, &answer, &err);
+    if (rc == 0 && answer.status != 200)
+        rc = err_set(&err, -EIO, "%s", cli_answer_error(&answer));
+    if (rc == 0 && http.json)
+        objects_print_json(&answer);
+    else if (rc == 0) {
+        (void)printf("%s\n", done);
+        objects_print_fields(answer.json);
+    }
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static int post(const struct cli_args *a, const char *user, const char *instead_of, bool swap)
+{
+    static const char *const texts[] = {"for", "comment"};
+    struct buf path CLEARED = BUF_EMPTY, from CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
+    struct buf body CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &body};
+
+    if (!read_time(a, "from", &from) || !read_time(a, "until", &until))
+        return 1;
+    buf_add_fmt(&path, API);
+    add_name(&path, a->args[0]);
+    buf_add_fmt(&path, "/overrides");
+    json_open_object(&w);
+    json_put_str(&w, "user", str_from(user));
+    if (instead_of != NULL)
+        json_put_str(&w, "instead_of", str_from(instead_of));
+    if (swap)
+        json_put_bool(&w, "swap", true);
+    if (from.n > 0)
+        json_put_str(&w, "from", buf_str(&from));
+    if (until.n > 0)
+        json_put_str(&w, "until", buf_str(&until));
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+        if (cli_get(a, texts[i]) != NULL)
+            json_put_str(&w, texts[i], str_from(cli_get(a, texts[i])));
+    }
+    json_close_object(&w);
+    return call(a, "POST", path.p, body.p, swap ? "swapped" : "overridden");
+}
+
+static int run_override(const struct cli_args *a)
+{
+    return post(a, a->args[1], cli_get(a, "instead-of"), false);
+}
+
+static int run_swap(const struct cli_args *a)
+{
+    return post(a, a->args[1], a->args[2], true);
+}
+
+static int run_cancel(const struct cli_args *a)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&path, "/api/v1/overrides");
+    add_name(&path, a->args[0]);
+    return call(a, "DELETE", path.p, NULL, "taken back");
+}
+
+/* ---- the table ---- */
+
+#define TIMES \
+    "TIME is 2026-12-24 09:00 or 09:00, by the schedule's own clock, or has an offset: " \
+    "2026-12-24T09:00:00+01:00."
+
+static const struct cli_option on_call_options[] = {
+    {.name = "at", .value = "TIME", .help = "then instead of now"},
+    {.name = "team", .value = "TEAM", .help = "all roles that this team has, or those above it"},
+};
+
+static const struct cli_option show_options[] = {
+    {.name = "from", .value = "TIME", .help = "shifts from then on (default now)"},
+    {.name = "until", .value = "TIME", .help = "up to then (default two weeks later)"},
+};
+
+static const struct cli_option calendar_options[] = {
+    {.name = "of", .value = "USER", .help = "this user's shifts, in all schedules"},
+};
+
+#define WHEN \
+    {.name = "from", .value = "TIME", .help = "when it begins (default now)"}, \
+        {.name = "until", .value = "TIME", .help = "when it ends"}, \
+        {.name = "for", .value = "DURATION", .help = "how long it lasts, instead of --until"}, \
+    { \
+        .name = "comment", .letter = 'c', .value = "TEXT", .help = "why; shown with it" \
+    }
+
+static const struct cli_option override_options[] = {
+    {.name = "instead-of", .value = "USER", .help = "only where this one would be on call"},
+    WHEN,
+};
+static const struct cli_option swap_options[] = {WHEN};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "oncall",
+        .args = "",
+        .summary = "show who is on call",
+        .text = "For each team's roles: the user or receiver that a step would page.\n"
+                "TIME is 2026-12-24 20:00, by this machine's clock, or has an offset.",
+        .sets = {CLI_SET(on_call_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_on_call,
+    },
+    {
+        .name = "schedule show",
+        .args = "[SCHEDULE]",
+        .args_max = 1,
+        .summary = "show all schedules, or the shifts and overrides of one",
+        .text = TIMES,
+        .sets = {CLI_SET(show_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_show,
+    },
+    {
+        .name = "schedule calendar",
+        .args = "[SCHEDULE]",
+        .args_max = 1,
+        .summary = "show the secret address of a calendar to subscribe to",
+        .text = "Whoever knows it sees who is on call, without a login. Another text under "
+                "`calendar` in global.yml makes another address.",
+        .sets = {CLI_SET(calendar_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_calendar,
+    },
+    {
+        .name = "schedule override",
+        .args = "SCHEDULE USER",
+        .args_min = 2,
+        .args_max = 2,
+        .summary = "put USER on call for a while, whoever's turn it is",
+        .text = TIMES,
+        .sets = {CLI_SET(override_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_override,
+    },
+    {
+        .name = "schedule swap",
+        .args = "SCHEDULE USER USER",
+        .args_min = 3,
+        .args_max = 3,
+        .summary = "let two users take each other's shifts for a while",
+        .text = TIMES,
+        .sets = {CLI_SET(swap_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_swap,
+    },
+    {
+        .name = "schedule cancel",
+        .args = "ID",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "take an override or a swap back",
+        .sets = {CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_cancel,
+    },
+};
+
+const struct cli_table cli_schedules = {.commands = commands, .n = ARRAY_SIZE(commands)};

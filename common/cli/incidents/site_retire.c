@@ -1,0 +1,87 @@
+/* Each global node forgets by itself, so all of them are asked. One that has forgotten already, in
+ * an earlier run, says 404; that is as good, unless all do. */
+#include "common/cli/incidents/site_retire.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/cli/lib/json_print.h"
+#include "common/core/model/cert_identity.h"
+
+#include <stdio.h>
+
+struct retiring {
+    const char *site, *path;
+    size_t done, failed;
+};
+
+static void ask(const struct cli_http *http, struct str node, struct retiring *r)
+{
+    struct cli_answer answer = {0};
+    struct err err;
+
+    if (cli_http_call(http, "DELETE", r->path, NULL, &answer, &err) < 0) {
+        (void)cli_fail(STR_FMT ": %s", STR_ARG(node), err.text);
+        r->failed++;
+    } else if (answer.status == 200) {
+        printf(STR_FMT "  %s is forgotten\n", STR_ARG(node), r->site);
+        r->done++;
+    } else if (answer.status == 404) {
+        printf(STR_FMT "  does not know %s\n", STR_ARG(node), r->site);
+    } else {
+        (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_answer_error(&answer));
+        r->failed++;
+    }
+    cli_answer_clear(&answer);
+}
+
+static void ask_others(const struct cli_http *http, struct json_object *globals, struct str self,
+                       struct retiring *r)
+{
+    JSON_EACH (globals, it) {
+        struct str name = STR_EMPTY, url = STR_EMPTY;
+        struct cli_http other = *http;
+
+        if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
+            continue;
+        /* Never from https to http: credentials go along. */
+        if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://"))) {
+            (void)cli_fail(STR_FMT ": its URL in `globals` is not https", STR_ARG(name));
+            r->failed++;
+            continue;
+        }
+        other.url = arena_str(http->arena, url).p;
+        ask(&other, name, r);
+    }
+}
+
+int cli_site_retire(const struct cli_args *a)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    struct json_object *globals = NULL;
+    struct retiring r = {.site = a->args[0]};
+    struct str self = STR_EMPTY;
+    struct cli_answer first = {0};
+    struct cli_http http;
+    struct err err;
+    int rc;
+
+    if (!identity_name_valid(str_from(r.site)))
+        return cli_fail("\"%s\" is no name of a site", r.site);
+    if (cli_http_open(a, &http, &err) < 0)
+        return cli_fail("%s", err.text);
+    buf_add_fmt(&path, "/api/v1/sites/%s", r.site);
+    r.path = path.p;
+    rc = cli_http_get(&http, "/api/v1/incidents?limit=1", &first, &err);
+    if (rc == 0)
+        rc = JSON_GET(first.json, &err, INTO("node", &self), INTO_ARRAY("globals", &globals));
+    if (rc == 0) {
+        ask(&http, self, &r);
+        ask_others(&http, globals, self, &r);
+    }
+    cli_answer_clear(&first);
+    cli_http_close(&http);
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    if (r.done == 0 && r.failed == 0)
+        return cli_fail("no global node knows a site %s", r.site);
+    return r.failed > 0;
+}

@@ -1,0 +1,68 @@
+/* Completion of ids: the server is asked for them, quickly and without a word when it fails. */
+#include "common/base/json/json_fields.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/cli.h"
+#include "common/io/sys/clock.h"
+
+#include <stdio.h>
+
+#define PATIENCE_MS 2000 /* somebody waits for the cursor */
+
+static void print_ids(struct json_object *list, bool all)
+{
+    for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+        struct json_object *status = json_find_nocase(o, "status");
+
+        if (all || !str_eq_c(am_text_of(status, "state"), "expired"))
+            printf(STR_FMT "\n", STR_ARG(am_text_of(o, "id")));
+    }
+}
+
+static void print_silences(const struct cli_args *a)
+{
+    struct cli_answer answer = {0};
+    struct err err;
+    struct am am;
+
+    if (am_open(a, &am, &err) < 0)
+        return;
+    if (am_connect(a, &am, false, &err) == 0) {
+        am.http.timeout_ms = PATIENCE_MS;
+        am.http.deadline_mono_ms = clock_mono_ms() + PATIENCE_MS;
+        if (am_get(&am, "/silences", json_type_array, &answer, &err) == 0)
+            print_ids(answer.json, false);
+        cli_answer_clear(&answer);
+    }
+    am_close(&am);
+}
+
+/* Those that are over can be shown and have notes, too. */
+static void print_incidents(const struct cli_args *a)
+{
+    bool all = strcmp(a->command->name, "incidents show") == 0 ||
+               strcmp(a->command->name, "incidents note") == 0;
+    struct json_object *list = NULL;
+    struct cli_answer answer = {0};
+    struct cli_http http;
+    struct err err;
+
+    if (cli_http_open(a, &http, &err) < 0)
+        return;
+    http.timeout_ms = PATIENCE_MS;
+    http.deadline_mono_ms = clock_mono_ms() + PATIENCE_MS;
+    if (cli_http_get(&http, all ? "/api/v1/incidents" : "/api/v1/incidents?state=open", &answer,
+                     &err) == 0 &&
+        json_get_array(answer.json, "incidents", &list, &err) == 0)
+        print_ids(list, true);
+    cli_answer_clear(&answer);
+    cli_http_close(&http);
+}
+
+void cli_complete_ids(const struct cli_args *a)
+{
+    if (strncmp(a->command->name, "silence ", strlen("silence ")) == 0)
+        print_silences(a);
+    else if (strncmp(a->command->name, "incidents ", strlen("incidents ")) == 0)
+        print_incidents(a);
+}

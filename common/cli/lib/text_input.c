@@ -1,0 +1,23 @@
+#include "common/cli/lib/text_input.h"
+
+#include "common/base/text/text_file.h"
+#include "common/cli/lib/cli.h"
+#include "common/io/sys/files.h"
+
+int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct str *ret,
+                    struct err *err)
+{
+    struct err doubt;
+    struct buf bytes CLEARED = BUF_EMPTY;
+    struct str text;
+    int line, rc;
+
+    rc = file_read(path != NULL ? path : "/dev/stdin", bytes_max, &bytes, err);
+    if (rc == 0) {
+        text = buf_str(&bytes);
+        if (text_file_decode(text, a, &text, &line, &doubt) < 0)
+            cli_warn("%s:%d: %s", path != NULL ? path : "standard input", line, doubt.text);
+        *ret = arena_str(a, text);
+    }
+    return rc;
+}

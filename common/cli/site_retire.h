@@ -1,6 +1,0 @@
-/* tocsinctl sites retire: a datacenter is gone for good. */
-#pragma once
-
-#include "common/cli/cli.h"
-
-int cli_site_retire(const struct cli_args *a);
