@@ -12,7 +12,7 @@
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/edge.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 #include "edge/io/import_files.h"
 
 #include <errno.h>

@@ -1,11 +1,11 @@
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 
 #include "common/base/hash.h"
 #include "common/core/group/group_flushes.h"
 #include "common/core/integrations/secret_files.h"
-#include "edge/core/alarms.h"
-#include "edge/core/edge_monitors.h"
-#include "edge/core/edge_snitch.h"
+#include "edge/core/health/alarms.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/health/snitch.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "common/core/engine/cluster_driver.h"
 #include "common/core/engine/engine.h"
 #include "common/core/mute/interval.h"
-#include "edge/core/edge_config.h"
+#include "edge/core/config/config.h"
 
 #define EDGE_ALERTS_MAX_DEFAULT 2000000
 #define EDGE_GROUPS_MAX_DEFAULT 1000000

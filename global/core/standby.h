@@ -1,4 +1,4 @@
-/* Edges that escalate because they reach no global node (edge/core/standby.h): what they have to
+/* Edges that escalate because they reach no global node (edge/core/standby/standby.h): what they have to
  * know of an incident beforehand, and what they did for it meanwhile.
  *
  * A site's edges bring that back before they grant the duty (docs/formats/federation.md,

@@ -1,6 +1,6 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/alert_log.h"
+#include "edge/core/alerts/alert_log.h"
 
 static void assert_same(uint64_t fp, struct alert_row *again, void *arg)
 {

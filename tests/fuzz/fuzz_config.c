@@ -1,7 +1,7 @@
 /* The loaders of all three files. Text behind a line "%%" is the federation file. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/edge_config.h"
+#include "edge/core/config/config.h"
 #include "global/core/global_config.h"
 #include "tests/lib/config_again.h"
 

@@ -2,7 +2,7 @@
  * again. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/sources_message.h"
+#include "edge/core/cluster/inhibit_codec.h"
 
 static void write(struct buf *b, const struct sources_message *m)
 {

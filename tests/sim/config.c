@@ -2,7 +2,7 @@
 #include "tests/sim/escalation/escalation.h"
 #include "tests/sim/verdicts.h"
 
-#include "edge/core/edge_config.h"
+#include "edge/core/config/config.h"
 #include "global/core/global_config.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 #include "global/core/global_rows.h"
 
 #include <stdarg.h>

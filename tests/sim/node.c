@@ -3,7 +3,7 @@
 #include "tests/sim/sim.h"
 
 #include "edge/core/edge.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 #include "global/core/global.h"
 
 #include <assert.h>

@@ -8,8 +8,8 @@
 #include "common/cli/lib/temp_directory.h"
 #include "common/io/store/copy.h"
 #include "common/io/sys/clock.h"
-#include "edge/core/edge_rows.h"
-#include "edge/core/stored_alerts.h"
+#include "edge/core/alerts/stored_alerts.h"
+#include "edge/core/node/rows.h"
 #include "global/core/global_rows.h"
 
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #include "common/io/history/db.h"
 #include "common/io/store/db.h"
 #include "common/io/sys/files.h"
-#include "edge/core/edge_rows.h"
-#include "edge/core/stored_alerts.h"
+#include "edge/core/alerts/stored_alerts.h"
+#include "edge/core/node/rows.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -6,8 +6,8 @@
 #include "common/io/store/store.h"
 #include "common/io/sys/clock.h"
 #include "common/io/sys/files.h"
-#include "edge/core/edge_records.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/alerts/am_records.h"
+#include "edge/core/node/rows.h"
 
 #include <errno.h>
 #include <stdio.h>

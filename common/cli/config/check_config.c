@@ -13,8 +13,8 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
-#include "edge/core/edge_config.h"
-#include "edge/core/federation_load.h"
+#include "edge/core/config/config.h"
+#include "edge/core/config/federation_load.h"
 #include "global/core/coverage.h"
 #include "global/core/global_config.h"
 

@@ -4,7 +4,7 @@
 #include "common/core/config/am_config.h"
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config_parse.h"
-#include "edge/core/federation_load.h"
+#include "edge/core/config/federation_load.h"
 #include "global/core/global_config.h"
 
 static const struct {

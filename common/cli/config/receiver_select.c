@@ -2,7 +2,7 @@
 
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
-#include "edge/core/edge_config.h"
+#include "edge/core/config/config.h"
 
 #include <errno.h>
 

@@ -1,4 +1,4 @@
-/* `event_recorder`: where Alertmanager's events go (edge/core/edge_events.h). Read and checked as
+/* `event_recorder`: where Alertmanager's events go (edge/core/alerts/events.h). Read and checked as
  * Alertmanager does. */
 #pragma once
 

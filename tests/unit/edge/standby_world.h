@@ -6,9 +6,9 @@
 #include "tests/lib/test.h"
 
 #include "common/core/model/standby_id.h"
-#include "edge/core/edge_internal.h"
-#include "edge/core/standby.h"
-#include "edge/core/uplink.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/uplink.h"
 
 #define AM \
     "route: {receiver: team, group_wait: 1s}\n" \

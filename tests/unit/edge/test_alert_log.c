@@ -1,6 +1,6 @@
 /* The log of alerts: its bytes, and that a start finds the last word on each alert, whenever the
  * crash has come and whatever the store has refused before. */
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 
 #include "common/base/rand.h"
 #include "common/base/vec.h"

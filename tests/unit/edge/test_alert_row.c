@@ -1,4 +1,4 @@
-#include "edge/core/alert_row.h"
+#include "edge/core/alerts/alert_row.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* The edge's HTTP surface: Alertmanager's statuses and bodies, byte for byte. */
 #include "common/base/hash.h"
 #include "common/core/api/api_v2.h"
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

@@ -4,7 +4,7 @@
 #include "common/core/gossip/snapshot_import.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/silence_record.h"
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 
 #define SILENCE(comment) \
     "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"Down\",\"isRegex\":false}]," \

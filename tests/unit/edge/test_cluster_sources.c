@@ -4,8 +4,8 @@
 
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/notify/peer_turns.h"
-#include "edge/core/edge_sources.h"
-#include "edge/core/uplink.h"
+#include "edge/core/cluster/inhibit.h"
+#include "edge/core/uplink/uplink.h"
 
 #define CONFIG_OF(rules) \
     "route:\n" \

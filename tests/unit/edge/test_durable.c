@@ -1,5 +1,5 @@
 /* What survives the end of the process, and what a reload leaves alone, in virtual time. */
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

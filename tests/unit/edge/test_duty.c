@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/base/rand.h"
-#include "edge/core/duty.h"
+#include "edge/core/uplink/paging_duty.h"
 
 #define L (30 * MS_PER_S)
 #define TERM (L + 30)

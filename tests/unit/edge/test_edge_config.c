@@ -1,7 +1,7 @@
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
-#include "edge/core/edge_config.h"
+#include "edge/core/config/config.h"
 
 static struct arena *arena;
 

@@ -1,4 +1,4 @@
-#include "edge/core/floods.h"
+#include "edge/core/spool/priority.h"
 #include "tests/lib/test.h"
 
 static struct floods f;

@@ -1,8 +1,8 @@
 /* What the edge does with alerts that are forwarded: rows, durable answers, grace after a restart.
  */
-#include "edge/core/edge_internal.h"
-#include "edge/core/spool.h"
-#include "edge/core/uplink.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/uplink/uplink.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

@@ -5,7 +5,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/gossip/snapshot_import.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 
 #define CONFIG \
     "route:\n" \

@@ -1,6 +1,6 @@
 /* A store that is slow: what has to wait waits, what must not does not, and nothing is lost. */
 #include "common/base/buf.h"
-#include "edge/core/edge_internal.h"
+#include "edge/core/node/node.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"

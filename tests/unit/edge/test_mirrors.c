@@ -1,5 +1,5 @@
 /* Heartbeats, duty and mirrors between an edge and two global nodes. */
-#include "edge/core/mirrors.h"
+#include "edge/core/uplink/mirror_cache.h"
 #include "tests/unit/edge/uplink_world.h"
 
 #define MAC "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

@@ -5,8 +5,8 @@
 
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
-#include "edge/core/edge_rows.h"
-#include "edge/core/spool.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/spool/spool.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* What the uplink is told of muting: transitions of forwarded alerts, with their cause. */
-#include "edge/core/edge_internal.h"
-#include "edge/core/suppress.h"
-#include "edge/core/uplink.h"
+#include "edge/core/alerts/suppression_index.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/uplink.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

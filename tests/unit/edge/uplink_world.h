@@ -7,7 +7,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/vec.h"
-#include "edge/core/edge_rows.h"
+#include "edge/core/node/rows.h"
 
 #define AM \
     "route: {receiver: team, group_wait: 1s}\n" \

@@ -1,0 +1,517 @@
+#include "edge/core/alerts/events.h"
+
+#include "common/base/hash.h"
+#include "common/core/group/group_flushes.h"
+#include "common/core/integrations/integration.h"
+#include "common/core/model/labels_json.h"
+#include "edge/core/node/node.h"
+
+#include <stdlib.h>
+
+/* An event is written once for each schema that an output needs. */
+struct event {
+    struct json_writer w;
+    struct buf text;
+    const char *type;
+    bool v2;
+    unsigned schemas_done;
+};
+
+/* ---- protojson ---- */
+
+static void put_text(struct json_writer *w, const char *key, struct str text)
+{
+    if (text.n > 0)
+        json_put_str(w, key, text);
+}
+
+static void add_number(struct json_writer *w, uint64_t n)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof(text), "%llu", (unsigned long long)n);
+    json_add_str(w, str_from(text));
+}
+
+static void put_number(struct json_writer *w, const char *key, uint64_t n)
+{
+    if (n == 0)
+        return;
+    json_key(w, key);
+    add_number(w, n);
+}
+
+/* Thousandths only when there are some. */
+static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct str text;
+
+    time_add_rfc3339_ms(&b, wall_ms);
+    text = buf_str(&b);
+    if (str_ends(text, STR(".000Z"))) {
+        text.n -= sizeof("000Z") - 1;
+        b.p[text.n - 1] = 'Z';
+    }
+    json_put_str(w, key, text);
+}
+
+static void put_duration(struct json_writer *w, const char *key, int64_t ms)
+{
+    char text[32];
+
+    if (ms % MS_PER_S == 0)
+        (void)snprintf(text, sizeof(text), "%llds", (long long)(ms / MS_PER_S));
+    else
+        (void)snprintf(text, sizeof(text), "%lld.%03llds", (long long)(ms / MS_PER_S),
+                       (long long)(ms % MS_PER_S));
+    json_put_str(w, key, str_from(text));
+}
+
+static void put_labels(struct event *ev, const char *key, struct labels l)
+{
+    struct json_writer *w = &ev->w;
+
+    if (ev->v2) {
+        if (l.n > 0)
+            labels_put_json(w, key, l);
+        return;
+    }
+    json_key_object(w, key);
+    if (l.n > 0) {
+        json_key_array(w, "labels");
+        LABELS_EACH (&l, label) {
+            json_open_object(w);
+            put_text(w, "key", label->name);
+            put_text(w, "value", label->value);
+            json_close_object(w);
+        }
+        json_close_array(w);
+    }
+    json_close_object(w);
+}
+
+static void put_matchers(struct json_writer *w, const char *key, const struct matchers *m)
+{
+    static const char *const types[] = {[MATCH_EQ] = "TYPE_EQUAL",
+                                        [MATCH_NE] = "TYPE_NOT_EQUAL",
+                                        [MATCH_RE] = "TYPE_REGEXP",
+                                        [MATCH_NRE] = "TYPE_NOT_REGEXP"};
+
+    if (m->n == 0)
+        return;
+    json_key_array(w, key);
+    for (size_t i = 0; i < m->n; i++) {
+        struct buf text CLEARED = BUF_EMPTY;
+
+        matcher_add_text(&text, &m->v[i]);
+        json_open_object(w);
+        json_put_str(w, "type", str_from(types[m->v[i].op]));
+        put_text(w, "name", m->v[i].name);
+        put_text(w, "pattern", m->v[i].value);
+        json_put_str(w, "rendered", buf_str(&text));
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+/* ---- messages ---- */
+
+static struct notice_alert alert_now(const struct alert *a, struct arena *arena)
+{
+    return (struct notice_alert){.labels = alert_labels(a, arena),
+                                 .annotations = alert_annotations(a, arena),
+                                 .starts_wall_ms = a->starts_wall_ms,
+                                 .ends_wall_ms = a->ends_wall_ms,
+                                 .resolved = !a->firing,
+                                 .fp = a->fp};
+}
+
+static void put_alert(struct event *ev, const char *key, const struct notice_alert *a)
+{
+    struct json_writer *w = &ev->w;
+
+    json_key_object(w, key);
+    put_number(w, "fingerprint", a->fp);
+    put_text(w, "name", labels_get(a->labels, STR("alertname")));
+    put_labels(ev, "labels", a->labels);
+    put_labels(ev, "annotations", a->annotations);
+    put_time(w, "startsAt", a->starts_wall_ms);
+    put_time(w, "endsAt", a->ends_wall_ms);
+    if (a->resolved)
+        json_put_bool(w, "resolved", true);
+    json_close_object(w);
+}
+
+static void add_grouped(struct event *ev, const struct notice_alert *a)
+{
+    struct json_writer *w = &ev->w;
+
+    json_open_object(w);
+    put_number(w, "hash", labels_xxh64(a->labels));
+    put_alert(ev, "details", a);
+    json_close_object(w);
+}
+
+static void add_hash(struct json_writer *w, uint64_t hash)
+{
+    json_open_object(w);
+    put_number(w, "hash", hash);
+    json_close_object(w);
+}
+
+/* A group has no UUID here: this one is made of what tells it from all others, of other runs too.
+ */
+static void put_uuid(struct json_writer *w, const char *key, const struct edge *e,
+                     const struct group *group)
+{
+    uint64_t run = fnv1a_64(FNV1A_64_BASIS, e->start.boot, strlen(e->start.boot));
+    uint64_t a = hash_mix(run, group_serial(group)), b = hash_mix(a, run);
+    char text[40];
+
+    (void)snprintf(text, sizeof(text), "%08llx-%04llx-4%03llx-%04llx-%012llx",
+                   (unsigned long long)(a >> 32), (unsigned long long)(a >> 16 & 0xffff),
+                   (unsigned long long)(a & 0xfff), (unsigned long long)(b >> 50 | 0x8000),
+                   (unsigned long long)(b & 0xffffffffffff));
+    json_put_str(w, key, str_from(text));
+}
+
+/* Only a notification says by which matchers the route took its alerts, and which group it is. */
+static void put_group(struct event *ev, const struct edge *e, const struct group *group,
+                      struct str receiver, bool whole)
+{
+    struct json_writer *w = &ev->w;
+    char id[2 * SHA256_BYTES + 1];
+
+    sha256_hex(group_key(group).p, group_key(group).n, id);
+    json_key_object(w, "groupInfo");
+    put_text(w, "groupKey", group_key(group));
+    put_labels(ev, "groupLabels", group_labels(group));
+    json_put_str(w, "groupId", str_from(id));
+    put_text(w, "receiverName", receiver);
+    if (whole) {
+        put_matchers(w, "matchers", &group_route(group)->matchers);
+        put_uuid(w, "groupUuid", e, group);
+    }
+    json_close_object(w);
+}
+
+static void put_silence(struct event *ev, const struct silence *s)
+{
+    struct json_writer *w = &ev->w;
+
+    json_key_object(w, "silence");
+    put_text(w, "id", s->id);
+    put_matchers(w, "matchers", &s->sets[0]);
+    if (ev->v2)
+        put_labels(ev, "annotations", s->annotations);
+    put_time(w, "startsAt", s->starts_wall_ms);
+    put_time(w, "endsAt", s->ends_wall_ms);
+    put_time(w, "updatedAt", s->updated_wall_us / 1000);
+    put_text(w, "createdBy", s->created_by);
+    put_text(w, "comment", s->comment);
+    json_key_array(w, "matcherSets");
+    for (size_t i = 0; i < s->sets_n; i++) {
+        json_open_object(w);
+        put_matchers(w, "matchers", &s->sets[i]);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_close_object(w);
+}
+
+static void put_muted(struct event *ev, const struct alert *a, struct arena *scratch)
+{
+    struct json_writer *w = &ev->w;
+
+    json_key_object(w, "mutedAlert");
+    put_labels(ev, "labels", alert_labels(a, scratch));
+    put_number(w, "fingerprint", a->fp);
+    json_close_object(w);
+}
+
+static int compare_texts(const void *x, const void *y)
+{
+    const struct str *a = x, *b = y;
+
+    return str_cmp(*a, *b);
+}
+
+static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct arena *scratch)
+{
+    struct str *equal = ARENA_ARRAY(scratch, struct str, r->equal_n);
+
+    for (size_t i = 0; i < r->equal_n; i++)
+        equal[i] = r->equal[i];
+    qsort(equal, r->equal_n, sizeof(*equal), compare_texts);
+    json_open_object(w);
+    put_matchers(w, "sourceMatchers", &r->source);
+    put_matchers(w, "targetMatchers", &r->target);
+    if (r->equal_n > 0) {
+        json_key_array(w, "equalLabels");
+        for (size_t i = 0; i < r->equal_n; i++)
+            json_add_str(w, equal[i]);
+        json_close_array(w);
+    }
+    put_text(w, "name", r->name);
+    json_close_object(w);
+}
+
+/* ---- events ---- */
+
+/* Starts the event in the next schema that is needed, or returns false if none is left. `ev` must
+ * be zeroed before the first call. `name` is the member of `data` that holds the event. */
+static bool begin(struct edge *e, struct event *ev, const char *type, const char *name)
+{
+    if (ev->schemas_done == 0 && !e->events.wants_v1)
+        ev->schemas_done++;
+    if (ev->schemas_done > (e->events.wants_v2 ? 1 : 0))
+        return false;
+    ev->v2 = ev->schemas_done++ == 1;
+    json_begin(&ev->w, &ev->text);
+    ev->type = type;
+    put_time(&ev->w, "@timestamp", e->events.now.wall_ms);
+    put_text(&ev->w, "instance", e->options.host);
+    json_key_object(&ev->w, "data");
+    json_key_object(&ev->w, name);
+    return true;
+}
+
+static void end(struct edge *e, struct event *ev)
+{
+    const struct gossip *g = e->cluster.base.gossip;
+    size_t position = g != NULL ? gossip_position(g) : 0;
+
+    json_close_object(&ev->w);
+    json_close_object(&ev->w);
+    if (position > 0)
+        json_put_u64(&ev->w, "clusterPosition", position);
+    out_add_event(e->events.out, ev->type, ev->v2, json_end(&ev->w));
+    buf_clear(&ev->text);
+}
+
+void edge_events_begin(struct edge *e, struct now now, struct out *out)
+{
+    const struct event_recorder_config *c =
+        e->options.record_events && e->config != NULL ? e->config->am->event_recorder : NULL;
+
+    e->events = (struct edge_events){.wanted = event_recorder_has_outputs(c),
+                                     .wants_v1 = event_recorder_wants(c, false),
+                                     .wants_v2 = event_recorder_wants(c, true),
+                                     .out = out,
+                                     .now = now};
+}
+
+void edge_events_started(struct edge *e)
+{
+    struct arena *a = out_arena(e->events.out);
+    struct event ev = {0};
+
+    while (begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
+        put_text(&ev.w, "version", e->options.version);
+        put_text(&ev.w, "buildContext",
+                 arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(e->options.program_version)));
+        end(e, &ev);
+    }
+}
+
+void edge_events_stopping(struct edge *e)
+{
+    struct event ev = {0};
+
+    while (begin(e, &ev, "alertmanager_shutdown_event", "alertmanagerShutdownEvent"))
+        end(e, &ev);
+}
+
+static void tell_grouped(struct edge *e, const struct group *group, const struct notice_alert *a,
+                         const char *type, const char *name)
+{
+    struct event ev = {0};
+
+    while (begin(e, &ev, type, name)) {
+        json_key(&ev.w, "alert");
+        add_grouped(&ev, a);
+        put_group(&ev, e, group, group_route(group)->receiver->name, false);
+        end(e, &ev);
+    }
+}
+
+/* Grouped it is with each word of its source, as at Alertmanager. */
+void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change change)
+{
+    bool created = change == ALERT_NEW || (change == ALERT_QUIET && a->version == 1);
+    struct notice_alert now;
+    struct event ev = {0};
+
+    if (!e->events.wanted)
+        return;
+    now = alert_now(a, out_arena(e->events.out));
+    while (created && begin(e, &ev, "alert_created", "alertCreated")) {
+        put_alert(&ev, "alert", &now);
+        end(e, &ev);
+    }
+    for (const struct group_alert *m = a->groups; m != NULL; m = m->next)
+        tell_grouped(e, m->group, &now, "alert_grouped", "alertGrouped");
+}
+
+static void tell_inhibited(struct edge *e, const struct alert *a, const struct inhibit_verdict *by)
+{
+    struct arena *scratch = out_arena(e->events.out);
+    struct event ev = {0};
+
+    while (begin(e, &ev, "inhibition_muted_alert", "inhibitionMutedAlert")) {
+        json_key_array(&ev.w, "inhibitRules");
+        add_rule(&ev.w, &e->config->am->inhibit_rules[by->rule], scratch);
+        json_close_array(&ev.w);
+        put_muted(&ev, a, scratch);
+        json_key_array(&ev.w, "inhibitingFingerprints");
+        add_number(&ev.w, by->source_fp);
+        json_close_array(&ev.w);
+        end(e, &ev);
+    }
+}
+
+static void tell_silenced(struct edge *e, const struct alert *a)
+{
+    struct arena *scratch = out_arena(e->events.out);
+    const struct silence *const *by;
+    size_t n =
+        silence_set_match(e->mute->silences, alert_labels(a, scratch), e->events.now, scratch, &by);
+
+    for (size_t i = 0; i < n; i++) {
+        struct event ev = {0};
+
+        while (begin(e, &ev, "silence_muted_alert", "silenceMutedAlert")) {
+            put_silence(&ev, by[i]);
+            put_muted(&ev, a, scratch);
+            end(e, &ev);
+        }
+    }
+}
+
+/* As Alertmanager asks: first of all alerts whether they are inhibited, then of the others whether
+ * they are silenced, unless a time interval mutes the group. */
+void edge_events_muted(struct edge *e, const struct flush *f)
+{
+    struct arena *scratch = out_arena(e->events.out);
+    bool *inhibited;
+
+    if (!e->events.wanted)
+        return;
+    inhibited = ARENA_ARRAY(scratch, bool, f->n);
+    for (size_t i = 0; i < f->n; i++) {
+        const struct alert *a = f->v[i].group_alert->alert;
+        struct inhibit_verdict v;
+
+        inhibited[i] =
+            f->v[i].muted && inhibit_decide(e->mute->inhibit, alert_labels(a, scratch), &v);
+        if (inhibited[i])
+            tell_inhibited(e, a, &v);
+    }
+    for (size_t i = 0; i < f->n && group_muted_by(f->group).n == 0; i++) {
+        if (f->v[i].muted && !inhibited[i])
+            tell_silenced(e, f->v[i].group_alert->alert);
+    }
+}
+
+static void put_hashes(struct json_writer *w, const char *key, const struct notifier_accepted *n,
+                       bool resolved)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < n->alerts_n; i++) {
+        if (n->alerts[i].resolved != resolved)
+            continue;
+        if (!any)
+            json_key_array(w, key);
+        any = true;
+        add_hash(w, labels_xxh64(n->alerts[i].labels));
+    }
+    if (any)
+        json_close_array(w);
+}
+
+static void put_reason(struct json_writer *w, enum notify_reason reason)
+{
+    static const char *const names[] = {[NOTIFY_FIRST] = "FIRST_NOTIFICATION",
+                                        [NOTIFY_NEW_ALERTS] = "NEW_ALERTS_IN_GROUP",
+                                        [NOTIFY_SOME_RESOLVED] = "NEW_RESOLVED_ALERTS",
+                                        [NOTIFY_ALL_RESOLVED] = "ALL_ALERTS_RESOLVED",
+                                        [NOTIFY_REPEAT] = "REPEAT_INTERVAL_ELAPSED"};
+    char text[64];
+
+    if (reason == NOTIFY_NONE)
+        return;
+    (void)snprintf(text, sizeof(text), "NOTIFY_REASON_%s", names[reason]);
+    json_put_str(w, "reason", str_from(text));
+}
+
+static void put_notification(struct event *ev, const struct edge *e,
+                             const struct notifier_accepted *n)
+{
+    struct json_writer *w = &ev->w;
+
+    json_key_array(w, "alerts");
+    for (size_t i = 0; i < n->notice->alerts_n; i++)
+        add_grouped(ev, &n->notice->alerts[i]);
+    json_close_array(w);
+    put_hashes(w, "firingAlerts", n, false);
+    put_hashes(w, "resolvedAlerts", n, true);
+    if (n->muted_n > 0) {
+        json_key_array(w, "mutedAlerts");
+        for (size_t i = 0; i < n->muted_n; i++)
+            add_hash(w, n->muted[i]);
+        json_close_array(w);
+    }
+    put_group(ev, e, n->group, n->notice->receiver, true);
+    put_duration(w, "repeatInterval", group_route(n->group)->repeat_interval_ms);
+    put_reason(w, n->reason);
+    put_number(w, "flushId", group_flushes(n->group));
+    json_key_object(w, "integration");
+    put_text(w, "name", str_from(n->to->integration->name));
+    put_number(w, "index", n->to->index);
+    json_close_object(w);
+}
+
+void edge_events_accepted(const struct notifier_accepted *n, void *arg)
+{
+    struct edge *e = arg;
+    struct event ev = {0};
+
+    while (begin(e, &ev, "notification", "notification")) {
+        put_notification(&ev, e, n);
+        end(e, &ev);
+    }
+}
+
+/* As groups_flushed has it. */
+static bool leaves(const struct flush_item *item)
+{
+    const struct group_alert *m = item->group_alert;
+
+    return m != NULL && item->resolved && !item->owed && m->alert->version == item->version;
+}
+
+void edge_events_flushed(struct edge *e, const struct flush *f)
+{
+    for (size_t i = 0; e->events.wanted && i < f->n; i++) {
+        const struct group_alert *m = f->v[i].group_alert;
+        struct notice_alert now;
+
+        if (!leaves(&f->v[i]))
+            continue;
+        now = alert_now(m->alert, out_arena(e->events.out));
+        tell_grouped(e, f->group, &now, "alert_resolved", "alertResolved");
+    }
+}
+
+void edge_events_silence(struct edge *e, const struct silence_change *change)
+{
+    struct event ev = {0};
+
+    while (change->created ? begin(e, &ev, "silence_created", "silenceCreated")
+                           : begin(e, &ev, "silence_updated", "silenceUpdated")) {
+        put_silence(&ev, change->silence);
+        end(e, &ev);
+    }
+}

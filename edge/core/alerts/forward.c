@@ -1,0 +1,308 @@
+#include "edge/core/alerts/forward.h"
+
+#include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "edge/core/alerts/org_silences.h"
+#include "edge/core/health/alarms.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/followups.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/uplink.h"
+
+/* The uplink lives from the first configuration on, so that its rows are not lost while the
+ * federation is switched off; it begins to speak with the first federation. */
+static bool is_on(const struct edge *e)
+{
+    return e->uplink != NULL && e->config != NULL && e->config->federation != NULL;
+}
+
+static void start_uplink(struct edge *e, const struct engine_start *start, struct now now,
+                         struct out *out)
+{
+    uplink_start(e->uplink, start, now, out);
+    standby_start(uplink_standby(e->uplink), e->options.seed, now);
+}
+
+static bool is_over(uint64_t fp, void *arg)
+{
+    const struct edge *e = arg;
+    const struct alert *a = alerts_find(e->alerts, fp);
+
+    return a != NULL && !a->firing;
+}
+
+void forward_config(struct edge *e, struct now now, struct out *out)
+{
+    if (e->uplink == NULL) {
+        e->uplink = uplink_new();
+        uplink_set_is_over(e->uplink, is_over, e);
+    }
+    uplink_configure(e->uplink, e->config->federation, e->options.node,
+                     e->config->am->global.resolve_timeout_ms, now, out);
+    if (e->started && is_on(e))
+        start_uplink(e, &e->start, now, out);
+}
+
+void forward_free(struct edge *e)
+{
+    if (e->uplink != NULL)
+        standby_free(e, uplink_standby(e->uplink));
+    uplink_free(e->uplink);
+    e->uplink = NULL;
+}
+
+bool forward_restore(struct edge *e, const struct row_op *row, struct now now)
+{
+    if (row->kind < EDGE_ROW_NODE)
+        return false;
+    if (e->uplink != NULL && row->kind == EDGE_ROW_STANDBY)
+        (void)standby_restore(e, uplink_standby(e->uplink), row, now);
+    else if (e->uplink != NULL && row->kind == EDGE_ROW_TOLD)
+        (void)standby_told_restore(uplink_standby(e->uplink)->told, row, now);
+    else if (e->uplink != NULL)
+        uplink_restore(e->uplink, row, now);
+    return true;
+}
+
+/* ---- alerts ---- */
+
+/* When the episode began, as was said then. */
+static int64_t row_starts_wall_ms(const struct spool_row *row)
+{
+    struct json_object *o = NULL;
+    int64_t starts_ms = 0;
+
+    if (json_parse_object(row->json, &o, NULL) == 0)
+        (void)!json_get_i64(o, "starts_at_ms", &starts_ms, NULL);
+    json_object_put(o);
+    return starts_ms;
+}
+
+/* An end before the beginning has been made up: by the clock of whoever told of the alert, it is
+ * now. That clock may be another one than ours. */
+static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now now)
+{
+    struct spool_row row;
+    int64_t lasted_ms, starts_ms;
+
+    if (a->firing)
+        return WALL_ABSENT;
+    if (!spool_newest(uplink_spool(e->uplink), a->fp, &row))
+        return a->ends_wall_ms;
+    lasted_ms = now.mono_ms - row.first_seen_mono_ms;
+    if (a->ends_wall_ms >= now.wall_ms - lasted_ms)
+        return a->ends_wall_ms;
+    starts_ms = row_starts_wall_ms(&row);
+    return a->ends_wall_ms < starts_ms ? starts_ms + lasted_ms : a->ends_wall_ms;
+}
+
+static uint64_t append(struct edge *e, const struct alert *a, const char *reason,
+                       struct str suppressed, struct now now, struct out *out)
+{
+    struct alert_words words = alert_words(a, out_arena(out));
+    struct spool_change c = {.fp = a->fp,
+                             .firing = a->firing,
+                             .reason = reason,
+                             .suppressed = suppressed,
+                             .labels = words.labels,
+                             .annotations = words.annotations,
+                             .generator_url = words.generator_url,
+                             .starts_wall_ms = a->starts_wall_ms,
+                             .ends_wall_ms = ended_wall_ms(e, a, now)};
+
+    return spool_append(uplink_spool(e->uplink), &c, now, out);
+}
+
+static bool is_sent_firing(const struct edge *e, uint64_t fp)
+{
+    struct spool_row row;
+
+    return spool_newest(uplink_spool(e->uplink), fp, &row) && row.firing;
+}
+
+bool forward_admits(struct edge *e, size_t new_episodes, struct out *out)
+{
+    size_t bytes = new_episodes * SPOOL_ROW_FULL_BYTES;
+
+    if (!is_on(e) || spool_admits(uplink_spool(e->uplink), bytes))
+        return true;
+    uplink_make_room(e->uplink, out);
+    return spool_admits(uplink_spool(e->uplink), bytes);
+}
+
+void forward_refused(struct edge *e, const struct alert *a, struct now now)
+{
+    if (is_on(e))
+        standby_note_refused(e, uplink_standby(e->uplink), a, now);
+}
+
+bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
+                      struct out *out)
+{
+    bool sent;
+
+    if (!is_on(e) || edge_is_alarm(e, a))
+        return false;
+    sent = is_sent_firing(e, a->fp);
+    if (sent == a->firing)
+        return sent; /* already said, as after a restart: durable with its row */
+    if (a->firing)
+        (void)append(e, a, "open", edge_suppress_cause(e, a, STR_EMPTY, now, out_arena(out)), now,
+                     out);
+    else
+        (void)append(e, a, change == ALERT_TIMED_OUT ? "timeout" : "explicit", STR_EMPTY, now, out);
+    return true;
+}
+
+void forward_repeated(struct edge *e, const struct alert *a, struct now now, struct out *out)
+{
+    if (is_on(e))
+        spool_confirm(uplink_spool(e->uplink), a->fp, now, out);
+}
+
+bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *ret_suppressed)
+{
+    struct spool_row row;
+
+    if (!is_on(e) || !spool_newest(uplink_spool(e->uplink), a->fp, &row) || !row.firing)
+        return false;
+    *ret_suppressed = row.suppressed;
+    return true;
+}
+
+void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,
+                        struct out *out)
+{
+    (void)append(e, a, cause.n > 0 ? "suppressed" : "unsuppressed", cause, now, out);
+}
+
+/* ---- start ---- */
+
+struct orphans {
+    struct edge *e;
+    uint64_t *v;
+    size_t n, cap;
+};
+
+static void find_orphan(const struct spool_row *row, void *arg)
+{
+    struct orphans *o = arg;
+    const struct alert *a = alerts_find(o->e->alerts, row->fp);
+
+    if (a == NULL || !a->firing)
+        *VEC_PUSH(o) = row->fp;
+}
+
+/* What the spool holds for firing and the alert table does not. Closed once the edge is settled: a
+ * damaged row of the table is made good by the source before that. */
+static void close_orphans(struct edge *e, struct now now, struct out *out)
+{
+    struct orphans o = {.e = e};
+
+    spool_each_firing(uplink_spool(e->uplink), find_orphan, &o);
+    VEC_EACH (&o, uint64_t, fp)
+        (void)spool_close(uplink_spool(e->uplink), *fp, "timeout", now, out);
+    VEC_CLEAR(&o);
+}
+
+/* What the alert table holds for told and the spool does not, as when a full disk took the one row
+ * and not the other. */
+static void tell_missing(struct edge *e, struct now now, struct out *out)
+{
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (a->firing && a->forwarded)
+            (void)forward_on_alert(e, a, ALERT_NEW, now, out);
+    }
+}
+
+void forward_start(struct edge *e, const struct engine_start *start, struct now now,
+                   struct out *out)
+{
+    if (!is_on(e))
+        return;
+    start_uplink(e, start, now, out);
+    tell_missing(e, now, out);
+    org_silences_start(e, now, out);
+}
+
+/* ---- the rest is the uplink's ---- */
+
+void forward_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
+                    struct out *out)
+{
+    if (is_on(e))
+        uplink_stored(e->uplink, txn, result, now, out);
+}
+
+bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out)
+{
+    return !is_on(e) || uplink_put_again(e->uplink, bytes_max, out);
+}
+
+bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
+                       struct out *out)
+{
+    if (!is_on(e))
+        return false;
+    if (!uplink_delivered(e->uplink, d, now, out))
+        return standby_delivered(e, uplink_standby(e->uplink), d, now, out);
+    if (d->status == 200)
+        org_silences_take(e, d->body, now, out);
+    return true;
+}
+
+bool forward_request(struct edge *e, const struct engine_request *r, struct now now,
+                     struct out *out)
+{
+    return is_on(e) && (standby_link_request(e, r, now, out) ||
+                        standby_request(e, uplink_standby(e->uplink), r, now, out));
+}
+
+/* After a loss, or a backup: they expire in the next step. A source that repeats one of them has it
+ * fire anew. */
+static bool end_overruled(struct edge *e, struct now now)
+{
+    bool any = false;
+    uint64_t fp;
+
+    while (uplink_next_overruled(e->uplink, &fp)) {
+        struct alert *a = alerts_find(e->alerts, fp);
+
+        if (a == NULL || !a->firing)
+            continue;
+        alerts_give_up(e->alerts, a, now);
+        any = true;
+    }
+    return any;
+}
+
+int64_t forward_step(struct edge *e, struct now now, struct out *out)
+{
+    int64_t wake;
+
+    if (!e->started || !is_on(e))
+        return TIME_NEVER;
+    if (uplink_now_settled(e->uplink, now))
+        close_orphans(e, now, out);
+    wake = uplink_run(e->uplink, now, out);
+    edge_alarm_uplink(e, now, out);
+    /* After the uplink: a grant that leaves in this step ends it. */
+    wake = min_i64(wake, standby_run(e, uplink_standby(e->uplink), now, out));
+    return end_overruled(e, now) ? now.mono_ms : wake;
+}
+
+void forward_metrics(const struct edge *e, struct metrics *m, struct now now)
+{
+    if (is_on(e))
+        uplink_metrics(e->uplink, m, now);
+    if (is_on(e) && e->config->federation->standby.steps_n > 0)
+        standby_metrics(uplink_standby(e->uplink), m);
+}
+
+uint64_t forward_digest(const struct edge *e)
+{
+    return e->uplink != NULL
+               ? hash_mix(uplink_digest(e->uplink), standby_digest(uplink_standby(e->uplink)))
+               : 0;
+}

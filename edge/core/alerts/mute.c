@@ -1,0 +1,518 @@
+#include "edge/core/alerts/mute.h"
+
+#include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics.h"
+#include "common/core/mute/silence_row.h"
+#include "edge/core/node/node.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define RAND_SALT UINT64_C(0x73696c656e636573) /* not the backoff's numbers */
+
+static int utc(struct str location, int64_t wall_ms, void *arg)
+{
+    (void)location, (void)wall_ms, (void)arg;
+    return 0;
+}
+
+void edge_mute_init(struct edge *e)
+{
+    struct edge_mute *m = xcalloc(1, sizeof(*m));
+
+    m->silences = silence_set_new(
+        (struct silence_options){.silences_max = e->options.silences_max,
+                                 .silence_bytes_max = e->options.silence_bytes_max,
+                                 .retention_ms = e->options.retention_ms,
+                                 .classic_names = e->options.matchers == MATCHER_CLASSIC});
+    rand_seed(&m->rand, hash_mix(e->options.seed, RAND_SALT));
+    if (e->options.zones.offset_s == NULL)
+        e->options.zones.offset_s = utc;
+    e->mute = m;
+}
+
+static void forget_stale(struct edge_mute *m)
+{
+    VEC_EACH (&m->stale, char *, key)
+        free(*key);
+    VEC_CLEAR(&m->stale);
+}
+
+static void forget_late(struct edge_mute *m)
+{
+    arena_free(m->late.arena);
+    memset(&m->late, 0, sizeof(m->late));
+}
+
+void edge_mute_free(struct edge *e)
+{
+    if (e->mute == NULL)
+        return;
+    forget_stale(e->mute);
+    forget_late(e->mute);
+    edge_silences_free(e);
+    silence_set_free(e->mute->silences);
+    inhibit_free(e->mute->inhibit);
+    free(e->mute);
+}
+
+/* ---- inhibition ---- */
+
+static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
+                       struct arena *scratch)
+{
+    if (!inhibit_put(e->mute->inhibit, origin, fp, l))
+        return false;
+    e->mute->verdicts++;
+    edge_suppress_source(e, origin, fp, l, scratch);
+    return true;
+}
+
+static bool drop_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
+                        struct arena *scratch)
+{
+    edge_suppress_source(e, origin, fp, l, scratch);
+    if (!inhibit_drop(e->mute->inhibit, origin, fp))
+        return false;
+    e->mute->verdicts++;
+    return true;
+}
+
+void edge_mute_config(struct edge *e)
+{
+    const struct am_config *am = e->config->am;
+    struct arena *scratch = arena_new(0);
+
+    inhibit_free(e->mute->inhibit);
+    e->mute->inhibit = inhibit_new(am->inhibit_rules, am->inhibit_rules_n);
+    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        edge_mute_alert(e, a, scratch);
+        arena_reset(scratch);
+    }
+    arena_free(scratch);
+    edge_cluster_sources_config(e);
+    edge_suppress_config(e);
+}
+
+void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch)
+{
+    if (!a->firing)
+        edge_suppress_ended(e, a->fp);
+    if (e->config->am->inhibit_rules_n == 0)
+        return;
+    if (!a->firing || a->lapsed) {
+        if (drop_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch))
+            edge_cluster_source_ended(e, a->fp);
+    } else if (put_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch)) {
+        edge_cluster_source_begun(e, a, scratch);
+    }
+}
+
+void edge_mute_put_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
+{
+    struct arena *scratch = arena_new(0);
+
+    (void)put_source(e, origin, fp, l, scratch);
+    arena_free(scratch);
+}
+
+void edge_mute_drop_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
+{
+    struct arena *scratch = arena_new(0);
+
+    (void)drop_source(e, origin, fp, l, scratch);
+    arena_free(scratch);
+}
+
+/* ---- silences and the store ---- */
+
+int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
+                      struct err *err)
+{
+    struct arena *scratch = arena_new(KIB(1)); /* most need no more */
+    struct silence s;
+    int r;
+
+    silence_set_expect(e->mute->silences, key);
+    r = silence_row_parse(value, scratch, &s, err);
+    if (r == 0 && !str_eq(s.id, key))
+        r = err_set(err, -EINVAL, "the key is not the silence's id");
+    if (r == 0) {
+        enum silence_merge merged = silence_set_merge(e->mute->silences, &s, now, err);
+
+        if (merged == SILENCE_GONE)
+            *VEC_PUSH(&e->mute->stale) = xstrndup(key.p, key.n);
+        else if (merged == SILENCE_FULL)
+            r = err_set(err, -ENOSPC, "too many silences");
+        else if (merged != SILENCE_MERGED)
+            r = -EINVAL;
+    }
+    arena_free(scratch);
+    return r;
+}
+
+void edge_mute_start(struct edge *e, struct out *out)
+{
+    VEC_EACH (&e->mute->stale, char *, key)
+        out_delete(out, EDGE_ROW_SILENCE, str_from(*key));
+    forget_stale(e->mute);
+}
+
+void edge_mute_put_silence(struct edge *e, const struct silence *s, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    silence_row_add(&b, s);
+    out_put(out, EDGE_ROW_SILENCE, s->id, buf_str(&b));
+    e->mute->silences_txn = out_txn(out);
+}
+
+void edge_mute_tell_silence(const struct silence *s, const char *change, struct str by,
+                            struct out *out)
+{
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SILENCE,
+                                         .what = s->id,
+                                         .cause = str_from(change),
+                                         .target = by});
+}
+
+enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence *s, struct now now,
+                                           struct out *out, struct err *err)
+{
+    const struct silence *old = silence_set_find(e->mute->silences, s->id);
+    bool was_there = old != NULL,
+         was_over = was_there && silence_state(old, now) == SILENCE_EXPIRED;
+    enum silence_merge merged = silence_set_merge(e->mute->silences, s, now, err);
+    bool is_over;
+
+    if (merged != SILENCE_MERGED)
+        return merged;
+    s = silence_set_find(e->mute->silences, s->id);
+    is_over = silence_state(s, now) == SILENCE_EXPIRED;
+    edge_mute_put_silence(e, s, out);
+    if (!is_over || !was_over)
+        edge_mute_tell_silence(s,
+                               is_over     ? "expired"
+                               : was_there ? "changed"
+                                           : "made",
+                               STR_EMPTY, out);
+    return merged;
+}
+
+void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
+{
+    static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
+                                                       BIT(SILENCE_EXPIRED)};
+    struct edge_mute *m = e->mute;
+    const struct silence *const *v;
+    size_t n = silence_set_query(m->silences, &all, now, scratch, &v);
+
+    forget_late(m);
+    m->late.arena = arena_new(0);
+    m->late.ids = ARENA_ARRAY(m->late.arena, struct str, n);
+    for (size_t i = 0; i < n; i++)
+        m->late.ids[i] = arena_str(m->late.arena, v[i]->id);
+    m->late.n = n;
+}
+
+bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
+{
+    struct edge_mute *m = e->mute;
+    uint64_t end = out_row_bytes(out) + bytes_max;
+
+    while (m->late.next < m->late.n) {
+        const struct silence *s = silence_set_find(m->silences, m->late.ids[m->late.next]);
+
+        if (out_row_bytes(out) >= end)
+            return false;
+        if (s != NULL)
+            edge_mute_put_silence(e, s, out);
+        m->late.next++;
+    }
+    forget_late(m);
+    return true;
+}
+
+/* ---- time ---- */
+
+static void on_gone(const struct silence *s, void *arg)
+{
+    out_delete(arg, EDGE_ROW_SILENCE, s->id);
+}
+
+void edge_mute_tick(struct edge *e, struct now now, struct out *out)
+{
+    silence_set_tick(e->mute->silences, now, on_gone, out);
+}
+
+int64_t edge_mute_next_ms(const struct edge *e, struct now now)
+{
+    int64_t wall = silence_set_next_wall_ms(e->mute->silences);
+
+    return wall == TIME_NEVER ? TIME_NEVER : now.mono_ms + max_i64(wall - now.wall_ms, 0);
+}
+
+/* ---- stages ---- */
+
+static const char *const stage_reasons[MUTE_STAGES] = {[MUTE_INHIBITION] = "inhibition",
+                                                       [MUTE_ACTIVE_TIME] = "active_time_interval",
+                                                       [MUTE_MUTE_TIME] = "mute_time_interval",
+                                                       [MUTE_SILENCE] = "silence"};
+
+static void suppress(struct edge *e, struct flush *f, size_t i, enum mute_stage stage,
+                     struct str cause, struct out *out)
+{
+    const struct alert *a = f->v[i].group_alert->alert;
+    struct arena *scratch = out_arena(out);
+
+    f->v[i].muted = true;
+    f->v[i].owed = e->options.keep_muted_resolved && f->v[i].resolved &&
+                   edge_is_owed(e, group_route(f->group), alert_labels(a, scratch), scratch);
+    if (!f->v[i].resolved && stage != MUTE_INHIBITION)
+        edge_suppress_muted(e, a, scratch);
+    e->mute->suppressed[stage]++;
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SUPPRESSED,
+                                         .fp = a->fp,
+                                         .ver = (uint64_t)a->turned_mono_ms,
+                                         .what = group_key(f->group),
+                                         .target = group_route(f->group)->receiver->name,
+                                         .reason = str_from(stage_reasons[stage]),
+                                         .cause = cause});
+}
+
+static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    size_t left = 0;
+
+    for (size_t i = 0; i < f->n; i++) {
+        struct inhibit_verdict v;
+
+        if (f->v[i].muted)
+            continue;
+        if (inhibit_decide(e->mute->inhibit, alert_labels(f->v[i].group_alert->alert, a), &v))
+            suppress(e, f, i, MUTE_INHIBITION,
+                     arena_fmt(a, "inhibited:%016llx", (unsigned long long)v.source_fp), out);
+        else
+            left++;
+    }
+    return left;
+}
+
+static size_t silence_stage(struct edge *e, struct flush *f, struct now now, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    const struct silence *const *by;
+    size_t left = 0;
+
+    for (size_t i = 0; i < f->n; i++) {
+        if (f->v[i].muted)
+            continue;
+        e->mute->queries++;
+        if (silence_set_match(e->mute->silences, alert_labels(f->v[i].group_alert->alert, a), now,
+                              a, &by) > 0)
+            suppress(e, f, i, MUTE_SILENCE, arena_fmt(a, "silence:" STR_FMT, STR_ARG(by[0]->id)),
+                     out);
+        else
+            left++;
+    }
+    return left;
+}
+
+/* Whether the whole group is muted at the flush's instant; the names stay with the group, for the
+ * API. */
+static bool interval_stage(struct edge *e, struct flush *f, enum mute_stage stage,
+                           struct interval_use use, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct str_list names = {0};
+    bool muted = interval_mutes(&use, f->at.wall_ms, e->options.zones, a, &names);
+
+    group_set_muted_by(f->group, names.v, muted ? names.n : 0);
+    for (size_t i = 0; muted && i < f->n; i++) {
+        if (!f->v[i].muted)
+            suppress(e, f, i, stage,
+                     arena_fmt(a, "muted:" STR_FMT, STR_ARG(names.n > 0 ? names.v[0] : STR_EMPTY)),
+                     out);
+    }
+    return muted;
+}
+
+static bool has_ended_muted(const struct flush_item *item)
+{
+    return item->group_alert != NULL && item->muted && item->resolved;
+}
+
+static int compare_hash(const void *x, const void *y)
+{
+    const uint64_t *a = x, *b = y;
+
+    return *a < *b ? -1 : *a > *b;
+}
+
+struct ended { /* sorted hashes of the notification log */
+    uint64_t *owed, *waived;
+    size_t owed_n, waived_n;
+};
+
+static void note_ends(struct edge *e, struct str group, const struct receiver *receiver,
+                      const struct ended *ended)
+{
+    struct buf key CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < receiver->n; i++) {
+        buf_reset(&key);
+        nflog_add_key(&key, group, receiver->name, receiver->v[i].integration->name,
+                      receiver->v[i].index);
+        nflog_doubt(e->nflog, buf_str(&key), ended->owed, ended->owed_n);
+        nflog_waive(e->nflog, buf_str(&key), ended->waived, ended->waived_n);
+    }
+}
+
+/* What ends while it is muted: whoever was notified that it fires has to hear of it when it does so
+ * again, however soon that is. Of the end itself only with --alerts.keep-muted-resolved. */
+static void note_muted_ends(struct edge *e, const struct flush *f)
+{
+    const struct receiver *r = group_route(f->group)->receiver;
+    const struct fallback *fallback = edge_config_fallback(e->config, r);
+    struct ended ended = {0};
+    struct arena *a;
+    size_t n = 0;
+
+    for (size_t i = 0; i < f->n; i++)
+        n += has_ended_muted(&f->v[i]);
+    if (n == 0)
+        return;
+    a = arena_new(0);
+    ended.owed = ARENA_ARRAY(a, uint64_t, n);
+    ended.waived = ARENA_ARRAY(a, uint64_t, n);
+    for (size_t i = 0; i < f->n; i++) {
+        if (!has_ended_muted(&f->v[i]))
+            continue;
+        if (f->v[i].owed)
+            ended.owed[ended.owed_n++] = alert_xxh64(f->v[i].group_alert->alert, a);
+        else
+            ended.waived[ended.waived_n++] = alert_xxh64(f->v[i].group_alert->alert, a);
+    }
+    qsort(ended.owed, ended.owed_n, sizeof(uint64_t), compare_hash);
+    qsort(ended.waived, ended.waived_n, sizeof(uint64_t), compare_hash);
+    note_ends(e, group_key(f->group), r, &ended);
+    if (fallback != NULL)
+        note_ends(e, group_key(f->group), fallback->to, &ended);
+    arena_free(a);
+}
+
+/* Of the time intervals that mute it: added for each such group, it is a sum over all of them. */
+static uint64_t muted_digest(const struct group *group)
+{
+    struct str_list by = group_muted_by(group);
+    uint64_t h = group_serial(group);
+
+    for (size_t i = 0; i < by.n; i++)
+        h = hash_mix(h, xxh64(by.v[i].p, by.v[i].n, 0));
+    return by.n > 0 ? h : 0;
+}
+
+/* In Alertmanager's order, which the counters by reason show: a stage is asked only of what those
+ * before it have left. */
+bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out *out)
+{
+    const struct interval_use *use = &group_route(f->group)->intervals;
+    uint64_t muted = muted_digest(f->group);
+    bool left;
+
+    /* First, since muting is asked only of what this flush is to speak of: of an alert that no
+     * source has repeated since the edge was away it says nothing. */
+    edge_unrefreshed_flush(e, f);
+    left = inhibition_stage(e, f, out) > 0 &&
+           !interval_stage(e, f, MUTE_ACTIVE_TIME,
+                           (struct interval_use){.active = use->active, .active_n = use->active_n},
+                           out) &&
+           !interval_stage(e, f, MUTE_MUTE_TIME,
+                           (struct interval_use){.mute = use->mute, .mute_n = use->mute_n}, out) &&
+           silence_stage(e, f, now, out) > 0;
+
+    e->mute->verdicts += muted_digest(f->group) - muted;
+    groups_mark(e->groups, f);
+    note_muted_ends(e, f);
+    return left;
+}
+
+/* ---- questions ---- */
+
+void edge_alert_status(void *arg, const struct alert *a, struct now now, struct arena *arena,
+                       struct alert_status *ret)
+{
+    struct edge *e = arg;
+    struct labels l = alert_labels(a, arena);
+    const struct silence *const *by;
+    struct inhibit_verdict v;
+    struct str *ids, *fps;
+
+    *ret = (struct alert_status){0};
+    if (inhibit_decide(e->mute->inhibit, l, &v)) {
+        fps = ARENA_NEW(arena, struct str);
+        *fps = arena_fmt(arena, "%016llx", (unsigned long long)v.source_fp);
+        ret->inhibited_by = fps;
+        ret->inhibited_by_n = 1;
+    }
+    e->mute->queries++;
+    ret->silenced_by_n = silence_set_match(e->mute->silences, l, now, arena, &by);
+    ids = ARENA_ARRAY(arena, struct str, ret->silenced_by_n);
+    for (size_t i = 0; i < ret->silenced_by_n; i++)
+        ids[i] = by[i]->id;
+    ret->silenced_by = ids;
+    ret->suppressed = ret->silenced_by_n > 0 || ret->inhibited_by_n > 0;
+}
+
+void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
+{
+    struct silence_stats s = silence_set_stats(e->mute->silences, now);
+    struct inhibit_stats ih = inhibit_stats(e->mute->inhibit);
+    int64_t stored = 0;
+
+    metrics_family(m, "alertmanager_notifications_suppressed_total", "counter",
+                   "The total number of notifications suppressed for being silenced, inhibited, "
+                   "outside of active time intervals or within muted time intervals.");
+    for (size_t i = 0; i < MUTE_STAGES; i++)
+        metrics_u64(m, "alertmanager_notifications_suppressed_total",
+                    &(struct metric_label){"reason", str_from(stage_reasons[i])}, 1,
+                    e->mute->suppressed[i]);
+    metrics_family(m, "alertmanager_silences", "gauge", "How many silences by state.");
+    for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
+        metrics_u64(
+            m, "alertmanager_silences",
+            &(struct metric_label){"state", str_from(silence_state_text((enum silence_state)i))}, 1,
+            s.by_state[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
+        stored += (int64_t)s.by_state[i];
+    metrics_gauge(m, "alertmanager_silences_state_size", "Number of silences stored.", stored);
+    metrics_gauge(m, "alertmanager_silences_matcher_index_size",
+                  "Number of silences whose matchers are compiled: all of them.", stored);
+    metrics_counter(m, "alertmanager_silences_queries_total",
+                    "How many silence queries were received.", e->mute->queries);
+    metrics_gauge(m, "alertmanager_inhibition_rules", "Number of configured inhibition rules.",
+                  (int64_t)e->config->am->inhibit_rules_n);
+    metrics_gauge(m, "tocsin_silences_unkeyed",
+                  "Matcher sets of silences that every alert has to be compared with.",
+                  (int64_t)s.unkeyed);
+    metrics_gauge(
+        m, "tocsin_inhibition_sources",
+        "Firing alerts as sources of inhibition rules, one for each rule; those that other "
+        "members tell of are among them.",
+        (int64_t)ih.sources);
+    metrics_gauge(m, "tocsin_inhibition_rules_unkeyed",
+                  "Target sides of inhibition rules that every alert has to be compared with.",
+                  (int64_t)ih.unkeyed);
+    metrics_counter(m, "tocsin_inhibition_sources_refused_total",
+                    "Alerts that inhibit nothing because there are too many sources.", ih.refused);
+}
+
+uint64_t edge_mute_digest(const struct edge *e)
+{
+    uint64_t h = silence_set_digest(e->mute->silences);
+
+    return e->mute->inhibit != NULL ? hash_mix(h, inhibit_digest(e->mute->inhibit)) : h;
+}

@@ -1,0 +1,150 @@
+#include "edge/core/alerts/org_silences.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/mute/org_silence_copy.h"
+#include "common/core/mute/silence_row.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/uplink.h"
+
+#define COMPONENT "silence"
+#define REGISTER "silence/"
+
+/* As a version of its own of what the set has under the id, unless that is newer. */
+static void put(struct edge *e, const struct silence *s, struct now now, struct out *out)
+{
+    struct err err = {0};
+
+    switch (edge_mute_merge_silence(e, s, now, out, &err)) {
+    case SILENCE_MERGED:
+        s = silence_set_find(e->mute->silences, s->id);
+        edge_cluster_send_silence(e, s);
+        OUT_LOG(out, e->options.log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
+                "silence taken from a global node", KV("id", s->id),
+                KV("created_by", s->created_by));
+        break;
+    case SILENCE_INVALID:
+    case SILENCE_FULL:
+        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not in force here",
+                KV("id", s->id), KV("created_by", s->created_by),
+                KV("err", err.text[0] != '\0' ? err.text : "too many silences"));
+        break;
+    case SILENCE_OLD:
+    case SILENCE_GONE:
+        break;
+    }
+}
+
+/* What is over there, or no longer part of the silence. It may have ended so long ago that only
+ * what this edge has of it remains. */
+static void end(struct edge *e, const struct silence *whole, struct str id, struct now now,
+                struct out *out)
+{
+    const struct silence *old = silence_set_find(e->mute->silences, id);
+    struct silence s;
+
+    if (old == NULL || silence_state(old, now) == SILENCE_EXPIRED)
+        return;
+    s = *old;
+    s.id = id; /* the old one goes with what it lends */
+    s.starts_wall_ms = min_i64(s.starts_wall_ms, now.wall_ms);
+    s.ends_wall_ms = now.wall_ms;
+    s.updated_wall_us = whole->updated_wall_us;
+    s.expires_wall_ms = WALL_ABSENT;
+    put(e, &s, now, out);
+}
+
+/* `whole` as it is for the alerts of this site that `set` matches. */
+static void put_set(struct edge *e, const struct silence *whole, const struct matchers *set,
+                    struct now now, struct out *out)
+{
+    struct silence s = *whole;
+    struct matchers here;
+    char id[37];
+    struct err err;
+    bool any;
+
+    silence_plain_id(whole->id, set, id);
+    if (silence_state(whole, now) == SILENCE_EXPIRED) {
+        end(e, whole, str_from(id), now, out);
+        return;
+    }
+    if (silence_plain_at(set, e->config->federation->site, out_arena(out), &here, &any, &err) < 0)
+        return;
+    s.id = str_from(id);
+    s.sets = &here;
+    s.sets_n = 1;
+    s.expires_wall_ms = WALL_ABSENT;
+    if (any)
+        put(e, &s, now, out);
+    matchers_clear(&here);
+}
+
+static int take(struct edge *e, struct str body, struct now now, struct out *out, struct err *err)
+{
+    struct arena *a = out_arena(out);
+    struct json_object *o = NULL, *gone = NULL;
+    struct matchers *sets = NULL;
+    struct silence whole;
+    size_t n = 0;
+    int rc = silence_row_parse(body, a, &whole, err);
+
+    if (rc == 0)
+        rc = json_parse_object(body, &o, err);
+    if (rc == 0)
+        rc = silence_sets_read(body, "at_edges", a, &sets, &n, err);
+    if (rc == 0)
+        rc = json_get_array(o, "gone", &gone, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        put_set(e, &whole, &sets[i], now, out);
+    JSON_EACH (rc == 0 ? gone : NULL, it) {
+        if (json_object_is_type(it.o, json_type_string))
+            end(e, &whole, json_str(it.o), now, out);
+    }
+    json_object_put(o);
+    return rc;
+}
+
+static void take_or_log(struct edge *e, struct str name, struct str body, struct now now,
+                        struct out *out)
+{
+    struct err err;
+
+    if (str_starts(name, STR(REGISTER)) && take(e, body, now, out, &err) < 0)
+        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not understood",
+                KV("id", str_sub(name, strlen(REGISTER), name.n)), KV("err", err.text));
+}
+
+void org_silences_take(struct edge *e, struct str answer, struct now now, struct out *out)
+{
+    struct json_object *o = NULL, *list = NULL;
+
+    if (!str_contains(answer, STR("\"" REGISTER)) || json_parse_object(answer, &o, NULL) < 0)
+        return;
+    (void)!json_get_array(o, "mirrors", &list, NULL);
+    JSON_EACH (list, it) {
+        struct str name = STR_EMPTY, body = STR_EMPTY;
+
+        if (JSON_GET(it.o, NULL, INTO("incident", &name), INTO("body", &body)) == 0)
+            take_or_log(e, name, body, now, out);
+    }
+    json_object_put(o);
+}
+
+struct start {
+    struct edge *e;
+    struct now now;
+    struct out *out;
+};
+
+static void on_mirror(struct str name, struct str body, int64_t taken_mono_ms, void *arg)
+{
+    const struct start *s = arg;
+
+    (void)taken_mono_ms;
+    take_or_log(s->e, name, body, s->now, s->out);
+}
+
+void org_silences_start(struct edge *e, struct now now, struct out *out)
+{
+    uplink_each_mirror(e->uplink, INT64_MIN, on_mirror, &(struct start){e, now, out});
+}

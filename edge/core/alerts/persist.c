@@ -1,0 +1,378 @@
+#include "edge/core/node/node.h"
+
+#include "common/core/metrics/metrics.h"
+
+#include <errno.h>
+
+/* At most so many alerts are written in one step, and looked at for it; and blocks removed. */
+#define ROWS_SLICE 2000
+#define LOOK_SLICE 20000
+#define BLOCKS_SLICE 256
+#define LOOK_AT_ONCE 64
+
+#define BLOCK_BYTES KIB(64) /* one that has so many is put, and another one begun */
+#define ROW_BYTES 256       /* what a row costs a start, whatever it holds */
+#define STATE_BYTES 32      /* of a record, besides the texts */
+#define ANEW_BYTES_MIN MIB(1)
+
+void edge_alert_rows_init(struct edge *e)
+{
+    buf_init(&e->alert_rows.block.bytes, 0);
+}
+
+void edge_alert_rows_free(struct edge *e)
+{
+    buf_clear(&e->alert_rows.block.bytes);
+    alert_log_reader_clear(&e->alert_rows.reader);
+    VEC_CLEAR(&e->alert_rows.gone);
+}
+
+/* ---- writing ---- */
+
+void edge_alert_rows_end_step(struct edge *e, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+    char key[8];
+
+    if (r->block.bytes.n == 0)
+        return;
+    out_put_soon(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->next++, key), buf_str(&r->block.bytes));
+    r->bytes += ROW_BYTES + r->block.bytes.n;
+    alert_log_next_block(&r->block);
+}
+
+static struct alert_log_block *block_with_room(struct edge *e, struct out *out)
+{
+    if (e->alert_rows.block.bytes.n >= BLOCK_BYTES)
+        edge_alert_rows_end_step(e, out);
+    return &e->alert_rows.block;
+}
+
+static void set_late(struct edge *e, struct alert *a, bool late)
+{
+    if (late && !a->late)
+        e->alert_rows.late_n++;
+    else if (!late && a->late)
+        e->alert_rows.late_n--;
+    a->late = late;
+}
+
+static void put_own_row(struct alert *a, struct now now, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    char key[17];
+
+    buf_reserve(&b, KIB(2)); /* most need no more */
+    alert_row_add(&b, a, now, out_arena(out));
+    /* What an answer waits for has a row of the spool beside it. */
+    out_put_soon(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
+    a->own_row = true;
+    if (a->forward_txn == EDGE_TXN_LATE)
+        a->forward_txn = out_txn(out);
+}
+
+void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out)
+{
+    set_late(e, a, a->forward_txn == 0 && edge_spares_store(e, out));
+    if (a->late)
+        return;
+    if (a->own_row || a->forwarded || a->forward_txn != 0) {
+        put_own_row(a, now, out);
+        if (a->logged) /* each time: an earlier one may have been refused */
+            alert_log_add_gone(block_with_room(e, out), a->fp);
+        return;
+    }
+    if (a->text_logged)
+        alert_log_add_state(block_with_room(e, out), a, now);
+    else
+        alert_log_add_alert(block_with_room(e, out), a, now);
+    a->logged = a->text_logged = true;
+}
+
+/* Not where what has come since has taken its place. */
+static void put_gone(struct edge *e, struct gone_alert gone, struct out *out)
+{
+    const struct alert *again = alerts_find(e->alerts, gone.fp);
+    char key[17];
+
+    if (gone.own_row && (again == NULL || !again->own_row))
+        out_delete(out, EDGE_ROW_ALERT, alert_row_key(gone.fp, key));
+    if (gone.logged && (again == NULL || !again->logged))
+        alert_log_add_gone(block_with_room(e, out), gone.fp);
+}
+
+void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out)
+{
+    struct gone_alert gone = {.fp = a->fp, .own_row = a->own_row, .logged = a->logged};
+
+    set_late(e, a, false);
+    a->own_row = a->logged = a->text_logged = false;
+    if (!edge_spares_store(e, out))
+        put_gone(e, gone, out);
+    else if (gone.own_row || gone.logged)
+        *VEC_PUSH(&e->alert_rows.gone) = gone; /* at most one for each that the store has */
+}
+
+uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out)
+{
+    bool lost = e->late.rows_lost && a->forward_txn >= e->late.lost_txn;
+
+    return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_LATE : a->forward_txn;
+}
+
+/* ---- what waits ---- */
+
+static bool write_gone(struct edge *e, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+
+    for (size_t n = 0; r->gone.n > 0 && n < ROWS_SLICE; n++)
+        put_gone(e, r->gone.v[--r->gone.n], out);
+    if (r->gone.n > 0)
+        return false;
+    VEC_CLEAR(&r->gone);
+    return true;
+}
+
+static bool write_late(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+    struct alert *a;
+
+    for (size_t i = 0, rows = 0; r->late_n > 0 && i < LOOK_SLICE && rows < ROWS_SLICE; i++) {
+        if (edge_spares_store(e, out))
+            return true; /* a report will come, and room with it */
+        if (alerts_next(e->alerts, &r->late_place, &a, 1) == 0) {
+            r->late_place = 0; /* round and round, until there are none */
+        } else if (a->late) {
+            edge_put_alert_row(e, a, now, out);
+            rows++;
+        }
+    }
+    return r->late_n == 0;
+}
+
+/* ---- the log, anew ---- */
+
+static void begin_anew(struct edge *e, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+
+    edge_alert_rows_end_step(e, out);
+    r->anew.under_way = true;
+    r->anew.place = 0;
+    r->anew.before = r->next;
+    r->anew.gone = r->first;
+    r->anew.times++;
+    r->bytes = 0;
+}
+
+/* What it took the last time counts, too: each block has the forms of its alerts once more. */
+static bool is_out_of_date(const struct edge *e)
+{
+    const struct edge_alert_rows *r = &e->alert_rows;
+    struct alerts_stats s = alerts_stats(e->alerts);
+
+    if (s.count == 0)
+        return r->bytes > 0;
+    return r->bytes > ANEW_BYTES_MIN + 2 * (r->bytes_anew + s.text_bytes + STATE_BYTES * s.count);
+}
+
+static void write_anew(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+    struct alert *a = NULL;
+    size_t found = 1;
+
+    for (size_t i = 0; i < ROWS_SLICE && found > 0 && !edge_spares_store(e, out); i++) {
+        found = alerts_next(e->alerts, &r->anew.place, &a, 1);
+        if (found > 0 && a->logged && !a->own_row) {
+            a->text_logged = false;
+            edge_put_alert_row(e, a, now, out);
+        }
+    }
+    if (found > 0)
+        return;
+    edge_alert_rows_end_step(e, out);
+    r->anew.under_way = false;
+    r->anew.txn = out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
+    r->bytes_anew = r->bytes;
+}
+
+/* A slice at a time, each when the one before is stored: an old record must not outlive the one
+ * which says that its alert is gone. */
+static void remove_old_blocks(struct edge *e, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+    char key[8];
+
+    if (deferred_stored_txn(e->deferred) < r->anew.txn)
+        return;
+    r->first = r->anew.gone;
+    for (; r->anew.gone < r->anew.before && r->anew.gone - r->first < BLOCKS_SLICE; r->anew.gone++)
+        out_delete(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->anew.gone, key));
+    if (r->anew.gone > r->first)
+        r->anew.txn = out_txn(out);
+}
+
+/* What was refused is durable only with the transaction in which it is put again. */
+void edge_alert_rows_touch_all(struct edge *e, struct out *out)
+{
+    struct alert *v[LOOK_AT_ONCE];
+    size_t n;
+
+    for (size_t place = 0; (n = alerts_next(e->alerts, &place, v, ARRAY_SIZE(v))) > 0;) {
+        for (size_t i = 0; i < n; i++) {
+            v[i]->text_logged = false;
+            if (!v[i]->own_row)
+                continue;
+            set_late(e, v[i], true);
+            v[i]->forward_txn = edge_alert_txn(e, v[i], out);
+        }
+    }
+    begin_anew(e, out);
+}
+
+bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_alert_rows *r = &e->alert_rows;
+    bool done = write_gone(e, out);
+
+    done = write_late(e, now, out) && done;
+    if (!r->anew.under_way && r->first >= r->anew.before && is_out_of_date(e))
+        begin_anew(e, out);
+    if (r->anew.under_way)
+        write_anew(e, now, out);
+    if (!r->anew.under_way && r->first < r->anew.before)
+        remove_old_blocks(e, out);
+    return done && (!r->anew.under_way || edge_spares_store(e, out));
+}
+
+size_t edge_alert_rows_waiting(const struct edge *e)
+{
+    const struct edge_alert_rows *r = &e->alert_rows;
+
+    return r->late_n + r->gone.n + r->anew.under_way;
+}
+
+/* ---- a start ---- */
+
+/* How long it goes on firing until its end as stated. */
+static int64_t restored_left_ms(const struct alert_row *row, struct now now)
+{
+    return clamp_i64(row->in.ends_wall_ms - now.wall_ms, 0, max_i64(row->left_ms, 0));
+}
+
+static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct arena *scratch,
+                   struct now now, struct alert **ret, struct err *err)
+{
+    int64_t left = restored_left_ms(row, now);
+    struct alert *a;
+    int r;
+
+    row->in.fp = labels_fingerprint(row->in.labels);
+    if (row->in.fp != fp)
+        return err_set(err, -EINVAL, "the key is not the labels' fingerprint");
+    if (row->firing) /* else it would hold up the ends that are stated from now on */
+        row->in.ends_wall_ms = min_i64(row->in.ends_wall_ms, now.wall_ms + left);
+    row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
+    r = alerts_restore(e->alerts, &row->in, row->firing, left, now, &a);
+    if (r < 0)
+        return err_set(err, r, "the alert cannot be taken in");
+    a->repeated = row->repeated;
+    a->extended = row->extended && row->firing;
+    a->overdue = row->firing && left == 0;
+    if (row->firing)
+        alerts_grant_grace(e->alerts, a, row->left_ms, now);
+    a->forwarded = row->forwarded && row->firing;
+    edge_suppress_watch(e, a, scratch);
+    edge_mute_alert(e, a, scratch);
+    *ret = a;
+    return 0;
+}
+
+int edge_restore_alert(struct edge *e, struct str key, struct str value, struct now now,
+                       struct err *err)
+{
+    struct arena *scratch = arena_new(0);
+    struct alert *a = NULL;
+    struct alert_row row;
+    uint64_t fp = 0;
+    int r = alert_row_read(value, scratch, &row, err);
+
+    if (r == 0 && !str_to_hex_u64(key, &fp))
+        r = err_set(err, -EINVAL, "the key is not the labels' fingerprint");
+    if (r == 0)
+        r = restore(e, fp, &row, scratch, now, &a, err);
+    if (a != NULL)
+        a->own_row = true;
+    arena_free(scratch);
+    return r;
+}
+
+struct restoring {
+    struct edge *e;
+    struct now now;
+    struct arena *scratch;
+    struct err *err;
+    int result;
+};
+
+static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
+{
+    struct restoring *r = arg;
+    struct alert *a = alerts_find(r->e->alerts, fp);
+    bool own_row = a != NULL;
+    int rc;
+
+    if (own_row && !alert_log_is_newer(row, a->firing, a->starts_wall_ms)) {
+        a->logged = true;
+        return;
+    }
+    if (own_row)
+        alerts_remove(r->e->alerts, a);
+    rc = restore(r->e, fp, row, r->scratch, r->now, &a, r->err);
+    arena_reset(r->scratch);
+    if (rc < 0) {
+        r->result = rc;
+        return;
+    }
+    a->logged = a->text_logged = true;
+    a->own_row = own_row;
+    set_late(r->e, a, own_row);
+}
+
+int edge_restore_alert_log(struct edge *e, struct str key, struct str value, struct now now,
+                           struct err *err)
+{
+    struct edge_alert_rows *rows = &e->alert_rows;
+    struct restoring r = {.e = e, .now = now, .err = err};
+    uint64_t number;
+    int rc;
+
+    if (!alert_log_number(key, &number))
+        return err_set(err, -EINVAL, "the key is no block's");
+    if (rows->next == 0)
+        rows->next = number + 1;
+    rows->first = number;
+    rows->bytes += ROW_BYTES + value.n;
+    r.scratch = arena_new(0);
+    rc = alert_log_read(&rows->reader, value, restore_logged, &r, err);
+    arena_free(r.scratch);
+    return rc < 0 ? rc : r.result;
+}
+
+void edge_alert_rows_start(struct edge *e)
+{
+    alert_log_reader_clear(&e->alert_rows.reader);
+}
+
+void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)
+{
+    metrics_gauge(m, "tocsin_alert_log_blocks",
+                  "Rows of the store that hold the alerts which are not forwarded.",
+                  (int64_t)(e->alert_rows.next - e->alert_rows.first));
+    metrics_counter(m, "tocsin_alert_log_rewrites_total",
+                    "Times that these rows were written anew, without what was out of date.",
+                    e->alert_rows.anew.times);
+}

@@ -1,0 +1,111 @@
+/* Reports senders whose clock may be wrong. Nothing here changes an alert. */
+#include "edge/core/node/node.h"
+
+#include "common/base/text/time_text.h"
+#include "common/core/alerts/alert_timestamps.h"
+#include "common/core/metrics/metrics.h"
+
+#include <stdlib.h>
+
+#define LOG_EVERY_MS (10 * MS_PER_MIN) /* for one sender */
+#define AHEAD_MIN_MS MS_PER_MIN
+/* Only new alerts show that a clock is ahead, and they may be rare. */
+#define AHEAD_KEPT_MS MS_PER_H
+#define USER_AGENT_SHOWN_BYTES 100
+
+void edge_senders_identify(const struct engine_request *r, struct api_post *post)
+{
+    bool from_prometheus = str_starts(r->user_agent, STR("Prometheus/"));
+
+    for (size_t i = 0; i < post->n; i++)
+        post->v[i].from_prometheus = from_prometheus;
+}
+
+enum finding { FINE, EXPIRED_RECENTLY, EXPIRED_LONG_AGO, EXTENDED, STARTS_IN_FUTURE };
+
+static const struct {
+    const char *message, *cause;
+} findings[] = {
+    [EXPIRED_RECENTLY] = {"an alert arrived already expired; it is treated as resolved",
+                          "the sender resolves an alert that this edge did not see firing, or its "
+                          "clock is behind"},
+    [EXPIRED_LONG_AGO] = {"an alert arrived already expired; it is treated as resolved",
+                          "the sender's clock is behind, or it writes local time as UTC"},
+    [EXTENDED] = {"an alert arrived already expired; it fires while Prometheus repeats it",
+                  "the clock of this Prometheus is behind, or its notification queue is delayed"},
+    [STARTS_IN_FUTURE] = {"an alert starts in the future; it fires now, but will resolve late",
+                          "the clock of this Prometheus is ahead"},
+};
+
+static enum finding examine(const struct alert_input *in, const struct alert *a, struct now now)
+{
+    int64_t late_ms = now.wall_ms - in->ends_wall_ms;
+
+    if (late_ms < 0)
+        return in->from_prometheus && in->starts_wall_ms - now.wall_ms >= AHEAD_MIN_MS
+                   ? STARTS_IN_FUTURE
+                   : FINE;
+    if (a->firing)
+        return EXTENDED;
+    if (a->version > 1) /* an ordinary resolve, or a repeat */
+        return FINE;
+    return late_ms < RESOLVE_REPEAT_MS ? EXPIRED_RECENTLY : EXPIRED_LONG_AGO;
+}
+
+void edge_senders_report(struct edge *e, const struct engine_request *r,
+                         const struct alert_input *in, const struct alert *a, struct now now,
+                         struct out *out)
+{
+    enum finding finding = examine(in, a, now);
+    bool ahead = finding == STARTS_IN_FUTURE;
+    int64_t offset_ms = (ahead ? in->starts_wall_ms : in->ends_wall_ms) - now.wall_ms;
+    struct sender *s;
+
+    if (finding == FINE)
+        return;
+    s = senders_get(&e->senders, r->from, in->generator_url, now);
+    s->expired += !ahead;
+    if (ahead || finding == EXTENDED) {
+        bool is_news = now.mono_ms >= s->ahead_until_mono_ms;
+
+        if (is_news) /* the cause is certain, so log it immediately */
+            s->next_log_mono_ms = now.mono_ms;
+        s->ahead_ms = ahead && !is_news ? max_i64(s->ahead_ms, offset_ms) : offset_ms;
+        s->ahead_until_mono_ms = ahead ? now.mono_ms + AHEAD_KEPT_MS : a->until_mono_ms;
+    }
+    if (now.mono_ms < max_i64(e->senders_log_mono_ms, s->next_log_mono_ms))
+        return;
+    e->senders_log_mono_ms = now.mono_ms + (e->senders.n == SENDERS_MAX ? MS_PER_S : 0);
+    s->next_log_mono_ms = now.mono_ms + LOG_EVERY_MS;
+    OUT_LOG(out, LOG_WARN, "alerts", findings[finding].message,
+            KV("sender", arena_str(out_arena(out), str_from(s->host))), KV("address", r->from),
+            KV("user_agent", str_sub(r->user_agent, 0, USER_AGENT_SHOWN_BYTES)),
+            KV("alertname", labels_get(in->labels, STR("alertname"))), KV("offset_ms", offset_ms),
+            KV("likely_cause", findings[finding].cause));
+}
+
+void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now)
+{
+    int64_t wrong_n = 0, worst_ms = 0;
+
+    metrics_family(m, "tocsin_alerts_received_expired_total", "counter",
+                   "Alerts that arrived already expired and did not resolve a known alert.");
+    for (const struct sender *s = e->senders.v; s < e->senders.v + e->senders.n; s++) {
+        struct metric_label labels[] = {{"address", str_from(s->address)},
+                                        {"sender", str_from(s->host)}};
+
+        metrics_u64(m, "tocsin_alerts_received_expired_total", labels, ARRAY_SIZE(labels),
+                    s->expired);
+        if (now.mono_ms < s->ahead_until_mono_ms) {
+            wrong_n++;
+            if (llabs(s->ahead_ms) > llabs(worst_ms))
+                worst_ms = s->ahead_ms;
+        }
+    }
+    metrics_gauge(m, "tocsin_senders_clock_wrong",
+                  "Prometheus servers whose alerts start in the future or fire already expired.",
+                  wrong_n);
+    metrics_gauge(m, "tocsin_senders_clock_ahead_seconds",
+                  "A lower bound for the clock offset of the worst of them; negative if behind.",
+                  worst_ms / MS_PER_S);
+}

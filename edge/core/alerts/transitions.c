@@ -1,0 +1,478 @@
+#include "edge/core/node/node.h"
+
+#include "common/core/integrations/integration.h"
+
+#include <stdlib.h>
+
+bool edge_forwards(const struct edge *e, struct labels labels)
+{
+    const struct federation_config *f = e->config->federation;
+
+    return f != NULL && matchers_match(&f->forward, labels);
+}
+
+/* ---- what nobody has spoken of since the edge was away ----
+ *
+ * A restored alert fires on, but may have ended meanwhile: its source has said so to others, or to
+ * nobody. Until it is spoken of, for a while at most, what was sent of it is neither repeated nor
+ * sent anew. What was never sent is sent at once, as always. */
+
+const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
+                                         size_t integration)
+{
+    return nflog_last(e->nflog, group_key(group), group_route(group)->receiver, integration);
+}
+
+/* Whether the last that everybody behind the receiver was sent of the alert is that it fires. */
+static bool is_notified_firing(const struct edge *e, const struct group_alert *m)
+{
+    const struct receiver *r = group_route(m->group)->receiver;
+    struct arena *scratch = arena_new(0);
+    uint64_t hash = alert_xxh64(m->alert, scratch);
+    bool notified = r->n > 0;
+
+    for (size_t i = 0; i < r->n && notified; i++) {
+        const struct nflog_entry *entry = edge_last_sent(e, m->group, i);
+
+        notified = entry != NULL && nflog_names_firing(entry, hash);
+    }
+    arena_free(scratch);
+    return notified;
+}
+
+void edge_unrefreshed_begin(struct edge *e, struct now now)
+{
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (!a->firing)
+            continue;
+        a->overdue = a->overdue || a->until_mono_ms <= now.mono_ms;
+        if (a->overdue)
+            edge_cluster_source_ended(e, a->fp);
+        if (e->started) /* restored alerts already have their grace period */
+            alerts_grant_grace(e->alerts, a, a->ends_wall_ms - a->updated_wall_ms, now);
+        for (struct group_alert *m = a->groups; m != NULL; m = m->next)
+            m->unrefreshed = m->unrefreshed || is_notified_firing(e, m);
+    }
+    e->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
+    monitors_give_time(&e->monitors, now);
+}
+
+void edge_unrefreshed_look(struct edge *e, struct now now, struct out *out)
+{
+    if (!e->started || now.mono_ms < e->wake_mono_ms ||
+        now.mono_ms - e->wake_mono_ms < EDGE_AWAY_MS)
+        return;
+    OUT_LOG(out, LOG_WARN, "edge",
+            "this process stood still: alerts have time to be repeated before they end",
+            KV("late_ms", now.mono_ms - e->wake_mono_ms));
+    edge_unrefreshed_begin(e, now);
+}
+
+/* The alert has been spoken of, or has timed out: groups that were silent of it are due. */
+static void spoken_of(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
+{
+    if (a->firing && a->overdue) {
+        a->overdue = false;
+        if (inhibit_has(e->mute->inhibit, INHIBIT_OWN, a->fp))
+            edge_cluster_source_begun(e, a, scratch);
+    }
+    for (struct group_alert *m = a->groups; m != NULL; m = m->next) {
+        m->unrefreshed = m->unrefreshed && !a->firing;
+        if (m->awaited)
+            group_hasten(e->groups, m->group, 0, now);
+        m->awaited = false;
+    }
+}
+
+static void end_wait(struct edge *e, struct now now)
+{
+    struct arena *scratch = arena_new(0);
+
+    e->unrefreshed_until_mono_ms = TIME_NEVER;
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (a->firing)
+            spoken_of(e, a, now, scratch);
+        arena_reset(scratch);
+    }
+    arena_free(scratch);
+}
+
+static bool is_repetition_due(const struct edge *e, const struct flush *f)
+{
+    const struct route *r = group_route(f->group);
+    bool due = false;
+
+    for (size_t i = 0; i < r->receiver->n && !due; i++) {
+        const struct nflog_entry *entry = edge_last_sent(e, f->group, i);
+
+        due = entry != NULL && f->at.mono_ms - entry->at_mono_ms > r->repeat_interval_ms;
+    }
+    return due;
+}
+
+static bool is_end_owed(const struct edge *e, const struct group_alert *m)
+{
+    struct arena *scratch = arena_new(0);
+    bool owed = edge_is_owed(e, group_route(m->group), alert_labels(m->alert, scratch), scratch);
+
+    arena_free(scratch);
+    return owed;
+}
+
+void edge_unrefreshed_flush(struct edge *e, struct flush *f)
+{
+    size_t kept = 0;
+    bool fires = false, heard = false;
+
+    for (size_t i = 0; i < f->n; i++) {
+        struct flush_item item = f->v[i];
+
+        item.group_alert->awaited = false;
+        if (!item.resolved && item.group_alert->unrefreshed &&
+            !is_notified_firing(e, item.group_alert)) {
+            item.group_alert->awaited = true; /* others have sent its end */
+            continue;
+        }
+        if (item.resolved)
+            item.muted = item.group_alert->unrefreshed && !is_end_owed(e, item.group_alert);
+        fires = fires || !item.resolved;
+        heard = heard || (!item.resolved && !item.group_alert->unrefreshed);
+        f->v[kept++] = item;
+    }
+    if (kept < f->n && !fires)
+        kept = 0; /* "all resolved" would say too much */
+    f->n = kept;
+    f->unrepeated = fires && !heard && is_repetition_due(e, f);
+    for (size_t i = 0; i < f->n && f->unrepeated; i++)
+        f->v[i].group_alert->awaited = !f->v[i].resolved;
+}
+
+/* ---- transitions ---- */
+
+/* The forwarding side follows what is sent here by its own flag, not by the change: an episode that
+ * was refused for want of room is offered again with the next refresh. */
+static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
+                    struct now now, struct out *out)
+{
+    bool durable;
+
+    if (change == ALERT_REFRESH && a->forwarded)
+        forward_repeated(e, a, now, out);
+    if (a->firing && !a->forwarded) {
+        if (e->config->federation == NULL || !edge_forwards(e, alert_labels(a, out_arena(out))))
+            return;
+        if (!admitted) {
+            forward_refused(e, a, now);
+            return;
+        }
+        durable = forward_on_alert(e, a, change == ALERT_NEW ? ALERT_NEW : ALERT_REFIRED, now, out);
+        a->forwarded = true;
+        e->count.forwarded_opened++;
+    } else if (!a->firing && a->forwarded) {
+        durable = forward_on_alert(
+            e, a, change == ALERT_TIMED_OUT ? ALERT_TIMED_OUT : ALERT_RESOLVED, now, out);
+        a->forwarded = false;
+        e->count.forwarded_resolved++;
+    } else {
+        return;
+    }
+    edge_suppress_watch(e, a, out_arena(out));
+    if (durable) /* before the row, which then goes to disk in the same transaction */
+        a->forward_txn = out_txn(out);
+    edge_put_alert_row(e, a, now, out);
+}
+
+/* For the history, which keeps no annotations: they would take most of its room. */
+static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
+{
+    struct buf *b = &e->turned;
+
+    buf_reset(b);
+    buf_add_str(b, STR("{\"labels\":"));
+    alert_add_labels_json(b, a);
+    buf_add_str(b, STR(",\"starts_ms\":"));
+    buf_add_i64(b, a->starts_wall_ms);
+    if (a->firing) {
+        buf_add_str(b, STR(",\"firing\":true}"));
+    } else {
+        buf_add_str(b, STR(",\"ends_ms\":"));
+        buf_add_i64(b, a->ends_wall_ms);
+        buf_add_str(b, a->timeout ? STR(",\"firing\":false,\"timeout\":true}")
+                                  : STR(",\"firing\":false}"));
+    }
+    out_ledger(out,
+               &(struct ledger_row){.verdict = LEDGER_TURNED, .fp = a->fp, .what = buf_str(b)});
+}
+
+void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
+                        struct now now, struct out *out)
+{
+    /* A source that repeats its alert moves the end every minute: that it does is written once, and
+     * that the end goes on moving is not. One that moves it far may not be heard again in the
+     * minutes that a start waits for it. */
+    bool first_move = change == ALERT_REFRESH && a->moved && !a->repeated;
+    bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
+    bool forwarded = a->forwarded;
+
+    if (change != ALERT_QUIET && change != ALERT_REFRESH)
+        tell_turned(e, a, out);
+    if (change == ALERT_NEW || change == ALERT_REFIRED)
+        a->repeated = false;
+    else if (first_move)
+        a->repeated = true;
+    else if (change == ALERT_RESOLVED)
+        e->count.alerts_resolved++;
+    else if (change == ALERT_TIMED_OUT)
+        e->count.alerts_timed_out++;
+    if (change == ALERT_RESOLVED || change == ALERT_TIMED_OUT)
+        notifier_alert_ended(e->notifier, a, e->config, out);
+    else if (change == ALERT_REFIRED)
+        notifier_alert_refired(a, out);
+    /* First what it mutes, as a source of inhibition: its targets may be due in this very step. */
+    edge_mute_alert(e, a, out_arena(out));
+    spoken_of(e, a, now, out_arena(out));
+    if (groups_insert(e->groups, e->config->am->root, a, now, out_arena(out)) < 0)
+        OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
+                KV("groups", groups_count(e->groups)));
+    forward(e, a, change, admitted, now, out);
+    if (news && a->forwarded == forwarded) /* else it was written beside the spool's row */
+        edge_put_alert_row(e, a, now, out);
+}
+
+void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
+{
+    struct {
+        struct alert **v;
+        size_t n, cap;
+    } lapsed = {0};
+    struct inhibit_verdict verdict;
+    struct alert *a;
+
+    while ((a = alerts_expire(e->alerts, now)) != NULL) {
+        /* An inhibited alert gets no grace period. If it expired together with its source, it would
+         * otherwise be notified for the first time after its end. */
+        if (!a->firing)
+            edge_alert_changed(e, a, ALERT_TIMED_OUT, true, now, out);
+        else if (inhibit_decide(e->mute->inhibit, alert_labels(a, out_arena(out)), &verdict))
+            alerts_give_up(e->alerts, a, now);
+        else
+            *VEC_PUSH(&lapsed) = a;
+    }
+    VEC_EACH (&lapsed, struct alert *, source)
+        edge_mute_alert(e, *source, out_arena(out));
+    VEC_CLEAR(&lapsed);
+    if (now.mono_ms >= e->unrefreshed_until_mono_ms)
+        end_wait(e, now);
+}
+
+/* Until its last forwarded transition is on disk the table alone knows that an answer to its
+ * repetition has to wait for it. A store that fails for long can so keep ended alerts here: they
+ * count for the table's bound like any other. */
+static bool is_promised(const struct edge *e, const struct alert *a)
+{
+    return a->forward_txn > deferred_stored_txn(e->deferred);
+}
+
+/* Sources repeat for a while that an alert has ended. To tell what is new from that, it is kept. */
+#define SILENT_MS (5 * MS_PER_MIN)
+
+void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
+{
+    struct alert *a = alerts_from(e->alerts, 0);
+
+    while (a != NULL) {
+        uint64_t fp = a->fp;
+
+        if (!a->firing && a->groups == NULL && !is_promised(e, a) &&
+            llabs(now.wall_ms - a->updated_wall_ms) >= SILENT_MS) {
+            edge_delete_alert_row(e, a, out);
+            alerts_remove(e->alerts, a);
+        }
+        a = fp == UINT64_MAX ? NULL : alerts_from(e->alerts, fp + 1);
+    }
+}
+
+/* ---- another routing tree ---- */
+
+struct unrefreshed {
+    uint64_t fp, group; /* the latter as notified_as has it */
+};
+
+/* A resolved alert whose group was dropped before it was flushed. */
+struct unsent_resolve {
+    struct alert *alert;
+    struct str group_key, receiver;
+    struct labels group_labels;
+};
+
+struct regroup {
+    struct edge *e;
+    struct arena *scratch;
+    struct out *out;
+    struct {
+        struct unrefreshed *v;
+        size_t n, cap;
+    } unrefreshed; /* alerts of groups that are gone */
+    struct {
+        struct unsent_resolve *v;
+        size_t n, cap;
+    } unsent; /* the texts lie in the step's arena */
+};
+
+/* By which the notification log knows it: other settings of a route do not change it. */
+static uint64_t notified_as(const struct group *group)
+{
+    return turns_group(group_key(group), group_route(group)->receiver->name);
+}
+
+static void on_drop(struct group *group, void *arg)
+{
+    struct regroup *ctx = arg;
+    struct arena *arena = out_arena(ctx->out);
+
+    notifier_cancel(ctx->e->notifier, group, ctx->out);
+    for (const struct group_alert *m = group_alerts(group); m != NULL; m = TAILQ_NEXT(m, link)) {
+        if (m->unrefreshed)
+            *VEC_PUSH(&ctx->unrefreshed) =
+                (struct unrefreshed){.fp = m->alert->fp, .group = notified_as(group)};
+        if (!m->alert->firing)
+            *VEC_PUSH(&ctx->unsent) = (struct unsent_resolve){
+                .alert = m->alert,
+                .group_key = arena_str(arena, group_key(group)),
+                .receiver = arena_str(arena, group_route(group)->receiver->name),
+                .group_labels = labels_copy(arena, group_labels(group))};
+    }
+}
+
+static void keep_unrefreshed(struct regroup *ctx)
+{
+    VEC_EACH (&ctx->unrefreshed, const struct unrefreshed, u) {
+        struct group_alert *m = alerts_find(ctx->e->alerts, u->fp)->groups;
+
+        for (; m != NULL; m = m->next)
+            m->unrefreshed = m->unrefreshed || notified_as(m->group) == u->group;
+    }
+    VEC_CLEAR(&ctx->unrefreshed);
+}
+
+static bool was_notified(const struct edge *e, struct str group, const struct receiver *receiver,
+                         uint64_t alert_hash)
+{
+    bool notified = false;
+
+    for (size_t i = 0; i < receiver->n && !notified; i++) {
+        const struct nflog_entry *entry = nflog_last(e->nflog, group, receiver, i);
+
+        notified = entry != NULL && nflog_sent_firing(entry, alert_hash);
+    }
+    return notified;
+}
+
+static bool owes_resolve(const struct edge *e, struct str group, const struct receiver *receiver,
+                         uint64_t alert_hash)
+{
+    const struct fallback *f = edge_config_fallback(e->config, receiver);
+
+    return was_notified(e, group, receiver, alert_hash) ||
+           (f != NULL && was_notified(e, group, f->to, alert_hash));
+}
+
+bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
+                  struct arena *scratch)
+{
+    struct buf group CLEARED = BUF_EMPTY;
+
+    route_add_group_key(&group, r, route_group_labels(r, labels, scratch));
+    return owes_resolve(e, buf_str(&group), r->receiver, labels_xxh64(labels));
+}
+
+/* The recursion is at most ROUTE_DEPTH_MAX deep. */
+static const struct route *first_route_to(const struct route *r, struct str receiver)
+{
+    const struct route *found = str_eq(r->receiver->name, receiver) ? r : NULL;
+
+    for (size_t i = 0; i < r->children_n && found == NULL; i++)
+        found = first_route_to(r->children[i], receiver);
+    return found;
+}
+
+/* The route for a draining group: preferably one that the alert matches. NULL if the alert is in a
+ * group with the same key again, or if no route leads to the receiver. */
+static const struct route *drain_route(const struct regroup *ctx, const struct unsent_resolve *u)
+{
+    const struct route *root = ctx->e->config->am->root;
+    struct route_list routes =
+        route_match(root, alert_labels(u->alert, ctx->scratch), ctx->scratch);
+
+    for (const struct group_alert *m = u->alert->groups; m != NULL; m = m->next) {
+        if (notified_as(m->group) == turns_group(u->group_key, u->receiver))
+            return NULL;
+    }
+    for (size_t i = 0; i < routes.n; i++) {
+        if (str_eq(routes.v[i]->receiver->name, u->receiver))
+            return routes.v[i];
+    }
+    return first_route_to(root, u->receiver);
+}
+
+/* A changed route gives its groups other keys, but a service such as PagerDuty needs the key of the
+ * firing notification to resolve its incident. */
+static void drain_unsent_resolves(struct regroup *ctx, struct now now)
+{
+    struct edge *e = ctx->e;
+
+    VEC_EACH (&ctx->unsent, const struct unsent_resolve, u) {
+        const struct route *r = drain_route(ctx, u);
+
+        if (r != NULL &&
+            owes_resolve(e, u->group_key, r->receiver, alert_xxh64(u->alert, ctx->scratch)) &&
+            groups_drain(e->groups, r, u->group_key, u->group_labels, u->alert, now) < 0)
+            OUT_LOG(ctx->out, LOG_ERROR, "group",
+                    "too many groups: a resolved notification is lost",
+                    KV("group_key", u->group_key));
+        arena_reset(ctx->scratch);
+    }
+    VEC_CLEAR(&ctx->unsent);
+}
+
+/* A resolved alert comes into a group that it is not in only if that is owed. At a reload one that
+ * had left its groups stays out: what it had to say was said, or muted. */
+static bool is_wanted(const struct alert *a, const struct route *r, struct labels labels, void *arg)
+{
+    const struct regroup *ctx = arg;
+
+    return a->firing ||
+           ((!ctx->e->started || a->was_grouped) && edge_is_owed(ctx->e, r, labels, ctx->scratch));
+}
+
+static void note_grouped(struct edge *e)
+{
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1))
+        a->was_grouped = a->groups != NULL;
+}
+
+void edge_regroup(struct edge *e, struct now now, struct out *out)
+{
+    struct arena *scratch = arena_new(0);
+    struct regroup ctx = {.e = e, .scratch = scratch, .out = out};
+    const struct route *root = e->config->am->root;
+
+    note_grouped(e);
+    groups_retarget(e->groups, root, now, on_drop, &ctx);
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (groups_regroup(e->groups, root, a, (struct group_wanted){.ask = is_wanted, .arg = &ctx},
+                           now, scratch) < 0)
+            OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
+                    KV("groups", groups_count(e->groups)));
+        if (e->started)
+            forward(e, a, ALERT_REFRESH, forward_admits(e, 1, out), now, out);
+        arena_reset(scratch);
+    }
+    drain_unsent_resolves(&ctx, now);
+    keep_unrefreshed(&ctx);
+    arena_free(scratch);
+}

@@ -1,0 +1,224 @@
+/* GET /metrics: the deciding part's. Under Alertmanager's names where they mean the same; counters
+ * and gauges are kept as things happen, so that nothing here walks the alerts. */
+#include "common/base/map.h"
+#include "common/core/metrics/metrics.h"
+#include "edge/core/node/node.h"
+
+/* That have series of their own; the others share one without a name. */
+#define GROUP_KEYS_MAX 10000
+
+#define ONE(name, value) (&(struct metric_label){(name), (value)}), 1
+
+/* The receivers that some route names, and their integrations. */
+void edge_metrics_config(struct edge *e)
+{
+    const struct receivers *r = &e->config->am->receivers;
+    bool *used = xcalloc(r->n + 1, sizeof(*used));
+
+    route_mark_receivers(e->config->am->root, used);
+    e->count.receivers = e->count.integrations = 0;
+    for (size_t i = 0; i < r->n; i++) {
+        e->count.receivers += used[i];
+        e->count.integrations += used[i] ? r->v[i].n : 0;
+    }
+    if (e->options.receiver_names_in_metrics) {
+        edge_config_mark_receivers(e->config, used);
+        notifier_count_receivers(e->notifier, r, used);
+    }
+    free(used);
+}
+
+static void program_metrics(const struct edge *e, struct metrics *m)
+{
+    struct metric_label build[] = {{"branch", STR_EMPTY},          {"goarch", STR_EMPTY},
+                                   {"goos", STR("linux")},         {"goversion", STR_EMPTY},
+                                   {"revision", STR_EMPTY},        {"tags", STR_EMPTY},
+                                   {"version", e->options.version}};
+
+    metrics_family(m, "alertmanager_build_info", "gauge",
+                   "The version of the Alertmanager that this stands for.");
+    metrics_u64(m, "alertmanager_build_info", build, ARRAY_SIZE(build), 1);
+    metrics_family(m, "tocsin_build_info", "gauge", "The version of this program.");
+    metrics_u64(m, "tocsin_build_info", ONE("version", e->options.program_version), 1);
+    metrics_gauge(m, "alertmanager_config_hash",
+                  "Hash of the running configuration file; equal files have equal hashes.",
+                  (int64_t)e->config->am_md5);
+    metrics_gauge(m, "alertmanager_receivers", "Number of configured receivers.",
+                  (int64_t)e->count.receivers);
+    metrics_gauge(m, "alertmanager_integrations", "Number of configured integrations.",
+                  (int64_t)e->count.integrations);
+}
+
+/* Groups of several routes may have one key. */
+struct keyed_states {
+    UT_hash_handle hh;
+    struct group_alert_states states;
+};
+
+static void add_states(struct group_alert_states *sum, struct group_alert_states s)
+{
+    sum->active += s.active;
+    sum->suppressed += s.suppressed;
+    sum->unprocessed += s.unprocessed;
+}
+
+static void write_states(struct metrics *m, struct group_alert_states s, const struct str *key)
+{
+    struct metric_label labels[] = {{"state", STR("active")},
+                                    {"group_key", key != NULL ? *key : STR_EMPTY}};
+    size_t n = key != NULL ? 2 : 1;
+
+    metrics_u64(m, "alertmanager_alerts", labels, n, s.active);
+    labels[0].value = STR("suppressed");
+    metrics_u64(m, "alertmanager_alerts", labels, n, s.suppressed);
+    labels[0].value = STR("unprocessed");
+    metrics_u64(m, "alertmanager_alerts", labels, n, s.unprocessed);
+}
+
+static void write_states_by_group(const struct edge *e, struct metrics *m, struct arena *a)
+{
+    struct keyed_states *all = NULL, *k, *next;
+    struct group_alert_states others = {0};
+    size_t others_n = 0;
+
+    for (const struct group *g = groups_behind(e->groups, NULL); g != NULL; g = group_next(g)) {
+        struct str key = group_key(g);
+
+        HASH_FIND(hh, all, key.p, key.n, k);
+        if (k == NULL && HASH_COUNT(all) < GROUP_KEYS_MAX) {
+            k = ARENA_NEW(a, struct keyed_states);
+            HASH_ADD_KEYPTR(hh, all, key.p, key.n, k);
+        }
+        others_n += k == NULL;
+        add_states(k != NULL ? &k->states : &others, group_alert_states(g));
+    }
+    HASH_ITER (hh, all, k, next) {
+        struct str key = {.p = k->hh.key, .n = k->hh.keylen};
+
+        write_states(m, k->states, &key);
+        HASH_DELETE(hh, all, k);
+    }
+    if (others_n > 0)
+        write_states(m, others, &STR_EMPTY);
+}
+
+static void alert_metrics(const struct edge *e, struct metrics *m, struct arena *a)
+{
+    struct metric_label firing[] = {{"status", STR("firing")}, {"version", STR("v2")}};
+    struct metric_label resolved[] = {{"status", STR("resolved")}, {"version", STR("v2")}};
+
+    metrics_family(m, "alertmanager_alerts", "gauge", "How many alerts by state.");
+    if (e->options.group_keys_in_metrics)
+        write_states_by_group(e, m, a);
+    else
+        write_states(m, groups_alert_states(e->groups), NULL);
+    metrics_family(m, "alertmanager_alerts_received_total", "counter",
+                   "The total number of received alerts.");
+    metrics_u64(m, "alertmanager_alerts_received_total", firing, 2, e->count.received_firing);
+    metrics_u64(m, "alertmanager_alerts_received_total", resolved, 2, e->count.received_resolved);
+    metrics_family(m, "alertmanager_alerts_invalid_total", "counter",
+                   "The total number of received alerts that were invalid.");
+    metrics_u64(m, "alertmanager_alerts_invalid_total", ONE("version", STR("v2")),
+                e->count.invalid);
+    metrics_gauge(m, "alertmanager_alerts_per_alert_limit",
+                  "Alerts of one alertname kept at most; 0: no limit.",
+                  max_i64(e->options.alertname_limit, 0));
+    alert_limit_metrics(e->limit, m);
+    metrics_gauge(m, "alertmanager_dispatcher_aggregation_groups", "Number of active groups.",
+                  (int64_t)groups_count(e->groups));
+    metrics_counter(m, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
+                    "Groups that were not made because there were too many.",
+                    groups_refused(e->groups));
+}
+
+static void own_metrics(const struct edge *e, struct metrics *m)
+{
+    struct alerts_stats s = alerts_stats(e->alerts);
+
+    metrics_gauge(m, "tocsin_alerts_stored", "Alerts in the table, resolved ones included.",
+                  (int64_t)s.count);
+    metrics_gauge(m, "tocsin_alerts_max", "Bound of the alert table.", (int64_t)s.max);
+    metrics_gauge(m, "tocsin_alerts_text_bytes", "Memory of the alerts' texts.",
+                  (int64_t)s.text_bytes);
+    metrics_gauge(m, "tocsin_alerts_index_bytes", "Memory of the index by label.",
+                  (int64_t)s.index_bytes);
+    metrics_counter(m, "tocsin_alerts_collisions_total",
+                    "Alerts refused because another one has the same fingerprint.", s.collisions);
+    metrics_counter(m, "tocsin_alerts_timed_out_total",
+                    "Alerts that resolved because their source fell silent.",
+                    e->count.alerts_timed_out);
+    metrics_counter(m, "tocsin_alerts_resolved_total", "Alerts that their source resolved.",
+                    e->count.alerts_resolved);
+    metrics_counter(m, "tocsin_alerts_cut_total",
+                    "Received alerts whose texts were too long and were cut.", e->count.alerts_cut);
+    metrics_family(m, "tocsin_posts_refused_total", "counter", "Posts of alerts answered 503.");
+    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("alerts_max")),
+                e->count.posts_refused_full);
+    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("spool_full")),
+                e->count.posts_refused_spool);
+    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store")),
+                e->count.posts_refused_store);
+    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store_queue")),
+                e->count.posts_refused_queue);
+    edge_late_metrics(e, m);
+    overviews_metrics(e->overviews, m);
+    edge_clocks_metrics(e, m);
+    metrics_counter(m, "alertmanager_nflog_maintenance_total",
+                    "How many maintenances were executed for the notification log.",
+                    e->count.nflog_sweeps);
+    metrics_gauge(m, "tocsin_notification_log_entries", "Entries of the notification log.",
+                  (int64_t)nflog_count(e->nflog));
+    metrics_counter(m, "tocsin_notification_log_left_out_dropped_total",
+                    "Alerts told as firing and then left out, beyond the bound of an entry.",
+                    nflog_left_out_dropped(e->nflog));
+    metrics_counter(m, "tocsin_notification_log_too_large_total",
+                    "Entries of the notification log that were too large to be stored.",
+                    nflog_too_large(e->nflog));
+    metrics_counter(m, "tocsin_bad_rows_total", "Rows of the store that could not be used.",
+                    e->count.rows_bad);
+    if (e->config->federation != NULL) {
+        metrics_counter(m, "tocsin_episodes_opened_total", "Episodes opened for forwarding.",
+                        e->count.forwarded_opened);
+        metrics_counter(m, "tocsin_episodes_resolved_total", "Forwarded episodes that resolved.",
+                        e->count.forwarded_resolved);
+        metrics_counter(m, "tocsin_episodes_suppressed_total",
+                        "Times that a forwarded alert was told to be suppressed.",
+                        e->count.forwarded_suppressed);
+        metrics_counter(m, "tocsin_episodes_unsuppressed_total",
+                        "Times that it was told to be so no longer.",
+                        e->count.forwarded_unsuppressed);
+    }
+}
+
+static void write_metrics(const struct edge *e, struct metrics *m, struct now now, struct arena *a)
+{
+    program_metrics(e, m);
+    alert_metrics(e, m, a);
+    edge_cluster_metrics(e, m, a);
+    edge_peers_metrics(e, m);
+    notifier_metrics(e->notifier, m);
+    edge_mute_metrics(e, m, now);
+    edge_import_metrics(e, m);
+    monitors_metrics(&e->monitors, m);
+    snitch_metrics(&e->snitch, &e->config->watch.snitch, m);
+    own_metrics(e, m);
+    edge_senders_metrics(e, m, now);
+    forward_metrics(e, m, now);
+}
+
+void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,
+                      struct out *out)
+{
+    struct metrics m;
+    struct buf b;
+
+    buf_init(&b, 0);
+    metrics_init(&m, &b);
+    write_metrics(e, &m, now, out_arena(out));
+    out_reply(out, &(struct engine_reply){.request_id = r->id,
+                                          .status = 200,
+                                          .content_type = METRICS_CONTENT_TYPE,
+                                          .body = arena_str(out_arena(out), buf_str(&b)),
+                                          .io_metrics = true});
+    buf_clear(&b);
+}

@@ -1,0 +1,474 @@
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/uplink.h"
+
+#include "common/base/text/time_text.h"
+#include "common/core/alerts/alert_timestamps.h"
+#include "common/core/api/cors.h"
+#include "common/core/model/ack_link_key.h"
+#include "common/core/web/assets.h"
+#include "edge/core/api/connect_status.h"
+
+#include <errno.h>
+
+#define NOSNIFF "X-Content-Type-Options"
+#define ORIGIN_SHOWN_BYTES 200
+
+static void reply_text(struct out *out, const struct engine_request *r, int status,
+                       const char *text)
+{
+    out_reply(out, &(struct engine_reply){.request_id = r->id,
+                                          .status = status,
+                                          .content_type = "text/plain; charset=utf-8",
+                                          .headers = {{.name = status >= 400 ? NOSNIFF : NULL,
+                                                       .value = STR("nosniff")}},
+                                          .body = str_from(text)});
+}
+
+/* The router's own 405, outside API v2. */
+static void reply_not_allowed(struct out *out, const struct engine_request *r, const char *allow)
+{
+    out_reply(out, &(struct engine_reply){.request_id = r->id,
+                                          .status = 405,
+                                          .content_type = "text/plain; charset=utf-8",
+                                          .headers = {{.name = "Allow", .value = str_from(allow)},
+                                                      {.name = NOSNIFF, .value = STR("nosniff")}},
+                                          .body = STR("Method Not Allowed\n")});
+}
+
+static void reply_options(struct out *out, const struct engine_request *r, const char *allow)
+{
+    out_reply(out,
+              &(struct engine_reply){.request_id = r->id,
+                                     .status = 200,
+                                     .headers = {{.name = "Allow", .value = str_from(allow)}}});
+}
+
+static struct engine_reply busy_reply(struct arena *a, const struct engine_request *r,
+                                      const char *json)
+{
+    struct engine_reply reply = api_make_reply(a, r, 503, str_from(json));
+
+    for (size_t i = 0; i < ENGINE_REPLY_HEADERS_MAX; i++) {
+        if (reply.headers[i].name == NULL) {
+            reply.headers[i] = (struct engine_header){.name = "Retry-After", .value = STR("5")};
+            break;
+        }
+    }
+    return reply;
+}
+
+void edge_reply_busy(struct out *out, const struct engine_request *r, const char *json)
+{
+    struct engine_reply reply = busy_reply(out_arena(out), r, json);
+
+    out_reply(out, &reply);
+}
+
+/* ---- POST /api/v2/alerts ---- */
+
+/* For whoever asks later why an alert never came. */
+static void tell_refused(const struct engine_request *r, struct str why, struct out *out)
+{
+    out_ledger(out,
+               &(struct ledger_row){.verdict = LEDGER_REFUSED, .cause = why, .target = r->from});
+}
+
+static void tell_refused_alert(struct str from, const struct alert_input *in, struct str why,
+                               struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    labels_put_json(&w, "labels", in->labels);
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REFUSED,
+                                         .fp = in->fp,
+                                         .cause = why,
+                                         .target = from,
+                                         .what = json_end(&w)});
+    buf_clear(&b);
+}
+
+/* json: a text with its quotes. The source is to come again. */
+static void refuse_post(const struct engine_request *r, const char *json, struct out *out)
+{
+    struct str text = str_from(json);
+
+    tell_refused(r, str_sub(text, 1, text.n - 1), out);
+    edge_reply_busy(out, r, json);
+}
+
+/* An alert that is forwarded has two rows, here and in the spool, each about what was posted. */
+#define FORWARDED_BYTES(post_bytes) (3 * (post_bytes) + KIB(16))
+
+struct post_count {
+    size_t unknown;  /* alerts that are not in the table */
+    size_t episodes; /* that would be opened */
+    size_t ended;    /* episodes that would be closed */
+};
+
+static struct post_count count_post(const struct edge *e, const struct api_post *post,
+                                    struct now now)
+{
+    struct post_count count = {0};
+
+    for (size_t i = 0; i < post->n; i++) {
+        const struct alert_input *in = &post->v[i];
+        const struct alert *a = alerts_find(e->alerts, in->fp);
+        bool firing = alert_read(a, in, now).left_ms > 0, forwarded = a != NULL && a->forwarded;
+
+        count.unknown += a == NULL;
+        count.episodes += firing && !forwarded && edge_forwards(e, in->labels);
+        count.ended += !firing && forwarded;
+    }
+    return count;
+}
+
+/* --alerts.per-alertname-limit, as Alertmanager has it: the answer says nothing of it. What the
+ * global tier is to hear of is never refused, since a 200 promises that it will. */
+static bool admit_alertname(struct edge *e, struct str from, const struct alert_input *in,
+                            struct out *out)
+{
+    struct str name = labels_get(in->labels, STR("alertname"));
+    uint64_t refused;
+
+    if (alert_limit_admits(e->limit, name) || alerts_find(e->alerts, in->fp) != NULL ||
+        edge_forwards(e, in->labels))
+        return true;
+    refused = alert_limit_refuse(e->limit, name);
+    tell_refused_alert(from, in, STR("too many of its alertname"), out);
+    if ((refused & (refused - 1)) == 0) /* 1, 2, 4, 8 …: it may go on for long */
+        OUT_LOG(out, LOG_WARN, "alerts", "an alert was refused: too many of its alertname",
+                KV("alertname", name), KV("refused", refused));
+    return false;
+}
+
+/* Nobody is notified of an alert that was over before anything was heard of it. That is what a
+ * sender with a slow clock brings about, too. */
+static void tell_over(struct str from, const struct alert_input *in, struct now now,
+                      struct out *out)
+{
+    int64_t ms = max_i64(now.wall_ms - in->ends_wall_ms, 0);
+    struct buf b CLEARED = BUF_EMPTY;
+
+    buf_add_str(&b, STR("it had ended "));
+    duration_add(&b, ms < MS_PER_S ? ms : ms / MS_PER_S * MS_PER_S);
+    buf_add_str(&b, STR(" before it came, by its sender's clock"));
+    tell_refused_alert(from, in, buf_str(&b), out);
+}
+
+/* Returns the transaction that the answer has to wait for; 0 for none. It may be an older one: an
+ * alert repeated before its transition is on disk promises as much as the first time. */
+static uint64_t apply(struct edge *e, const struct engine_request *r, const struct api_post *post,
+                      bool admitted, struct now now, struct out *out)
+{
+    struct str from = r->from;
+    uint64_t wait = 0;
+
+    for (size_t i = 0; i < post->n; i++) {
+        enum alert_change change;
+        struct alert *a;
+
+        if (!admit_alertname(e, from, &post->v[i], out))
+            continue;
+        if (alerts_put(e->alerts, &post->v[i], now, &a, &change) < 0) {
+            OUT_LOG(out, LOG_ERROR, "alerts",
+                    "an alert was refused: another one has the same fingerprint",
+                    KV("fingerprint", post->v[i].fp));
+            tell_refused_alert(from, &post->v[i], STR("another one has the same fingerprint"), out);
+            continue;
+        }
+        if (a->version == 1 && !a->firing)
+            tell_over(from, &post->v[i], now, out);
+        if (change != ALERT_IGNORED) {
+            edge_senders_report(e, r, &post->v[i], a, now, out);
+            edge_alert_changed(e, a, change, admitted, now, out);
+            edge_events_alert(e, a, change);
+            if (a->firing)
+                edge_monitors_refreshed(e, post->v[i].labels, now);
+        }
+        if (edge_alert_txn(e, a, out) > wait)
+            wait = edge_alert_txn(e, a, out);
+    }
+    return wait;
+}
+
+static struct engine_reply post_reply(struct out *out, const struct engine_request *r,
+                                      const struct api_post *post)
+{
+    struct arena *a = out_arena(out);
+    struct str errors = post->errors;
+
+    if (post->refused.status != 0)
+        return api_make_error(a, r, &post->refused);
+    return errors.n > 0 ? api_make_reply(a, r, 400, api_json_string(out, errors))
+                        : api_make_reply(a, r, 200, STR_EMPTY);
+}
+
+/* What was wrong with some alerts concerns them alone. The others were taken in, so that this
+ * answer, too, waits until they are on disk. */
+static void answer_post(struct edge *e, const struct engine_request *r, uint64_t wait,
+                        const struct api_post *post, struct out *out)
+{
+    struct engine_reply reply = post_reply(out, r, post);
+
+    if (wait == EDGE_TXN_LATE ||
+        (e->store_failing && wait > deferred_stored_txn(e->deferred) && wait != out_txn(out))) {
+        e->count.posts_refused_store++; /* its verdict has come already, and was bad */
+        refuse_post(r, "\"not durable: the store is failing\"", out);
+        return;
+    }
+    deferred_reply(e->deferred, out, wait, &reply);
+}
+
+/* 1, 2, 4, 8 …: it may go on for long. */
+static void count_cut(struct edge *e, size_t cut, struct out *out)
+{
+    uint64_t before = e->count.alerts_cut;
+
+    e->count.alerts_cut += cut;
+    if ((before ^ e->count.alerts_cut) > before)
+        OUT_LOG(out, LOG_WARN, "alerts", "texts of alerts were too long, and were cut",
+                KV("alerts", e->count.alerts_cut));
+}
+
+static void post_alerts(struct edge *e, const struct engine_request *r, struct now now,
+                        struct out *out)
+{
+    struct api_post_rules rules = {.resolve_timeout_ms = e->config->am->global.resolve_timeout_ms,
+                                   .classic_names = e->options.matchers == MATCHER_CLASSIC};
+    struct api_post post;
+    struct api_error error;
+    struct post_count count;
+    uint64_t wait;
+    bool admitted;
+
+    if (api_post_parse(r, &rules, now, out_arena(out), &post, &error) < 0) {
+        tell_refused(r, error.message, out);
+        api_reply_error(out, r, &error);
+        return;
+    }
+    e->count.received_firing += post.received_firing;
+    e->count.received_resolved += post.received_resolved;
+    e->count.invalid += post.invalid;
+    if (post.refused.status != 0 || post.errors.n > 0)
+        tell_refused(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
+    count_cut(e, post.cut, out);
+    alerts_expect(e->alerts, post.v, post.n);
+    edge_senders_identify(r, &post);
+    /* A post without room is refused before anything of it is taken in, so that the source sends
+     * all of it again. */
+    count = count_post(e, &post, now);
+    if (!alerts_has_room(e->alerts, count.unknown)) {
+        e->count.posts_refused_full++;
+        refuse_post(r, "\"too many alerts\"", out);
+        return;
+    }
+    if (count.episodes + count.ended > 0 &&
+        edge_store_refuses(e, FORWARDED_BYTES(r->body.n), now)) {
+        e->count.posts_refused_queue++;
+        refuse_post(r, "\"not taken in: the store is behind\"", out);
+        return;
+    }
+    /* A full spool keeps nobody here from being notified: the alerts are taken in all the same, and
+     * the source comes again until the global tier can be told, too. */
+    admitted = count.episodes == 0 || forward_admits(e, count.episodes, out);
+    wait = apply(e, r, &post, admitted, now, out);
+    if (!admitted) {
+        e->count.posts_refused_spool++;
+        refuse_post(r, "\"notified here, but not forwarded: the spool is full\"", out);
+    } else {
+        answer_post(e, r, wait, &post, out);
+    }
+}
+
+/* ---- the rest of API v2 ---- */
+
+static void get_alerts(struct edge *e, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    api_v2_get_alerts(e->api, r, e->options.matchers, now, out);
+}
+
+static void get_groups(struct edge *e, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    api_v2_get_groups(e->api, r, e->options.matchers, now, out);
+}
+
+static void get_status(struct edge *e, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    struct api_status s = {.version = e->options.version,
+                           .peers_expected = edge_peers_expected(e),
+                           .peers_missing = edge_peers_missing(e),
+                           .config = config_text(e->config->am, out_arena(out)),
+                           .started_wall_ms = e->started_wall_ms};
+
+    (void)now;
+    edge_cluster_status(e, out_arena(out), &s);
+    if (e->uplink != NULL)
+        uplink_status(e->uplink, out_arena(out), &s);
+    if (str_eq_c(r->path, CONNECT_STATUS_PATH))
+        connect_status_reply(r, &s, out);
+    else
+        api_v2_get_status(r, &s, out);
+}
+
+static void get_receivers(struct edge *e, const struct engine_request *r, struct now now,
+                          struct out *out)
+{
+    (void)now;
+    api_v2_get_receivers(r, &e->config->am->receivers, e->options.matchers, out);
+}
+
+/* Paths below /api/v2; the silences' have a file of their own. */
+static const struct {
+    const char *path, *allow;
+    void (*get)(struct edge *e, const struct engine_request *r, struct now now, struct out *out);
+    void (*post)(struct edge *e, const struct engine_request *r, struct now now, struct out *out);
+} v2_routes[] = {
+    {"/alerts", "GET,POST", get_alerts, post_alerts},
+    {"/alerts/groups", "GET", get_groups, NULL},
+    {"/status", "GET", get_status, NULL},
+    {"/receivers", "GET", get_receivers, NULL},
+};
+
+static void request_v2(struct edge *e, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    struct str path = str_sub(r->path, sizeof("/api/v2") - 1, r->path.n);
+
+    while (path.n > 1 && path.p[path.n - 1] == '/') /* one too many does no harm */
+        path.n--;
+    for (size_t i = 0; i < ARRAY_SIZE(v2_routes); i++) {
+        bool get = str_eq_c(r->method, "GET");
+        bool post = str_eq_c(r->method, "POST") && v2_routes[i].post != NULL;
+
+        if (!str_eq_c(path, v2_routes[i].path))
+            continue;
+        if (post) /* looks at the media type itself */
+            v2_routes[i].post(e, r, now, out);
+        else if (!get)
+            api_reply_not_allowed(out, r, v2_routes[i].allow);
+        else if (api_media_fine(r, out))
+            v2_routes[i].get(e, r, now, out);
+        return;
+    }
+    if (!edge_silences_request(e, r, path, e->options.matchers, now, out))
+        api_reply_not_found(out, r);
+}
+
+/* ---- the routes ---- */
+
+static void deprecated_v1(struct out *out, const struct engine_request *r)
+{
+    out_reply_json(out, r->id, 410,
+                   STR("{\"status\":\"deprecated\",\"error\":\"The Alertmanager v1 API was "
+                       "deprecated in version 0.16.0 and is removed as of version 0.27.0 - please "
+                       "use the equivalent route in the v2 API\"}\n"));
+}
+
+static bool is_v1(struct str path)
+{
+    static const char *const paths[] = {"/api/v1/status", "/api/v1/receivers", "/api/v1/alerts",
+                                        "/api/v1/silences"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        if (str_eq_c(path, paths[i]))
+            return true;
+    }
+    return str_starts(path, STR("/api/v1/silence/"));
+}
+
+/* A peer that is missing must not take this edge out of service, too. And where only who is ready
+ * has a name, as in Kubernetes, edges that start together would never find each other. */
+static void reply_ready(const struct edge *e, const struct engine_request *r, struct out *out)
+{
+    size_t missing = edge_peers_missing(e), expected = edge_peers_expected(e);
+    struct str here = STR_EMPTY;
+
+    if (missing > 0)
+        here = arena_fmt(out_arena(out), "%zu of %zu expected edges are here", expected - missing,
+                         expected);
+    if (e->stopping)
+        reply_text(out, r, 503, "stopping\n");
+    else if (!edge_cluster_ready(e) && cluster_found_nobody(&e->cluster.base))
+        reply_text(out, r, 200, "OK, looking for peers: notifications wait\n");
+    else if (!edge_cluster_ready(e))
+        reply_text(out, r, 503,
+                   arena_fmt(out_arena(out), "waiting for the cluster to settle%s" STR_FMT "\n",
+                             missing > 0 ? ": " : "", STR_ARG(here))
+                       .p);
+    else if (missing > 0)
+        reply_text(out, r, 200,
+                   arena_fmt(out_arena(out), "OK, degraded: " STR_FMT "\n", STR_ARG(here)).p);
+    else
+        reply_text(out, r, 200, "OK");
+}
+
+static void request_page(struct edge *e, const struct engine_request *r, struct now now,
+                         struct out *out)
+{
+    bool health = str_eq_c(r->path, "/-/healthy") || str_eq_c(r->path, "/-/ready");
+    const struct web_asset *page = web_asset_find_edge(r->path);
+
+    if (!health && page == NULL && !str_eq_c(r->path, "/metrics"))
+        reply_text(out, r, 404, "404 page not found\n");
+    else if (str_eq_c(r->method, "OPTIONS"))
+        reply_options(out, r, "GET, HEAD, OPTIONS");
+    else if (!str_eq_c(r->method, "GET"))
+        reply_not_allowed(out, r, "GET, HEAD, OPTIONS");
+    else if (page != NULL)
+        web_asset_reply(page, r, out);
+    else if (str_eq_c(r->path, "/-/ready"))
+        reply_ready(e, r, out);
+    else if (health)
+        reply_text(out, r, 200, "OK");
+    else
+        edge_get_metrics(e, r, now, out);
+}
+
+/* A browser tells its user nothing but that the request has failed. */
+static void reply_preflight(struct edge *e, const struct engine_request *r, struct now now,
+                            struct out *out)
+{
+    bool writes = e->options.cors_allow_writes || r->origin_allowed;
+
+    if (cors_refuses(r->cors_method, r->origin, r->host, e->options.external_url, writes) &&
+        now.mono_ms >= e->tell_cors_mono_ms) {
+        e->tell_cors_mono_ms = now.mono_ms + MS_PER_H;
+        OUT_LOG(out, LOG_WARN, "web",
+                "a page of another site may not change anything; --web.cors.allow-writes lets it",
+                KV("origin", str_sub(r->origin, 0, ORIGIN_SHOWN_BYTES)));
+    }
+    cors_reply_preflight(r, e->options.external_url, writes, out);
+}
+
+void edge_request(struct edge *e, const struct engine_request *r, struct now now, struct out *out)
+{
+    if (!e->started) {
+        if (str_eq_c(r->path, "/-/healthy"))
+            reply_text(out, r, 200, "OK");
+        else
+            reply_text(out, r, 503, "starting\n");
+    } else if (str_starts(r->path, STR("/api/v2/")) || str_eq_c(r->path, "/api/v2")) {
+        if (cors_is_preflight(r))
+            reply_preflight(e, r, now, out);
+        else
+            request_v2(e, r, now, out);
+    } else if (str_starts(r->path, STR("/api/tocsin/v1/")) ||
+               str_starts(r->path, STR("/api/v1/incidents")) ||
+               str_starts(r->path, STR(ACT_LINK_FOLDER "/"))) {
+        if (!edge_overview_request(e, r, now, out) && !edge_monitors_request(e, r, out) &&
+            !forward_request(e, r, now, out))
+            out_reply_error(out, r->id, 404, "not_found");
+    } else if (str_eq_c(r->path, CONNECT_STATUS_PATH)) {
+        get_status(e, r, now, out);
+    } else if (is_v1(r->path)) {
+        deprecated_v1(out, r);
+    } else {
+        request_page(e, r, now, out);
+    }
+}

@@ -1,0 +1,266 @@
+#include "edge/core/cluster/cluster.h"
+
+#include "common/core/metrics/metrics.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/node/node.h"
+
+/* ---- events ---- */
+
+static bool is_about_peers(enum gossip_event_kind kind)
+{
+    return kind == GOSSIP_JOINED || kind == GOSSIP_GONE || kind == GOSSIP_SUSPECTED ||
+           kind == GOSSIP_REFUTED || kind == GOSSIP_UPDATED;
+}
+
+/* Others that have joined an edge without configured peers find it again after its restart, but
+ * only after seconds: it must know that it has to wait for them. */
+static void set_had_others(struct edge *e, bool had, struct out *out)
+{
+    if (had == e->cluster.had_others || e->options.cluster.peers_n > 0)
+        return;
+    e->cluster.had_others = had;
+    edge_cluster_put_rows(e, out);
+}
+
+void edge_cluster_put_rows(struct edge *e, struct out *out)
+{
+    static const struct str key = STR_INIT("others");
+
+    if (e->cluster.had_others)
+        out_put_soon(out, EDGE_ROW_CLUSTER, key, STR("{}"));
+    else
+        out_delete(out, EDGE_ROW_CLUSTER, key);
+}
+
+static void on_event(struct edge *e, const struct gossip_event *ev, struct out *out)
+{
+    e->cluster.peers_changed |= is_about_peers(ev->kind);
+    switch (ev->kind) {
+    case GOSSIP_JOINED:
+        set_had_others(e, true, out);
+        edge_cluster_sources_joined(e, ev->peer.name);
+        break;
+    case GOSSIP_GONE:
+        edge_cluster_sources_gone(e, ev->peer.name, out);
+        break;
+    case GOSSIP_MESSAGE:
+        edge_cluster_take_message(e, ev->bytes, out);
+        break;
+    case GOSSIP_STATE:
+        edge_cluster_take_state(e, ev->bytes, out);
+        break;
+    case GOSSIP_UNDELIVERED:
+        edge_cluster_undelivered(e, ev->bytes);
+        break;
+    case GOSSIP_STOOD_STILL:
+        OUT_LOG(out, LOG_WARN, "cluster",
+                "this process stood still for seconds: it looks what the others know before it "
+                "notifies");
+        break;
+    default: /* the log has it */
+        break;
+    }
+}
+
+static void take_events(struct edge *e, struct out *out)
+{
+    struct gossip_event ev;
+
+    while (cluster_next_event(&e->cluster.base, &ev, out))
+        on_event(e, &ev, out);
+}
+
+/* ---- steps ---- */
+
+void edge_cluster_begin(struct edge *e, struct now now, struct out *out)
+{
+    cluster_begin(&e->cluster.base, now, out);
+}
+
+void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, struct out *out)
+{
+    if (e->cluster.base.gossip == NULL)
+        return;
+    edge_cluster_run_sources(e, out); /* a lease that has ended is not renewed by what was queued */
+    cluster_input(&e->cluster.base, in);
+    take_events(e, out);
+}
+
+static void tell_settled(struct edge *e, struct out *out)
+{
+    const struct gossip *g = e->cluster.base.gossip;
+
+    if (!cluster_has_settled(&e->cluster.base))
+        return;
+    set_had_others(e, gossip_present(g) > 1, out);
+    OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled, notifications go out",
+            KV("members", gossip_present(g)), KV("position", gossip_position(g)));
+}
+
+/* The others send again what they have not heard of by the time that we are gone. They wait for it
+ * no longer than that, and nor do we for one that is out of reach. */
+static bool may_leave(struct edge *e, struct now now)
+{
+    struct edge_cluster *m = &e->cluster;
+
+    if (!e->stopping || notifier_sending(e->notifier) > 0)
+        return false;
+    if (m->leave_mono_ms == 0)
+        m->leave_mono_ms = now.mono_ms + TURNS_SPREAD_MS;
+    return now.mono_ms >= m->leave_mono_ms ||
+           (m->bulk[CLUSTER_NFLOG].n == 0 && !gossip_is_sending(m->base.gossip));
+}
+
+void edge_cluster_run(struct edge *e, struct now now, struct out *out)
+{
+    if (e->cluster.base.gossip == NULL)
+        return;
+    cluster_run(&e->cluster.base);
+    if (may_leave(e, now))
+        cluster_leave(&e->cluster.base);
+    take_events(e, out);
+    tell_settled(e, out);
+    edge_cluster_run_duty(e, out); /* before peers_changed is dealt with */
+    edge_cluster_run_turns(e, now, out);
+    edge_cluster_run_sources(e, out);
+}
+
+int64_t edge_cluster_end(struct edge *e, struct out *out)
+{
+    struct edge_cluster *m = &e->cluster;
+    int64_t wake;
+
+    if (m->base.gossip == NULL)
+        return TIME_NEVER;
+    edge_cluster_send_turns(e);
+    edge_cluster_send_duty(e);
+    wake = min_i64(edge_cluster_send_bulk(e), turns_next_ms(m->turns));
+    wake = min_i64(wake, edge_monitors_send(e));
+    wake = min_i64(wake, edge_cluster_send_sources(e, out));
+    take_events(e, out); /* of what the rest of the step has sent */
+    edge_cluster_log_left_out(e, out);
+    return min_i64(wake, cluster_end(&m->base, out));
+}
+
+/* ---- life ---- */
+
+void edge_cluster_init(struct edge *e)
+{
+    if (e->options.cluster.name.n > 0)
+        e->cluster.turns = turns_new(e->options.peer_timeout_ms);
+}
+
+void edge_cluster_start(struct edge *e, struct now now, struct out *out)
+{
+    struct cluster_options o = e->options.cluster;
+
+    o.expected = edge_peers_expected(e);
+    o.had_others = e->cluster.had_others;
+    o.seed = e->options.seed;
+    o.timing.hold_ms = TURNS_HOLD_MS;
+    o.local_state = edge_cluster_add_state;
+    o.arg = e;
+    if (o.name.n == 0 || !cluster_start(&e->cluster.base, &o, now, out))
+        return;
+    e->cluster.peers_changed = true; /* we are there */
+    e->cluster.said_seq = (uint64_t)max_i64(now.wall_ms, 0)
+                          << 20; /* above those of an earlier run */
+    for (unsigned i = 0; i < CLUSTER_CHANNELS; i++) {
+        buf_init(&e->cluster.bulk[i].data, GOSSIP_MESSAGE_MAX);
+        e->cluster.bulk[i].at_mono_ms = TIME_NEVER;
+    }
+    nflog_watch(e->nflog, edge_cluster_send_entry, e);
+    edge_cluster_sources_start(e);
+}
+
+void edge_cluster_free(struct edge *e)
+{
+    for (unsigned i = 0; i < CLUSTER_CHANNELS; i++)
+        buf_clear(&e->cluster.bulk[i].data);
+    VEC_CLEAR(&e->cluster.said);
+    edge_cluster_sources_free(e);
+    cluster_clear(&e->cluster.base);
+    turns_free(e->cluster.turns);
+}
+
+/* ---- questions ---- */
+
+bool edge_cluster_ready(const struct edge *e)
+{
+    return cluster_settled(&e->cluster.base);
+}
+
+size_t edge_cluster_ours(const struct edge *e)
+{
+    return e->cluster.base.gossip != NULL ? gossip_present_ours(e->cluster.base.gossip) : 1;
+}
+
+void edge_cluster_expect(struct edge *e, size_t ours)
+{
+    if (e->cluster.base.discovery != NULL)
+        discovery_expect(e->cluster.base.discovery, ours);
+}
+
+void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret)
+{
+    cluster_status(&e->cluster.base, a, ret);
+}
+
+static const struct str channels[CLUSTER_CHANNELS] = {
+    [CLUSTER_SILENCES] = STR_INIT("sil"), [CLUSTER_NFLOG] = STR_INIT("nfl")};
+
+static void by_channel(struct metrics *m, const char *name, const char *label,
+                       const uint64_t v[CLUSTER_CHANNELS], const char *help)
+{
+    metrics_family(m, name, "counter", help);
+    for (unsigned c = 0; c < CLUSTER_CHANNELS; c++)
+        metrics_u64(m, name, &(struct metric_label){label, channels[c]}, 1, v[c]);
+}
+
+static void channel_metrics(const struct edge_cluster *cluster, struct metrics *m)
+{
+    metrics_counter(m, "alertmanager_silences_gossip_messages_propagated_total",
+                    "Messages about silences that were passed on.",
+                    cluster->count.passed_on[CLUSTER_SILENCES]);
+    metrics_counter(m, "alertmanager_nflog_gossip_messages_propagated_total",
+                    "Messages about notifications that were passed on.",
+                    cluster->count.passed_on[CLUSTER_NFLOG]);
+    metrics_family(m, "tocsin_gossip_records_total", "counter",
+                   "Records that peers sent, by what became of them.");
+    for (unsigned c = 0; c < CLUSTER_CHANNELS; c++)
+        for (unsigned i = 0; i < IMPORT_RESULTS; i++)
+            metrics_u64(m, "tocsin_gossip_records_total",
+                        (struct metric_label[]){{"channel", channels[c]},
+                                                {"result", edge_import_result_name(i)}},
+                        2, cluster->count.records[c][i]);
+    by_channel(m, "tocsin_gossip_changes_total", "channel", cluster->count.sent,
+               "Changes that we told: our own, and what a full exchange brought.");
+    by_channel(m, "tocsin_gossip_changes_in_bulk_total", "channel", cluster->count.in_bulk,
+               "Those of them that were told in long messages, for there were many.");
+    by_channel(m, "tocsin_gossip_changes_dropped_total", "channel", cluster->count.unsent,
+               "Our own changes that found no room in a queue; the next full exchange has them.");
+    by_channel(m, "tocsin_gossip_state_left_out_total", "channel", cluster->count.left_out,
+               "Records that found no room in a full exchange; silences have it first.");
+    by_channel(m, "alertmanager_oversized_gossip_message_sent_total", "key",
+               cluster->count.long_sent,
+               "Messages that went over streams, being too long for a packet.");
+    by_channel(m, "alertmanager_oversized_gossip_message_dropped_total", "key",
+               cluster->count.long_dropped, "Those that found no room in the queue.");
+    by_channel(m, "alertmanager_oversized_gossip_message_failure_total", "key",
+               cluster->count.long_failed, "Those that did not reach a member.");
+    metrics_counter(m, "tocsin_gossip_bad_parts_total", "Messages of peers that could not be read.",
+                    cluster->count.bad_parts);
+    metrics_counter(m, "tocsin_gossip_unknown_parts_total",
+                    "Parts for channels that are not known here.", cluster->count.unknown_parts);
+}
+
+void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a)
+{
+    cluster_metrics(&e->cluster.base, m, a);
+    if (e->cluster.base.gossip == NULL)
+        return;
+    channel_metrics(&e->cluster, m);
+    edge_cluster_turns_metrics(&e->cluster, m);
+    edge_cluster_sources_metrics(&e->cluster, m);
+    edge_cluster_duty_metrics(e, m);
+}

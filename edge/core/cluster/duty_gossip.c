@@ -1,0 +1,242 @@
+#include "common/base/hash.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/metrics/metrics.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/uplink.h"
+
+/* The message: docs/formats/gossip.md. */
+enum {
+    SAID_PEER = 1,
+    SAID_SEQ = 2,
+    SAID_SITE = 3,
+    SAID_GROUP = 4,
+    SAID_EDGE = 5,
+    SAID_NODE = 6,
+    SAID_LEFT = 7,
+    SAID_GRANTING = 8
+};
+
+/* NULL: there is no duty to speak of. */
+static struct edge_duty *duty_of(const struct edge *e)
+{
+    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
+
+    return e->cluster.base.gossip != NULL && f != NULL && e->uplink != NULL ? uplink_duty(e->uplink)
+                                                                            : NULL;
+}
+
+static struct str site_of(const struct edge *e)
+{
+    return e->config->federation->site;
+}
+
+/* ---- what we say ---- */
+
+void edge_cluster_send_duty(struct edge *e)
+{
+    struct edge_cluster *m = &e->cluster;
+    struct edge_duty *d = duty_of(e);
+    struct edge_duty_message w;
+    struct buf data CLEARED = BUF_EMPTY;
+
+    if (d == NULL || !d->news || m->base.leaving)
+        return;
+    d->news = false;
+    if (!edge_duty_message(d, m->base.now.mono_ms, &w))
+        return;
+    pb_put_bytes(&data, SAID_PEER, gossip_self(m->base.gossip)->name);
+    pb_put_u64(&data, SAID_SEQ, ++m->said_seq);
+    pb_put_bytes(&data, SAID_SITE, site_of(e));
+    pb_put_bytes(&data, SAID_GROUP, e->options.group);
+    pb_put_bytes(&data, SAID_EDGE, str_from(w.edge));
+    pb_put_bytes(&data, SAID_NODE, str_from(w.node));
+    pb_put_u64(&data, SAID_LEFT, (uint64_t)w.left_ms);
+    pb_put_u64(&data, SAID_GRANTING, w.granting);
+    (void)cluster_send_all(&m->base, STR(PART_DUTY),
+                           buf_str(&data)); /* the next heartbeat says it again */
+    m->duty.said++;
+}
+
+/* ---- what we hear ---- */
+
+struct heard_duty {
+    struct str peer, site, group, edge, node;
+    uint64_t seq, left_ms, granting;
+};
+
+static void read_field(struct pb_reader *r, const struct pb_field *f, struct heard_duty *ret)
+{
+    struct str *const texts[] = {[SAID_PEER] = &ret->peer,
+                                 [SAID_SITE] = &ret->site,
+                                 [SAID_GROUP] = &ret->group,
+                                 [SAID_EDGE] = &ret->edge,
+                                 [SAID_NODE] = &ret->node};
+
+    if (f->number == SAID_SEQ)
+        (void)pb_get_u64(f, &ret->seq);
+    else if (f->number == SAID_LEFT)
+        (void)pb_get_u64(f, &ret->left_ms);
+    else if (f->number == SAID_GRANTING)
+        (void)pb_get_u64(f, &ret->granting);
+    else if (f->number < ARRAY_SIZE(texts) && texts[f->number] != NULL)
+        (void)pb_get_text(r, f, texts[f->number]);
+}
+
+static int read_duty(struct str data, struct heard_duty *ret, struct err *err)
+{
+    struct pb_fault fault = {0};
+    struct pb_reader r = pb_reader(data, 0, &fault);
+    struct pb_field f;
+
+    *ret = (struct heard_duty){.peer = STR_EMPTY,
+                               .site = STR_EMPTY,
+                               .group = STR_EMPTY,
+                               .edge = STR_EMPTY,
+                               .node = STR_EMPTY};
+    while (pb_next(&r, &f))
+        read_field(&r, &f, ret);
+    if (fault.why == NULL && (!identity_name_valid(ret->edge) || !identity_name_valid(ret->node)))
+        pb_fail(&r, 0, "no names of nodes");
+    return pb_result(&fault, "word about paging duty", err);
+}
+
+/* Packets may overtake each other, but not by much: whoever goes on below its old numbers has
+ * started again with a clock that went back. With more peers than are remembered the one that was
+ * silent for longest is forgotten. */
+static bool is_newer(struct edge_cluster_duty *m, struct str peer, uint64_t seq, int64_t now_ms)
+{
+    uint64_t id = xxh64(peer.p, peer.n, 0);
+    struct duty_speaker *s = &m->speakers[0];
+
+    for (size_t i = 0; i < ARRAY_SIZE(m->speakers); i++) {
+        if (m->speakers[i].id == id) {
+            s = &m->speakers[i];
+            break;
+        }
+        if (m->speakers[i].at_mono_ms < s->at_mono_ms)
+            s = &m->speakers[i];
+    }
+    if (s->id == id && seq <= s->seq && now_ms - s->at_mono_ms < DUTY_MESSAGE_MS)
+        return false;
+    *s = (struct duty_speaker){.id = id, .seq = seq, .at_mono_ms = now_ms};
+    return true;
+}
+
+static bool is_alive(const struct edge_cluster *m, struct str peer)
+{
+    const struct gossip_peer *g = gossip_find(m->base.gossip, peer);
+
+    return g != NULL && g->ours && !g->self && g->state == GOSSIP_ALIVE;
+}
+
+void edge_cluster_take_duty(struct edge *e, struct str data)
+{
+    struct edge_cluster *m = &e->cluster;
+    struct edge_duty *d = duty_of(e);
+    struct edge_duty_message w = {0};
+    struct heard_duty h;
+    struct err err;
+
+    if (read_duty(data, &h, &err) < 0) {
+        m->count.bad_parts++;
+        return;
+    }
+    if (d == NULL || !str_eq(h.site, site_of(e)) || !str_eq(h.group, e->options.group) ||
+        !is_alive(m, h.peer) || !is_newer(&m->duty, h.peer, h.seq, m->base.now.mono_ms)) {
+        m->duty.ignored++;
+        return;
+    }
+    memcpy(w.edge, h.edge.p, h.edge.n);
+    memcpy(w.node, h.node.p, h.node.n);
+    w.left_ms = h.left_ms < MS_PER_H ? (int64_t)h.left_ms : MS_PER_H; /* more than any term */
+    w.granting = h.granting != 0;
+    edge_duty_take(d, &w, m->base.now.mono_ms);
+    if (strcmp(d->granter, w.edge) == 0) {
+        memcpy(m->duty.granter, h.peer.p, h.peer.n);
+        m->duty.granter_n = h.peer.n;
+    }
+    m->duty.heard++;
+}
+
+/* ---- who is there ---- */
+
+/* Edges whose names come before ours begin a new term first. (Those of the cluster: they are as
+ * different as the nodes'.) */
+static int64_t turn_ms(const struct edge_cluster *m)
+{
+    struct arena *a = arena_new(1024);
+    const struct gossip_peer **v;
+    size_t n = gossip_peers(m->base.gossip, false, a, &v), before = 0;
+
+    for (size_t i = 0; i < n && !v[i]->self; i++)
+        before += v[i]->ours;
+    arena_free(a);
+    return DUTY_TURN_MS * (int64_t)(before < DUTY_TURNS_MAX ? before : DUTY_TURNS_MAX);
+}
+
+/* After a start or a standstill the others may have granted another node: we hear them first, but
+ * not for long, for there may be nobody. */
+static void listen(struct edge *e, struct edge_duty *d)
+{
+    struct edge_cluster *m = &e->cluster;
+
+    if (edge_cluster_ready(e)) {
+        m->duty.listens = false;
+        d->listen_until_ms = 0;
+    } else if (!m->duty.listens) {
+        m->duty.listens = true;
+        d->listen_until_ms = m->base.now.mono_ms + DUTY_LISTEN_MS;
+    }
+}
+
+static void tell_granter(struct edge *e, const struct edge_duty *d, struct out *out)
+{
+    struct edge_cluster_duty *m = &e->cluster.duty;
+    const char *granter = edge_duty_granter(d, e->cluster.base.now.mono_ms);
+
+    if (granter[0] == '\0' || strcmp(granter, m->logged) == 0)
+        return;
+    memcpy(m->logged, granter, strlen(granter) + 1); /* both are names */
+    OUT_LOG(out, LOG_INFO, "duty", "an edge grants paging duty for this site",
+            KV("edge", str_from(m->logged)), KV("node", str_from(d->granted)),
+            KV("self", (bool)(strcmp(m->logged, d->self) == 0)));
+}
+
+void edge_cluster_run_duty(struct edge *e, struct out *out)
+{
+    struct edge_cluster *m = &e->cluster;
+    struct edge_duty *d = duty_of(e);
+
+    if (d == NULL)
+        return;
+    if (m->peers_changed) {
+        d->turn_ms = turn_ms(m);
+        d->news = true; /* somebody may have joined */
+    }
+    listen(e, d);
+    d->others_page = standby_is_shared(e, uplink_standby(e->uplink));
+    edge_duty_check_granter(d, is_alive(m, (struct str){m->duty.granter, m->duty.granter_n}),
+                            m->base.now.mono_ms);
+    if (d->splits > m->duty.splits_logged) {
+        m->duty.splits_logged = d->splits;
+        OUT_LOG(out, LOG_WARN, "duty",
+                "edges of this site have granted different nodes: pages may have been doubled",
+                KV("node", str_from(d->granted)), KV("cause", STR("dc_split")));
+    }
+    tell_granter(e, d, out);
+}
+
+void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
+{
+    const struct edge_cluster_duty *s = &e->cluster.duty;
+    const char *name = "tocsin_gossip_duty_total";
+
+    metrics_family(m, name, "counter",
+                   "Words of the site's edges about who grants paging duty, by direction.");
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, s->said);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, s->heard);
+    metrics_counter(m, "tocsin_gossip_duty_ignored_total",
+                    "Those that came too late, of another site, or of no live member.", s->ignored);
+}

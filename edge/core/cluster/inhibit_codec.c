@@ -1,0 +1,173 @@
+#include "edge/core/cluster/inhibit_codec.h"
+
+#include "common/base/hash.h"
+#include "common/core/gossip/wire/protobuf.h"
+
+enum {
+    SAID_PEER = 1,
+    SAID_KIND = 2,
+    SAID_BOOT = 3,
+    SAID_SEQ = 4,
+    SAID_QUESTION = 5,
+    SAID_COUNT = 6,
+    SAID_DIGEST = 7,
+    SAID_ENDED = 8,
+    SAID_BEGUN = 9
+};
+enum { BEGUN_TEXT = 1 }; /* a name, its value, the next name … */
+
+#define DIGEST_SALT UINT64_C(0x736f7572636573)
+
+/* ---- reading ---- */
+
+/* Sorted, each name once, nothing empty: as label sets are. */
+static void check_labels(struct pb_reader *r, size_t at, struct labels l)
+{
+    for (size_t i = 0; i < l.n; i++) {
+        if (l.v[i].name.n == 0 || l.v[i].value.n == 0)
+            pb_fail(r, at, "an empty label");
+        else if (i > 0 && str_cmp(l.v[i - 1].name, l.v[i].name) >= 0)
+            pb_fail(r, at, "labels out of order");
+    }
+}
+
+static size_t count_fields(struct pb_reader r, uint32_t number)
+{
+    struct pb_field f;
+    size_t n = 0;
+
+    while (pb_next(&r, &f))
+        n += f.number == number && f.type == PB_BYTES;
+    return n;
+}
+
+static void read_labels(struct pb_reader *outer, const struct pb_field *f, struct arena *a,
+                        struct labels *ret)
+{
+    struct pb_reader r = pb_within(outer, f);
+    size_t n = count_fields(r, BEGUN_TEXT), at = 0;
+    struct label *v;
+    struct pb_field text;
+
+    if (n == 0 || n % 2 != 0 || f->bytes.n > SOURCE_BYTES_MAX) {
+        pb_fail(outer, f->at, "no label set");
+        return;
+    }
+    v = ARENA_ARRAY(a, struct label, n / 2);
+    while (pb_next(&r, &text)) {
+        if (text.number != BEGUN_TEXT || text.type != PB_BYTES)
+            continue;
+        (void)pb_get_text(&r, &text, at % 2 == 0 ? &v[at / 2].name : &v[at / 2].value);
+        at++;
+    }
+    *ret = (struct labels){.v = v, .n = at / 2};
+    check_labels(outer, f->at, *ret);
+}
+
+static void read_ended(struct pb_reader *r, const struct pb_field *f, struct sources_message *ret)
+{
+    if (f->bytes.n % SOURCE_FP_BYTES != 0 || f->bytes.n / SOURCE_FP_BYTES > SOURCES_MAX)
+        pb_fail(r, f->at, "no list of fingerprints");
+    ret->ended = f->bytes;
+}
+
+static void read_field(struct pb_reader *r, const struct pb_field *f, struct arena *a,
+                       struct sources_message *ret)
+{
+    switch (f->number) {
+    case SAID_PEER:
+        (void)pb_get_text(r, f, &ret->peer);
+        break;
+    case SAID_KIND:
+        (void)pb_get_u64(f, &ret->kind);
+        break;
+    case SAID_BOOT:
+        (void)pb_get_u64(f, &ret->boot);
+        break;
+    case SAID_SEQ:
+        (void)pb_get_u64(f, &ret->seq);
+        break;
+    case SAID_QUESTION:
+        (void)pb_get_u64(f, &ret->question);
+        break;
+    case SAID_COUNT:
+        (void)pb_get_u64(f, &ret->count);
+        break;
+    case SAID_DIGEST:
+        (void)pb_get_u64(f, &ret->digest);
+        break;
+    case SAID_ENDED:
+        if (f->type == PB_BYTES)
+            read_ended(r, f, ret);
+        break;
+    case SAID_BEGUN:
+        if (f->type == PB_BYTES)
+            read_labels(r, f, a, &ret->begun[ret->begun_n++]);
+        break;
+    default:
+        break;
+    }
+}
+
+int sources_message_read(struct str bytes, struct arena *a, struct sources_message *ret,
+                         struct err *err)
+{
+    struct pb_fault fault = {0};
+    struct pb_reader r = pb_reader(bytes, 0, &fault);
+    struct pb_field f;
+    size_t begun = count_fields(r, SAID_BEGUN);
+
+    *ret = (struct sources_message){.peer = STR_EMPTY, .ended = STR_EMPTY};
+    if (begun > SOURCES_MAX)
+        pb_fail(&r, 0, "too many sources");
+    else
+        ret->begun = ARENA_ARRAY(a, struct labels, begun);
+    while (pb_next(&r, &f))
+        read_field(&r, &f, a, ret);
+    return pb_result(&fault, "message about inhibition sources", err);
+}
+
+/* ---- writing ---- */
+
+void sources_message_add(struct buf *b, const struct sources_message *m)
+{
+    pb_put_bytes(b, SAID_PEER, m->peer);
+    pb_put_u64(b, SAID_KIND, m->kind);
+    pb_put_u64(b, SAID_BOOT, m->boot);
+    pb_put_u64(b, SAID_SEQ, m->seq);
+    pb_put_u64(b, SAID_QUESTION, m->question);
+    pb_put_u64(b, SAID_COUNT, m->count);
+    pb_put_u64(b, SAID_DIGEST, m->digest);
+    pb_put_bytes(b, SAID_ENDED, m->ended);
+}
+
+void sources_message_add_begun(struct buf *b, struct labels l)
+{
+    size_t opened = pb_open(b, SAID_BEGUN);
+
+    LABELS_EACH (&l, it) {
+        pb_add_bytes(b, BEGUN_TEXT, it->name);
+        pb_add_bytes(b, BEGUN_TEXT, it->value);
+    }
+    pb_close(b, opened);
+}
+
+uint64_t source_fp_at(struct str fps, size_t i)
+{
+    uint64_t v = 0;
+
+    for (size_t k = 0; k < SOURCE_FP_BYTES; k++)
+        v |= (uint64_t)(uint8_t)fps.p[i * SOURCE_FP_BYTES + k] << 8 * k;
+    return v;
+}
+
+void source_fp_add(struct buf *b, uint64_t fp)
+{
+    for (size_t k = 0; k < SOURCE_FP_BYTES; k++)
+        buf_add_char(b, (char)(fp >> 8 * k)); /* little-endian */
+}
+
+uint64_t source_digest(uint64_t fp)
+{
+    return hash_mix(DIGEST_SALT, fp);
+}

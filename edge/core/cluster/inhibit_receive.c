@@ -1,0 +1,373 @@
+/* Sources of inhibition that other peers report. */
+#include "edge/core/cluster/inhibit.h"
+
+/* ---- what is held ---- */
+
+static struct held_source *held_new(uint64_t fp, struct labels l)
+{
+    size_t bytes = sizeof(struct held_source) + l.n * sizeof(struct label);
+    struct held_source *h;
+    struct label *v;
+    char *text;
+
+    LABELS_EACH (&l, it)
+        bytes += it->name.n + it->value.n;
+    h = xmalloc(bytes);
+    v = (struct label *)(h + 1);
+    text = (char *)(v + l.n);
+    *h = (struct held_source){.fp = fp, .bytes = bytes, .labels = {.v = v, .n = l.n}};
+    for (size_t i = 0; i < l.n; i++) {
+        memcpy(text, l.v[i].name.p, l.v[i].name.n);
+        v[i].name = (struct str){.p = text, .n = l.v[i].name.n};
+        text += l.v[i].name.n;
+        memcpy(text, l.v[i].value.p, l.v[i].value.n);
+        v[i].value = (struct str){.p = text, .n = l.v[i].value.n};
+        text += l.v[i].value.n;
+    }
+    return h;
+}
+
+static struct held_source *held_find(const struct source_origin *o, uint64_t fp)
+{
+    struct held_source *h;
+
+    HASH_FIND(hh, o->held, &fp, sizeof(fp), h);
+    return h;
+}
+
+static void held_forget(struct edge_sources *s, struct source_origin *o, struct held_source *h)
+{
+    s->held_n--;
+    s->held_bytes -= h->bytes;
+    o->digest -= source_digest(h->fp);
+    HASH_DELETE(hh, o->held, h);
+    free(h);
+}
+
+static void held_drop(struct edge *e, struct source_origin *o, struct held_source *h)
+{
+    edge_mute_drop_other(e, o->id, h->fp, h->labels);
+    held_forget(e->cluster.sources, o, h);
+}
+
+/* False: there is no room. */
+static bool held_put(struct edge *e, struct source_origin *o, struct labels l, uint64_t seq)
+{
+    struct edge_sources *s = e->cluster.sources;
+    uint64_t fp = labels_fingerprint(l);
+    struct held_source *h = held_find(o, fp);
+
+    if (h == NULL) {
+        h = held_new(fp, l);
+        if (HASH_CNT(hh, o->held) >= SOURCES_MAX || s->held_bytes + h->bytes > s->held_bytes_max) {
+            free(h);
+            return false;
+        }
+        HASH_ADD(hh, o->held, fp, sizeof(h->fp), h);
+        s->held_n++;
+        s->held_bytes += h->bytes;
+        o->digest += source_digest(fp);
+        s->count.begun_in++;
+        edge_mute_put_other(e, o->id, fp, h->labels);
+    }
+    h->seq = seq;
+    h->mark = s->mark;
+    return true;
+}
+
+/* Nothing is held of it any more, nor is its process known. */
+static size_t drop_all(struct edge *e, struct source_origin *o)
+{
+    size_t n = HASH_CNT(hh, o->held);
+    struct held_source *h, *next;
+
+    HASH_ITER (hh, o->held, h, next)
+        held_drop(e, o, h);
+    o->known = false;
+    o->question = 0;
+    return n;
+}
+
+static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropped why,
+                     struct out *out)
+{
+    size_t n = drop_all(e, o);
+
+    e->cluster.sources->count.dropped[why] += n;
+    if (n > 0)
+        OUT_LOG(out, LOG_WARN, "cluster",
+                "sources of inhibition end with the member that told them",
+                KV("peer", str_from(o->name)), KV("sources", (uint64_t)n),
+                KV("reason", why == SOURCES_GONE ? "gone" : "lease"));
+}
+
+/* Its sources find no room: none of them counts, rather than some that nobody could name. */
+static void refuse(struct edge *e, struct source_origin *o, size_t n, struct out *out)
+{
+    struct edge_sources *s = e->cluster.sources;
+
+    s->count.refused += n + drop_all(e, o);
+    o->ask_ms = e->cluster.base.now.mono_ms + SOURCES_REFUSE_MS;
+    OUT_LOG(out, LOG_ERROR, "cluster",
+            "too many sources of inhibition: those of a member are not taken",
+            KV("peer", str_from(o->name)), KV("held_of_others", (uint64_t)s->held_n));
+}
+
+/* ---- peers ---- */
+
+static struct source_origin *origin_find(const struct edge_sources *s, struct str name)
+{
+    struct source_origin *o;
+
+    HASH_FIND(hh, s->origins, name.p, name.n, o);
+    return o;
+}
+
+/* NULL for whoever is not there, or is none of ours. */
+static struct source_origin *origin_of(struct edge *e, struct str name)
+{
+    struct edge_sources *s = e->cluster.sources;
+    const struct gossip_peer *m = gossip_find(e->cluster.base.gossip, name);
+    struct source_origin *o = origin_find(s, name);
+
+    if (m == NULL || m->self || !m->ours ||
+        (m->state != GOSSIP_ALIVE && m->state != GOSSIP_SUSPECT))
+        return NULL;
+    if (o != NULL)
+        return o;
+    o = xcalloc(1, sizeof(*o));
+    o->name = xstrndup(name.p, name.n);
+    o->id = ++s->last_id;
+    o->ask_ms = o->answer_ms = e->cluster.base.now.mono_ms;
+    HASH_ADD_KEYPTR(hh, s->origins, o->name, name.n, o);
+    return o;
+}
+
+static void origin_free(struct edge_sources *s, struct source_origin *o)
+{
+    HASH_DELETE(hh, s->origins, o);
+    free(o->name);
+    free(o);
+}
+
+static void ask(struct edge *e, struct source_origin *o)
+{
+    struct edge_sources *s = e->cluster.sources;
+    int64_t now = e->cluster.base.now.mono_ms;
+    struct sources_message m = {
+        .peer = gossip_self(e->cluster.base.gossip)->name, .kind = SOURCES_ASK, .ended = STR_EMPTY};
+    struct buf data CLEARED = BUF_EMPTY;
+
+    if (now < o->ask_ms || !edge_sources_matter(e))
+        return;
+    o->ask_ms = now + SOURCES_ASK_MS;
+    o->question = m.question = ++s->questions;
+    sources_message_add(&data, &m);
+    edge_sources_send(e, str_from(o->name), buf_str(&data));
+    s->count.questions++;
+}
+
+void edge_cluster_sources_joined(struct edge *e, struct str peer)
+{
+    struct source_origin *o = e->cluster.sources != NULL ? origin_of(e, peer) : NULL;
+
+    if (o == NULL || !edge_sources_matter(e))
+        return;
+    ask(e, o);
+    e->cluster.sources->renew_ms =
+        e->cluster.base.now.mono_ms; /* it may hold what we sent in another life */
+}
+
+void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
+{
+    struct source_origin *o =
+        e->cluster.sources != NULL ? origin_find(e->cluster.sources, peer) : NULL;
+
+    if (o == NULL)
+        return;
+    drop_for(e, o, SOURCES_GONE, out);
+    origin_free(e->cluster.sources, o);
+}
+
+/* ---- what is heard ---- */
+
+/* True when we hold what it has. Then the lease begins anew. */
+static bool agrees(struct edge *e, struct source_origin *o, const struct sources_message *m)
+{
+    struct edge_sources *s = e->cluster.sources;
+
+    if (m->count != HASH_CNT(hh, o->held) || m->digest != o->digest)
+        return false;
+    o->until_ms = e->cluster.base.now.mono_ms + SOURCES_LEASE_MS;
+    s->lease_ms = min_i64(s->lease_ms, o->until_ms);
+    return true;
+}
+
+static bool take_begun(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                       struct out *out)
+{
+    for (size_t i = 0; i < m->begun_n; i++) {
+        if (!held_put(e, o, m->begun[i], m->seq)) {
+            refuse(e, o, m->begun_n - i, out);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void take_ended(struct edge *e, struct source_origin *o, const struct sources_message *m)
+{
+    for (size_t i = 0; i < m->ended.n / SOURCE_FP_BYTES; i++) {
+        struct held_source *h = held_find(o, source_fp_at(m->ended, i));
+
+        if (h == NULL || h->seq >= m->seq)
+            continue; /* it has begun again since */
+        e->cluster.sources->count.ended_in++;
+        held_drop(e, o, h);
+    }
+}
+
+static void hear_word(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                      struct out *out)
+{
+    if (!o->known || o->boot != m->boot) {
+        if (o->heard_boot != m->boot || o->heard_seq < m->seq)
+            o->heard_seq = m->seq;
+        o->heard_boot = m->boot;
+        ask(e, o);
+        return;
+    }
+    take_ended(e, o, m);
+    if (m->seq <= o->seq) {
+        e->cluster.sources->count.ignored++;
+        return;
+    }
+    o->seq = m->seq;
+    if (take_begun(e, o, m, out) && !agrees(e, o, m))
+        ask(e, o);
+}
+
+/* Whether a message has said something newer. */
+static bool is_late(const struct source_origin *o, const struct sources_message *m)
+{
+    if (o->known && o->boot == m->boot)
+        return m->seq < o->seq;
+    return o->heard_boot == m->boot && m->seq < o->heard_seq;
+}
+
+static void hear_whole(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                       struct out *out)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct held_source *h, *next;
+
+    if (o->question == 0 || m->question != o->question || is_late(o, m)) {
+        s->count.ignored++;
+        return;
+    }
+    o->question = 0;
+    o->known = true;
+    o->boot = m->boot;
+    o->seq = m->seq;
+    s->count.wholes_in++;
+    s->mark++;
+    if (!take_begun(e, o, m, out))
+        return;
+    HASH_ITER (hh, o->held, h, next) {
+        if (h->mark == s->mark)
+            continue;
+        s->count.ended_in++;
+        held_drop(e, o, h);
+    }
+    if (!agrees(e, o, m)) /* it contradicts itself */
+        (void)drop_all(e, o);
+}
+
+static void hear_question(struct edge *e, struct source_origin *o, const struct sources_message *m)
+{
+    int64_t now = e->cluster.base.now.mono_ms;
+
+    if (now < o->answer_ms || (!edge_sources_matter(e) && e->cluster.sources->sent == NULL))
+        return;
+    o->answer_ms = now + SOURCES_ANSWER_MS;
+    edge_sources_answer(e, str_from(o->name), m->question);
+}
+
+static void hear(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                 struct out *out)
+{
+    if (m->kind == SOURCES_ASK)
+        hear_question(e, o, m);
+    else if (!edge_sources_matter(e))
+        return;
+    else if (m->kind == SOURCES_DIFF)
+        hear_word(e, o, m, out);
+    else if (m->kind == SOURCES_WHOLE)
+        hear_whole(e, o, m, out);
+}
+
+void edge_cluster_take_sources(struct edge *e, struct str data, struct out *out)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct source_origin *o;
+    struct sources_message m;
+    struct arena *a;
+    struct err err;
+
+    if (s == NULL)
+        return;
+    a = arena_new(0);
+    if (sources_message_read(data, a, &m, &err) < 0) {
+        e->cluster.count.bad_parts++;
+    } else {
+        o = origin_of(e, m.peer);
+        if (o == NULL)
+            s->count.ignored++;
+        else
+            hear(e, o, &m, out);
+    }
+    arena_free(a);
+}
+
+/* ---- time, configurations ---- */
+
+void edge_cluster_run_sources(struct edge *e, struct out *out)
+{
+    struct edge_sources *s = e->cluster.sources;
+    int64_t now = e->cluster.base.now.mono_ms;
+
+    if (s == NULL || now < s->lease_ms)
+        return;
+    s->lease_ms = TIME_NEVER;
+    for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
+        if (o->known && now >= o->until_ms)
+            drop_for(e, o, SOURCES_LEASE, out);
+        else if (o->known)
+            s->lease_ms = min_i64(s->lease_ms, o->until_ms);
+    }
+}
+
+void edge_others_config(struct edge *e)
+{
+    struct edge_sources *s = e->cluster.sources;
+
+    for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
+        if (!edge_sources_matter(e))
+            (void)drop_all(e, o);
+        for (const struct held_source *h = o->held; h != NULL; h = h->hh.next)
+            edge_mute_put_other(e, o->id, h->fp, h->labels);
+    }
+}
+
+void edge_others_free(struct edge_sources *s)
+{
+    struct source_origin *o, *next;
+
+    HASH_ITER (hh, s->origins, o, next) {
+        struct held_source *h, *after;
+
+        HASH_ITER (hh, o->held, h, after)
+            held_forget(s, o, h);
+        origin_free(s, o);
+    }
+}

@@ -1,0 +1,352 @@
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/metrics/metrics.h"
+#include "edge/core/cluster/inhibit.h"
+
+#define BOOT_SALT UINT64_C(0x626f6f74)
+
+/* ---- what we send ---- */
+
+enum begin { BEGIN_OK, BEGIN_TOO_LONG, BEGIN_NO_ROOM };
+
+static bool is_sent(const struct edge_sources *s, uint64_t fp)
+{
+    const struct sent_source *t;
+
+    HASH_FIND(hh, s->sent, &fp, sizeof(fp), t);
+    return t != NULL;
+}
+
+static enum begin begin(struct edge_sources *s, uint64_t fp, struct labels l)
+{
+    struct sent_source *t;
+    size_t bytes;
+
+    buf_reset(&s->buf);
+    sources_message_add_begun(&s->buf, l);
+    bytes = s->buf.n;
+    if (bytes > SOURCE_BYTES_MAX)
+        return BEGIN_TOO_LONG;
+    if (HASH_CNT(hh, s->sent) >= SOURCES_MAX || s->sent_bytes + bytes > SOURCES_BYTES_MAX) {
+        s->full = true;
+        return BEGIN_NO_ROOM;
+    }
+    t = xcalloc(1, sizeof(*t));
+    *t = (struct sent_source){.fp = fp, .bytes = bytes, .fresh = true};
+    HASH_ADD(hh, s->sent, fp, sizeof(t->fp), t);
+    s->sent_bytes += bytes;
+    s->sent_digest += source_digest(fp);
+    *VEC_PUSH(&s->begun) = fp;
+    return BEGIN_OK;
+}
+
+static void end(struct edge_sources *s, struct sent_source *t)
+{
+    if (!t->fresh)
+        *VEC_PUSH(&s->ended) = t->fp;
+    s->sent_bytes -= t->bytes;
+    s->sent_digest -= source_digest(t->fp);
+    HASH_DELETE(hh, s->sent, t);
+    free(t);
+}
+
+void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct arena *scratch)
+{
+    struct edge_sources *s = e->cluster.sources;
+
+    if (s == NULL || a->overdue || is_sent(s, a->fp))
+        return;
+    s->count.unsent += begin(s, a->fp, alert_labels(a, scratch)) != BEGIN_OK;
+}
+
+void edge_cluster_source_ended(struct edge *e, uint64_t fp)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct sent_source *t;
+
+    if (s == NULL)
+        return;
+    HASH_FIND(hh, s->sent, &fp, sizeof(fp), t);
+    if (t != NULL)
+        end(s, t);
+}
+
+struct looking {
+    struct edge *e;
+    struct arena *scratch;
+};
+
+static bool on_source(uint64_t origin, uint64_t fp, void *arg)
+{
+    struct looking *l = arg;
+    struct edge_sources *s = l->e->cluster.sources;
+    const struct alert *a;
+    enum begin r;
+
+    if (origin != INHIBIT_OWN || is_sent(s, fp))
+        return true;
+    a = alerts_find(l->e->alerts, fp);
+    r = a != NULL && !a->overdue ? begin(s, fp, alert_labels(a, l->scratch)) : BEGIN_OK;
+    arena_reset(l->scratch);
+    return r != BEGIN_NO_ROOM;
+}
+
+/* What we send is to be what inhibition knows, the oldest first if not all find room. */
+static void look(struct edge *e)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct looking l = {.e = e, .scratch = arena_new(0)};
+    struct sent_source *t, *next;
+    bool was_full = s->full;
+
+    HASH_ITER (hh, s->sent, t, next) {
+        if (!inhibit_has(e->mute->inhibit, INHIBIT_OWN, t->fp))
+            end(s, t);
+    }
+    s->full = false;
+    inhibit_each(e->mute->inhibit, on_source, &l);
+    s->count.unsent += s->full && !was_full; /* one at least */
+    arena_free(l.scratch);
+}
+
+/* ---- messages ---- */
+
+static struct sources_message head(const struct edge *e, enum sources_kind kind)
+{
+    const struct edge_sources *s = e->cluster.sources;
+
+    return (struct sources_message){.peer = gossip_self(e->cluster.base.gossip)->name,
+                                    .kind = kind,
+                                    .boot = s->boot,
+                                    .seq = s->seq,
+                                    .count = HASH_CNT(hh, s->sent),
+                                    .digest = s->sent_digest,
+                                    .ended = STR_EMPTY};
+}
+
+static void add_labels(struct edge *e, struct buf *b, uint64_t fp, struct arena *scratch)
+{
+    sources_message_add_begun(b, alert_labels(alerts_find(e->alerts, fp), scratch));
+    arena_reset(scratch);
+}
+
+static void add_begun(struct edge *e, struct buf *b)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct arena *scratch = arena_new(0);
+
+    VEC_EACH (&s->begun, uint64_t, fp) {
+        struct sent_source *t;
+
+        HASH_FIND(hh, s->sent, fp, sizeof(*fp), t);
+        if (t == NULL || !t->fresh)
+            continue; /* it has ended again, or stands here twice */
+        t->fresh = false;
+        add_labels(e, b, t->fp, scratch);
+        s->count.begun_out++;
+    }
+    arena_free(scratch);
+}
+
+static bool has_news(const struct edge_sources *s)
+{
+    return s->begun.n + s->ended.n > 0;
+}
+
+static void plan(struct edge *e, bool news)
+{
+    struct edge_sources *s = e->cluster.sources;
+    int64_t now = e->cluster.base.now.mono_ms;
+
+    if (news)
+        s->say_ms = now + SOURCES_PACE_MS;
+    if (news || edge_sources_matter(e))
+        s->quiet_ms = now + SOURCES_LEASE_MS;
+    if (news)
+        s->renew_ms = now + SOURCES_CONFIRM_MS;
+    else
+        s->renew_ms = now < s->quiet_ms ? now + SOURCES_RENEW_MS : TIME_NEVER;
+}
+
+/* What has changed, if anything. */
+static void say(struct edge *e)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct sources_message m = head(e, SOURCES_DIFF);
+    struct buf ended CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
+
+    m.seq = ++s->seq;
+    VEC_EACH (&s->ended, uint64_t, fp)
+        source_fp_add(&ended, *fp);
+    m.ended = buf_str(&ended);
+    sources_message_add(&data, &m);
+    add_begun(e, &data);
+    (void)cluster_send_all(&e->cluster.base, STR(PART_SOURCES), buf_str(&data));
+    s->count.ended_out += s->ended.n;
+    plan(e, has_news(s));
+    s->begun.n = s->ended.n = 0;
+}
+
+static void log_unsent(struct edge_sources *s, struct out *out)
+{
+    if (s->count.unsent < 2 * s->count.unsent_logged || s->count.unsent == 0)
+        return;
+    s->count.unsent_logged = s->count.unsent;
+    OUT_LOG(out, LOG_ERROR, "cluster",
+            "too many sources of inhibition: the newest are not told to the other members",
+            KV("told", (uint64_t)HASH_CNT(hh, s->sent)), KV("untold_so_far", s->count.unsent));
+}
+
+static int64_t next_word(const struct edge_sources *s)
+{
+    return has_news(s) ? min_i64(s->renew_ms, s->say_ms) : s->renew_ms;
+}
+
+int64_t edge_cluster_send_sources(struct edge *e, struct out *out)
+{
+    struct edge_sources *s = e->cluster.sources;
+    int64_t now = e->cluster.base.now.mono_ms;
+
+    if (s == NULL || e->cluster.base.leaving)
+        return TIME_NEVER;
+    if (now >= s->renew_ms && s->full)
+        look(e);
+    log_unsent(s, out);
+    if (now >= next_word(s))
+        say(e);
+    return min_i64(next_word(s), s->lease_ms);
+}
+
+/* ---- to one peer ---- */
+
+void edge_sources_send(struct edge *e, struct str peer, struct str data)
+{
+    (void)cluster_send(&e->cluster.base, peer, STR(PART_SOURCES), data); /* it will ask again */
+}
+
+void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct arena *scratch = arena_new(0);
+    struct sources_message m;
+    struct buf data CLEARED = BUF_EMPTY;
+
+    if (has_news(s))
+        say(e); /* what is answered is what the last message has left */
+    m = head(e, SOURCES_WHOLE);
+    m.question = question;
+    sources_message_add(&data, &m);
+    for (const struct sent_source *t = s->sent; t != NULL; t = t->hh.next)
+        add_labels(e, &data, t->fp, scratch);
+    edge_sources_send(e, peer, buf_str(&data));
+    s->count.wholes_out++;
+    arena_free(scratch);
+}
+
+/* ---- life ---- */
+
+void edge_cluster_sources_config(struct edge *e)
+{
+    if (e->cluster.sources == NULL)
+        return;
+    edge_others_config(e);
+    look(e);
+    if (edge_sources_matter(e))
+        e->cluster.sources->renew_ms = e->cluster.base.now.mono_ms;
+}
+
+void edge_cluster_sources_start(struct edge *e)
+{
+    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_sources *s;
+
+    if (e->options.inhibit_alone)
+        return;
+    s = xcalloc(1, sizeof(*s));
+    s->boot =
+        hash_mix(hash_mix(e->options.seed, BOOT_SALT), (uint64_t)e->cluster.base.now.wall_ms) | 1;
+    s->questions = s->boot;
+    s->last_id = INHIBIT_OWN;
+    s->held_bytes_max = SOURCES_HELD_BYTES_MAX;
+    s->say_ms = now;
+    s->lease_ms = TIME_NEVER;
+    /* Others may hold what an earlier process has sent: they hear at once that there is a new one.
+     */
+    s->renew_ms = edge_sources_matter(e) ? now : TIME_NEVER;
+    s->quiet_ms = now + SOURCES_LEASE_MS;
+    buf_init(&s->buf, 0);
+    e->cluster.sources = s;
+    if (e->mute->inhibit != NULL)
+        look(e);
+}
+
+void edge_cluster_sources_free(struct edge *e)
+{
+    struct edge_sources *s = e->cluster.sources;
+    struct sent_source *t, *next;
+
+    if (s == NULL)
+        return;
+    HASH_ITER (hh, s->sent, t, next) {
+        HASH_DELETE(hh, s->sent, t);
+        free(t);
+    }
+    edge_others_free(s);
+    VEC_CLEAR(&s->begun);
+    VEC_CLEAR(&s->ended);
+    buf_clear(&s->buf);
+    free(s);
+}
+
+/* ---- metrics ---- */
+
+static void by_two(struct metrics *m, const char *name, const char *news, const char *direction,
+                   uint64_t v)
+{
+    struct metric_label labels[] = {{"news", str_from(news)}, {"direction", str_from(direction)}};
+
+    metrics_u64(m, name, labels, 2, v);
+}
+
+static void by_direction(struct metrics *m, const char *name, uint64_t out, uint64_t in)
+{
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, out);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, in);
+}
+
+void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct metrics *m)
+{
+    const struct edge_sources *s = cluster->sources;
+    const char *name = "tocsin_gossip_sources";
+
+    if (s == NULL)
+        return;
+    metrics_family(m, name, "gauge",
+                   "Sources of inhibition: those of ours that the other members are told of (out), "
+                   "and those that they have told of (in).");
+    by_direction(m, name, HASH_CNT(hh, s->sent), s->held_n);
+    name = "tocsin_gossip_sources_total";
+    metrics_family(m, name, "counter", "Sources that were told or heard of, by what was said.");
+    by_two(m, name, "begun", "out", s->count.begun_out);
+    by_two(m, name, "begun", "in", s->count.begun_in);
+    by_two(m, name, "ended", "out", s->count.ended_out);
+    by_two(m, name, "ended", "in", s->count.ended_in);
+    name = "tocsin_gossip_sources_exchanges_total";
+    metrics_family(m, name, "counter", "Whole sets of sources that a member was told at once.");
+    by_direction(m, name, s->count.wholes_out, s->count.wholes_in);
+    name = "tocsin_gossip_sources_refused_total";
+    metrics_family(m, name, "counter",
+                   "Sources beyond the bounds: ours that are not told (out), and others' that are "
+                   "not taken (in).");
+    by_direction(m, name, s->count.unsent, s->count.refused);
+    name = "tocsin_gossip_sources_dropped_total";
+    metrics_family(m, name, "counter",
+                   "Other members' sources that ended with the member, or with its lease.");
+    metrics_u64(m, name, &(struct metric_label){"reason", STR("gone")}, 1,
+                s->count.dropped[SOURCES_GONE]);
+    metrics_u64(m, name, &(struct metric_label){"reason", STR("lease")}, 1,
+                s->count.dropped[SOURCES_LEASE]);
+    metrics_counter(m, "tocsin_gossip_sources_ignored_total",
+                    "Messages about sources that nobody has asked for, that are too late, or of "
+                    "whoever is no member.",
+                    s->count.ignored);
+}

@@ -1,0 +1,86 @@
+#include "edge/core/cluster/missing_peers.h"
+
+#include "common/core/metrics/metrics.h"
+#include "edge/core/health/alarms.h"
+#include "edge/core/node/node.h"
+
+size_t edge_peers_expected(const struct edge *e)
+{
+    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
+
+    return f != NULL ? f->peers.expected : 0;
+}
+
+size_t edge_peers_missing(const struct edge *e)
+{
+    size_t expected = edge_peers_expected(e), here;
+
+    if (expected == 0) /* most steps need not count */
+        return 0;
+    here = edge_cluster_ours(e);
+    return expected > here ? expected - here : 0;
+}
+
+void edge_peers_config(struct edge *e, struct out *out)
+{
+    size_t expected = edge_peers_expected(e);
+
+    edge_cluster_expect(e, expected);
+    if (expected > 1 && e->options.cluster.name.n == 0)
+        OUT_LOG(out, LOG_WARN, "cluster",
+                "peers are expected, but this edge is in no cluster: see --cluster.listen-address",
+                KV("expected", expected));
+}
+
+static void tell(struct edge *e, struct out *out)
+{
+    struct edge_peers *p = &e->peers;
+    size_t expected = edge_peers_expected(e);
+
+    p->logged = p->missing;
+    if (p->missing > 0)
+        OUT_LOG(out, LOG_WARN, "cluster", "expected edges of this site are missing",
+                KV("missing", p->missing), KV("expected", expected));
+    else
+        OUT_LOG(out, LOG_INFO, "cluster", "all expected edges of this site are here",
+                KV("expected", expected));
+}
+
+int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_peers *p = &e->peers;
+    size_t missing = edge_peers_missing(e);
+    bool changed = missing != p->missing, renew, due;
+    int64_t wake = TIME_NEVER;
+
+    if (e->config->federation == NULL)
+        return TIME_NEVER;
+    if (changed && p->missing == 0)
+        p->since_mono_ms = now.mono_ms;
+    if (changed)
+        p->changed_mono_ms = now.mono_ms;
+    p->missing = missing;
+    renew = missing != p->logged && now.mono_ms - p->changed_mono_ms >= PEERS_HOLD_MS;
+    if (renew)
+        tell(e, out);
+    due = missing > 0 && now.mono_ms - p->since_mono_ms >= PEERS_ALARM_MS;
+    edge_alarm_peers(e, missing, due, renew, now, out);
+    if (missing != p->logged)
+        wake = p->changed_mono_ms + PEERS_HOLD_MS;
+    if (missing > 0 && !due)
+        wake = min_i64(wake, p->since_mono_ms + PEERS_ALARM_MS);
+    return wake;
+}
+
+void edge_peers_metrics(const struct edge *e, struct metrics *m)
+{
+    size_t expected = edge_peers_expected(e);
+
+    if (expected == 0)
+        return;
+    metrics_gauge(m, "tocsin_cluster_peers_expected",
+                  "Edges that this site is to have, by the federation file.", (int64_t)expected);
+    metrics_gauge(m, "tocsin_cluster_peers_missing",
+                  "Of those, how many are not in this edge's cluster.",
+                  (int64_t)edge_peers_missing(e));
+}

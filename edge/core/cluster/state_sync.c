@@ -1,0 +1,443 @@
+#include "common/core/gossip/snapshot_import.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/mute/silence.h"
+#include "edge/core/alerts/am_records.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/node/node.h"
+
+#include <errno.h>
+
+static const struct str channel_keys[CLUSTER_CHANNELS] = {
+    [CLUSTER_SILENCES] = STR_INIT(PART_SILENCES), [CLUSTER_NFLOG] = STR_INIT(PART_NFLOG)};
+
+/* ---- what we send ---- */
+
+/* Names of broadcasts: a newer version of a silence or entry takes the place of one that still
+ * waits to be sent. */
+static void add_name(struct buf *b, enum cluster_channel c, struct str id)
+{
+    buf_add_str(b, channel_keys[c]);
+    buf_add_char(b, '/');
+    buf_add_str(b, id);
+}
+
+static bool broadcast(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
+                      struct str name, struct str data)
+{
+    struct buf part CLEARED = BUF_EMPTY;
+    bool room;
+
+    part_add(&part, channel_keys[c], data);
+    room = gossip_broadcast(m->base.gossip, m->base.now, scope, name, buf_str(&part), &m->base.out);
+    if (part.n > GOSSIP_PACKED_MAX)
+        (room ? m->count.long_sent : m->count.long_dropped)[c]++;
+    return room;
+}
+
+/* A peer gets one packet a gossip interval, which takes some ten records: with more than that
+ * waiting, what comes is collected for a moment, and goes to each peer over a connection. */
+#define QUEUED_MAX 10
+#define BULK_BYTES KIB(64)
+#define BULK_MS 100
+
+static bool is_busy(const struct edge_cluster *m, enum cluster_channel c)
+{
+    return m->bulk[c].n > 0 || gossip_stats(m->base.gossip).broadcasts_waiting >= QUEUED_MAX;
+}
+
+static void flush_bulk(struct edge_cluster *m, enum cluster_channel c)
+{
+    bool room = broadcast(m, c, GOSSIP_TO_ALL, STR_EMPTY, buf_str(&m->bulk[c].data));
+
+    (room ? m->count.sent : m->count.unsent)[c] += m->bulk[c].n;
+    m->count.in_bulk[c] += room ? m->bulk[c].n : 0;
+    buf_reset(&m->bulk[c].data);
+    m->bulk[c].n = 0;
+    m->bulk[c].at_mono_ms = TIME_NEVER;
+}
+
+static void put_bulk(struct edge_cluster *m, enum cluster_channel c, struct str data)
+{
+    if (m->bulk[c].n > 0 && m->bulk[c].data.n + data.n > BULK_BYTES)
+        flush_bulk(m, c);
+    buf_add_str(&m->bulk[c].data, data);
+    if (m->bulk[c].n++ == 0)
+        m->bulk[c].at_mono_ms = m->base.now.mono_ms + BULK_MS;
+}
+
+int64_t edge_cluster_send_bulk(struct edge *e)
+{
+    struct edge_cluster *m = &e->cluster;
+    int64_t next = TIME_NEVER;
+
+    for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
+        if (m->bulk[c].at_mono_ms <= m->base.now.mono_ms)
+            flush_bulk(m, c);
+        next = min_i64(next, m->bulk[c].at_mono_ms);
+    }
+    return next;
+}
+
+/* data: one record. */
+static void tell(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
+                 struct str id, struct str data)
+{
+    struct buf name CLEARED = BUF_EMPTY;
+
+    if (scope == GOSSIP_TO_ALL && is_busy(m, c)) {
+        put_bulk(m, c, data);
+        return;
+    }
+    add_name(&name, c, id);
+    if (broadcast(m, c, scope, buf_str(&name), data))
+        m->count.sent[c]++;
+    else
+        m->count.unsent[c]++;
+}
+
+/* What not all can read is for peers of ours. */
+static enum gossip_scope scope_of(const struct silence *s)
+{
+    return edge_record_for_all(s) ? GOSSIP_TO_ALL : GOSSIP_TO_OURS;
+}
+
+void edge_cluster_send_silence(struct edge *e, const struct silence *s)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (e->cluster.base.gossip == NULL)
+        return;
+    edge_record_add_silence(&b, s);
+    tell(&e->cluster, CLUSTER_SILENCES, scope_of(s), s->id, buf_str(&b));
+}
+
+void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, void *arg)
+{
+    struct edge *e = arg;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (e->cluster.base.gossip == NULL)
+        return;
+    edge_record_add_entry(&b, key, entry);
+    if (b.n > 0)
+        tell(&e->cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
+}
+
+/* ---- the whole state ---- */
+
+#define PART_HEAD_MAX 32 /* bytes of a part in a full state besides its data */
+
+/* A part's records, whole ones, as far as there is room: what was cut off within one would make the
+ * rest unreadable. */
+struct run {
+    struct buf data;
+    struct buf record; /* the next one */
+    size_t room;
+    uint64_t left_out;
+};
+
+static void run_add_record(struct run *r)
+{
+    if (r->data.n + r->record.n <= r->room)
+        buf_add_str(&r->data, buf_str(&r->record));
+    else
+        r->left_out++;
+    buf_reset(&r->record);
+}
+
+/* Active ones first, then pending ones, then those that ended last. */
+static void add_silences(struct edge *e, struct run *r, bool ours)
+{
+    static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
+                                                       BIT(SILENCE_EXPIRED)};
+    struct arena *a = arena_new(0);
+    const struct silence *const *v;
+    size_t n = silence_set_query(e->mute->silences, &all, e->cluster.base.now, a, &v);
+
+    for (size_t i = 0; i < n; i++) {
+        if (!ours && !edge_record_for_all(v[i]))
+            continue;
+        edge_record_add_silence(&r->record, v[i]);
+        run_add_record(r);
+    }
+    arena_free(a);
+}
+
+struct live_entry { /* lent by the log */
+    struct str key;
+    const struct nflog_entry *entry;
+};
+
+struct live_entries {
+    struct live_entry *v;
+    size_t n, cap;
+    int64_t now_mono_ms;
+};
+
+static void list_live_entry(struct str key, const struct nflog_entry *entry, void *arg)
+{
+    struct live_entries *live = arg;
+
+    if (entry->expires_mono_ms > live->now_mono_ms)
+        *VEC_PUSH(live) = (struct live_entry){.key = key, .entry = entry};
+}
+
+static int latest_first(const void *a, const void *b)
+{
+    const struct live_entry *x = a, *y = b;
+
+    if (x->entry->at_wall_ms != y->entry->at_wall_ms)
+        return x->entry->at_wall_ms > y->entry->at_wall_ms ? -1 : 1;
+    return str_cmp(x->key, y->key);
+}
+
+static void add_live_entries(struct run *r, const struct live_entries *live)
+{
+    for (size_t i = 0; i < live->n; i++) {
+        edge_record_add_entry(&r->record, live->v[i].key, live->v[i].entry);
+        run_add_record(r);
+    }
+}
+
+/* When they do not all fit, the latest count: those are what a peer can have missed. */
+static void add_entries(struct edge *e, struct run *r)
+{
+    struct live_entries live = {.now_mono_ms = e->cluster.base.now.mono_ms};
+
+    nflog_each(e->nflog, list_live_entry, &live);
+    add_live_entries(r, &live);
+    if (r->left_out > 0) {
+        qsort(live.v, live.n, sizeof(*live.v), latest_first);
+        buf_reset(&r->data);
+        r->left_out = 0;
+        add_live_entries(r, &live);
+    }
+    VEC_CLEAR(&live);
+}
+
+/* Silences have the first claim to the room: without one people are woken for nothing. */
+void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void *arg)
+{
+    struct edge *e = arg;
+
+    for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
+        struct run r = {.room = b->max - b->n};
+
+        r.room -= r.room < PART_HEAD_MAX ? r.room : PART_HEAD_MAX;
+        buf_init(&r.data, 0);
+        buf_init(&r.record, 0);
+        if (c == CLUSTER_SILENCES)
+            add_silences(e, &r, peer != NULL && peer->ours);
+        else
+            add_entries(e, &r);
+        full_state_add(b, channel_keys[c], buf_str(&r.data));
+        e->cluster.left_out[c] += r.left_out;
+        e->cluster.count.left_out[c] += r.left_out;
+        buf_clear(&r.record);
+        buf_clear(&r.data);
+    }
+}
+
+void edge_cluster_log_left_out(struct edge *e, struct out *out)
+{
+    uint64_t *v = e->cluster.left_out, n;
+
+    if (v[CLUSTER_SILENCES] + v[CLUSTER_NFLOG] == 0)
+        return;
+    n = ++e->cluster.count.states_cut;
+    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it is so with every exchange */
+        OUT_LOG(out, LOG_WARN, "cluster",
+                "all that is known here is too long for an exchange: a part was left out",
+                KV("silences", v[CLUSTER_SILENCES]), KV("notifications", v[CLUSTER_NFLOG]),
+                KV("times", n));
+    memset(e->cluster.left_out, 0, sizeof(e->cluster.left_out));
+}
+
+/* ---- what peers send ---- */
+
+/* One record taken out of a message. */
+struct taken {
+    enum import_step step;
+    enum import_result result;
+    struct err err;
+    struct str id;           /* in the scratch arena */
+    enum gossip_scope scope; /* who can read it */
+};
+
+static void take_silence(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
+                         struct out *out)
+{
+    struct silence s;
+
+    t->step = import_silence(im, scratch, &s, &t->err);
+    if (t->step != IMPORT_RECORD)
+        return;
+    t->result = edge_import_silence(e, &s, e->cluster.base.now, out, &t->err);
+    t->id = s.id;
+    t->scope = scope_of(&s);
+}
+
+static void take_entry(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
+                       struct out *out)
+{
+    struct nflog_record r;
+    struct buf key = BUF_EMPTY;
+    bool just_now;
+
+    t->step = import_nflog(im, scratch, &r, &t->err);
+    if (t->step != IMPORT_RECORD)
+        return;
+    just_now = turns_spoken_of(e->cluster.turns, turns_group(r.group_key, r.receiver),
+                               e->cluster.base.now);
+    t->result = edge_import_entry(e, &r, just_now, e->cluster.base.now, scratch, out, &t->err);
+    nflog_add_key(&key, r.group_key, r.receiver, arena_str(scratch, r.integration).p, r.index);
+    t->id = buf_take(&key, scratch);
+    if (t->result == IMPORT_TAKEN)
+        notifier_sent_by_peer(e->notifier, r.group_key, r.receiver, e->cluster.base.now, out);
+}
+
+static void log_bad(struct edge *e, enum cluster_channel c, const struct err *err, struct out *out)
+{
+    uint64_t n = e->cluster.count.records[c][IMPORT_INVALID];
+
+    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come with every exchange */
+        OUT_LOG(out, LOG_WARN, "cluster", "a record of a peer cannot be used",
+                KV("channel", channel_keys[c]), KV("err", (const char *)err->text), KV("times", n));
+}
+
+/* With its key. */
+static bool fits_packet(enum cluster_channel c, struct str data)
+{
+    struct buf part CLEARED = BUF_EMPTY;
+
+    part_add(&part, channel_keys[c], data);
+    return part.n <= GOSSIP_PACKED_MAX;
+}
+
+/* As Alertmanager: a message that held news goes on to the others as it came, unless it is too long
+ * for a packet; then its origin has sent it to everybody. */
+static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
+                    struct str id, struct str data)
+{
+    struct buf name CLEARED = BUF_EMPTY;
+
+    if (!fits_packet(c, data))
+        return;
+    if (id.n > 0)
+        add_name(&name, c, id);
+    m->count.passed_on[c] += broadcast(m, c, scope, buf_str(&name), data);
+}
+
+/* How records come. What a whole state brings is passed on, record by record: after a partition the
+ * two that meet first may be the only ones to do so for minutes. Not by a newcomer, to whom all is
+ * news. */
+enum coming { BY_MESSAGE, BY_STATE };
+
+static void take_records(struct edge *e, enum cluster_channel c, const struct part *p,
+                         enum coming coming, struct out *out)
+{
+    bool tells_on = coming == BY_STATE && edge_cluster_ready(e);
+    struct import im = {.records = p->data, .base = p->data_at};
+    struct arena *scratch = arena_new(0), *ids = arena_new(256);
+    struct str id = STR_EMPTY; /* of the only record */
+    enum gossip_scope scope = GOSSIP_TO_ALL;
+    size_t n = 0, news = 0;
+
+    for (;;) {
+        struct taken t = {.result = IMPORT_INVALID, .scope = GOSSIP_TO_ALL, .id = STR_EMPTY};
+        size_t at = im.at;
+
+        arena_reset(scratch);
+        if (c == CLUSTER_SILENCES)
+            take_silence(e, &im, scratch, &t, out);
+        else
+            take_entry(e, &im, scratch, &t, out);
+        if (t.step == IMPORT_END)
+            break;
+        id = n++ == 0 ? arena_str(ids, t.id) : STR_EMPTY;
+        news += t.result == IMPORT_TAKEN;
+        if (t.scope == GOSSIP_TO_OURS)
+            scope = t.scope;
+        e->cluster.count.records[c][t.result]++;
+        if (t.result == IMPORT_INVALID)
+            log_bad(e, c, &t.err, out);
+        if (t.result == IMPORT_TAKEN && tells_on)
+            tell(&e->cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
+    }
+    if (news > 0 && coming == BY_MESSAGE)
+        pass_on(&e->cluster, c, scope, id, p->data);
+    arena_free(ids);
+    arena_free(scratch);
+}
+
+/* CLUSTER_CHANNELS for one that is not known. */
+static enum cluster_channel channel_of(struct str key)
+{
+    enum cluster_channel c = 0;
+
+    while (c < CLUSTER_CHANNELS && !str_eq(key, channel_keys[c]))
+        c++;
+    return c;
+}
+
+void edge_cluster_undelivered(struct edge *e, struct str bytes)
+{
+    struct part p;
+    struct err err;
+
+    if (part_read(bytes, &p, &err) == 0 && channel_of(p.key) < CLUSTER_CHANNELS)
+        e->cluster.count.long_failed[channel_of(p.key)]++;
+}
+
+static void take_part(struct edge *e, const struct part *p, enum coming coming, struct out *out)
+{
+    enum cluster_channel c = channel_of(p->key);
+
+    if (str_eq_c(p->key, PART_TURNS))
+        edge_cluster_take_turns(e, p->data, out);
+    else if (str_eq_c(p->key, PART_DUTY))
+        edge_cluster_take_duty(e, p->data);
+    else if (str_eq_c(p->key, PART_STANDBY))
+        edge_cluster_take_standby(e, p->data, out);
+    else if (str_eq_c(p->key, PART_SOURCES))
+        edge_cluster_take_sources(e, p->data, out);
+    else if (str_eq_c(p->key, PART_HEARTBEATS))
+        edge_monitors_take(e, p->data);
+    else if (c == CLUSTER_CHANNELS)
+        e->cluster.count.unknown_parts++;
+    else
+        take_records(e, c, p, coming, out);
+}
+
+static void bad_part(struct edge *e, const struct err *err, struct out *out)
+{
+    uint64_t n = ++e->cluster.count.bad_parts;
+
+    if ((n & (n - 1)) == 0)
+        OUT_LOG(out, LOG_WARN, "cluster", "a message of a peer cannot be read",
+                KV("err", (const char *)err->text), KV("times", n));
+}
+
+void edge_cluster_take_message(struct edge *e, struct str bytes, struct out *out)
+{
+    struct part p;
+    struct err err;
+
+    if (part_read(bytes, &p, &err) < 0)
+        bad_part(e, &err, out);
+    else
+        take_part(e, &p, BY_MESSAGE, out);
+}
+
+void edge_cluster_take_state(struct edge *e, struct str bytes, struct out *out)
+{
+    struct full_state f;
+    struct part p;
+    struct err err;
+
+    full_state_begin(&f, bytes);
+    while (full_state_next(&f, &p))
+        take_part(e, &p, BY_STATE, out);
+    if (full_state_result(&f, &err) < 0)
+        bad_part(e, &err, out);
+}

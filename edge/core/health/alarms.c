@@ -1,0 +1,376 @@
+#include "edge/core/health/alarms.h"
+
+#include "common/base/text/time_text.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/uplink.h"
+
+#define ALARM_ENDS_MS (365 * MS_PER_DAY) /* an alarm of ours ends when we say so */
+#define ALARM_SETTLE_MS (60 * MS_PER_S)
+#define ALARM_LABELS_MAX 6
+
+enum {
+    ALARM_UPLINK_DOWN,
+    ALARM_SPOOL_FULL,
+    ALARM_STORE_FAILING,
+    ALARM_PEERS_MISSING,
+    ALARM_CLOCK,
+    ALARM_RECEIVER,
+    ALARM_WEB_CONFIG,
+    ALARM_ALERTS_REJECTED,
+    ALARM_CERTIFICATE
+};
+
+static const struct {
+    struct str alertname, severity, summary;
+    bool of_site;     /* no label node */
+    struct str about; /* the label that names its subject; empty: it has none, or several */
+} alarms[] = {
+    [ALARM_UPLINK_DOWN] = {STR_INIT("TocsinUplinkDown"), STR_INIT("critical"),
+                           STR_INIT("No global node, or not the one that pages for this site, "
+                                    "takes critical alerts from here: they are notified at this "
+                                    "site, and perhaps nobody escalates them.")},
+    [ALARM_SPOOL_FULL] = {STR_INIT("TocsinSpoolFull"), STR_INIT("critical"),
+                          STR_INIT("The spool is full: new critical alerts are notified here "
+                                   "only.")},
+    [ALARM_STORE_FAILING] = {STR_INIT("TocsinStoreFailing"), STR_INIT("critical"),
+                             STR_INIT("The store fails: alerts are notified and forwarded from "
+                                      "memory and would not survive a restart.")},
+    [ALARM_PEERS_MISSING] = {STR_INIT("TocsinPeersMissing"), STR_INIT("warning"), STR_INIT(""),
+                             true},
+    [ALARM_CLOCK] = {STR_INIT("TocsinClockWrong"), STR_INIT("warning"), STR_INIT(""), true,
+                     STR_INIT("clock")},
+    [ALARM_RECEIVER] = {STR_INIT("TocsinReceiverFailing"), STR_INIT("warning"), STR_INIT(""), false,
+                        STR_INIT("receiver")},
+    [ALARM_WEB_CONFIG] = {STR_INIT("TocsinWebConfigRejected"), STR_INIT("warning"),
+                          STR_INIT("The new --web.config.file would turn off authentication, so "
+                                   "the previous file and its users stay active. Keep at least "
+                                   "one user, or restart the edge to apply the change.")},
+    [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
+                               STR_INIT("No sender's alerts are being rejected.")},
+    [ALARM_CERTIFICATE] = {STR_INIT("TocsinCertificateExpiring"), STR_INIT(""), STR_INIT("")},
+};
+
+/* Nearest last: the last one that holds is raised. */
+static const struct band {
+    struct str within, severity;
+    int64_t ms;
+} bands[] = {
+    {STR_INIT("30d"), STR_INIT("warning"), 30 * MS_PER_DAY},
+    {STR_INIT("7d"), STR_INIT("critical"), 7 * MS_PER_DAY},
+    {STR_INIT("1d"), STR_INIT("critical"), MS_PER_DAY},
+};
+
+/* band is for certificates; what for these and for alarms with a subject. NULL, empty otherwise. */
+static struct labels alarm_labels(const struct edge *e, unsigned which, struct str what,
+                                  const struct band *band, struct arena *arena)
+{
+    const struct federation_config *f = e->config->federation;
+    struct label *v = ARENA_ARRAY(arena, struct label, ALARM_LABELS_MAX);
+    size_t n = 0;
+
+    v[n++] = (struct label){STR("alertname"), alarms[which].alertname};
+    if (!alarms[which].of_site)
+        v[n++] = (struct label){STR("node"), e->options.node};
+    v[n++] =
+        (struct label){STR("severity"), band != NULL ? band->severity : alarms[which].severity};
+    if (f != NULL)
+        v[n++] = (struct label){STR("site"), f->site};
+    if (alarms[which].about.n > 0)
+        v[n++] = (struct label){alarms[which].about, what};
+    if (band != NULL) {
+        v[n++] = (struct label){STR("what"), what};
+        v[n++] = (struct label){STR("within"), band->within};
+    }
+    return (struct labels){.v = v, .n = labels_sort(v, n)};
+}
+
+static bool is_alarm_of(const struct edge *e, const struct federation_config *f,
+                        const struct alert *a)
+{
+    struct str alertname = alert_label(a, STR("alertname")), node = alert_label(a, STR("node"));
+
+    if (!str_eq(alert_label(a, STR("site")), f != NULL ? f->site : STR_EMPTY))
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(alarms); i++) {
+        if (str_eq(alertname, alarms[i].alertname))
+            return str_eq(node, alarms[i].of_site ? STR_EMPTY : e->options.node);
+    }
+    return false;
+}
+
+bool edge_is_alarm(const struct edge *e, const struct alert *a)
+{
+    return is_alarm_of(e, e->config->federation, a);
+}
+
+void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
+                      bool admitted, struct now now, struct out *out)
+{
+    struct label annotation = {STR("summary"), summary};
+    struct alert_input in = {
+        .labels = labels,
+        .annotations = {.v = &annotation, .n = 1},
+        .starts_wall_ms = now.wall_ms,
+        .ends_wall_ms = firing ? now.wall_ms + ALARM_ENDS_MS : now.wall_ms,
+    };
+    bool warns = str_eq_c(labels_get(labels, STR("severity")), "warning");
+    enum alert_change change;
+    struct alert *a;
+
+    if (alerts_put(e->alerts, &in, now, &a, &change) < 0) {
+        OUT_LOG(out, LOG_ERROR, "alarm", "no room for an alarm", KV("alarm", summary));
+        return;
+    }
+    edge_alert_changed(e, a, change, admitted, now, out);
+    edge_events_alert(e, a, change);
+    OUT_LOG(out,
+            !firing ? LOG_INFO
+            : warns ? LOG_WARN
+                    : LOG_ERROR,
+            "alarm", firing ? "alarm" : "alarm is over",
+            KV("alertname", labels_get(labels, STR("alertname"))), KV("alarm", summary));
+}
+
+static void edge_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
+                       struct now now, struct out *out)
+{
+    edge_alarm_raise(e, labels, summary, firing, false, now, out);
+}
+
+static bool fires(const struct edge *e, struct labels labels)
+{
+    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+
+    return a != NULL && a->firing;
+}
+
+/* Sources state an end some minutes ahead: a far one is ours. */
+bool edge_alarm_is_own(const struct alert *a)
+{
+    return a->firing && a->ends_wall_ms - a->starts_wall_ms > ALARM_ENDS_MS / 2;
+}
+
+static bool is_raised(const struct alert *a)
+{
+    struct str alertname = alert_label(a, STR("alertname"));
+    bool named = false;
+
+    for (size_t i = 0; i < ARRAY_SIZE(alarms) && !named; i++)
+        named = str_eq(alertname, alarms[i].alertname);
+    return named && edge_alarm_is_own(a);
+}
+
+void edge_alarms_follow(struct edge *e, const struct federation_config *f, struct now now,
+                        struct out *out)
+{
+    struct arena *arena = out_arena(out);
+
+    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (is_raised(a) && !is_alarm_of(e, f, a))
+            edge_raise(e, labels_copy(arena, alert_labels(a, arena)),
+                       STR("This edge, or its site, has another name now."), false, now, out);
+    }
+}
+
+/* ---- the uplink's ---- */
+
+/* One that a restart has brought back stands until it can be known that its cause is gone: not
+ * while the spool holds rows that some node lacks. */
+static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now now, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, a);
+    struct str summary = alarms[which].summary, why = STR_EMPTY;
+
+    if (wanted == fires(e, labels))
+        return;
+    if (!wanted && spool_pending(uplink_spool(e->uplink)) > 0 &&
+        now.mono_ms - e->started_mono_ms <= ALARM_SETTLE_MS)
+        return;
+    if (which == ALARM_UPLINK_DOWN && wanted)
+        why = uplink_why(e->uplink, a);
+    if (why.n > 0)
+        summary = arena_fmt(a, STR_FMT " Cause: " STR_FMT, STR_ARG(summary), STR_ARG(why));
+    edge_raise(e, labels, summary, wanted, now, out);
+}
+
+void edge_alarm_uplink(struct edge *e, struct now now, struct out *out)
+{
+    bool down = uplink_is_down(e->uplink, now);
+
+    if (down || uplink_is_heard(e->uplink)) /* it ends only when some global node answers */
+        set_uplink(e, ALARM_UPLINK_DOWN, down, now, out);
+    set_uplink(e, ALARM_SPOOL_FULL, uplink_spool_full(e->uplink), now, out);
+}
+
+/* ---- the cluster's ---- */
+
+void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, struct now now,
+                      struct out *out)
+{
+    struct labels labels = alarm_labels(e, ALARM_PEERS_MISSING, STR_EMPTY, NULL, out_arena(out));
+    bool firing = fires(e, labels), wanted = missing > 0 && (due || firing);
+    struct str summary = STR("Every expected edge of this site is in the cluster.");
+
+    if (wanted == firing && !(wanted && renew))
+        return;
+    if (wanted)
+        summary = arena_fmt(out_arena(out),
+                            "%zu of the %zu edges expected at this site are not in this one's "
+                            "cluster: fewer stand in for each other.",
+                            missing, e->config->federation->peers.expected);
+    edge_raise(e, labels, summary, wanted, now, out);
+}
+
+/* ---- clocks ---- */
+
+void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, struct now now,
+                      struct out *out)
+{
+    struct arena *arena = out_arena(out);
+    struct labels labels = alarm_labels(e, ALARM_CLOCK, clock, NULL, arena);
+    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+    struct str told = a != NULL && a->firing
+                          ? labels_get(alert_annotations(a, arena), STR("summary"))
+                          : STR_EMPTY;
+
+    /* Seconds come and go; who has set a clock to the other side has to read so. */
+    if (told.n == 0 || str_contains(told, STR(" ahead.")) != str_contains(summary, STR(" ahead.")))
+        edge_raise(e, labels, summary, true, now, out);
+}
+
+/* Those that fire and name a subject, in the arena. */
+static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_n, struct arena *a)
+{
+    const uint64_t *found;
+    struct labels *ret;
+    size_t found_n = 0;
+
+    *ret_n = 0;
+    if (!alerts_with_label(e->alerts, STR("alertname"), alarms[which].alertname, &found, &found_n))
+        return NULL;
+    ret = ARENA_ARRAY(a, struct labels, found_n);
+    for (size_t i = 0; i < found_n; i++) {
+        const struct alert *alarm = alerts_find(e->alerts, found[i]);
+
+        if (alarm != NULL && is_raised(alarm) && edge_is_alarm(e, alarm))
+            ret[(*ret_n)++] = labels_copy(a, alert_labels(alarm, a));
+    }
+    return ret;
+}
+
+static bool names(const struct str *v, size_t n, struct str clock)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq(v[i], clock))
+            return true;
+    }
+    return false;
+}
+
+void edge_alarm_clocks_right(struct edge *e, const struct str *wrong, size_t n, struct now now,
+                             struct out *out)
+{
+    size_t raised_n;
+    struct labels *raised = with_subjects(e, ALARM_CLOCK, &raised_n, out_arena(out));
+
+    for (size_t i = 0; i < raised_n; i++) {
+        if (!names(wrong, n, labels_get(raised[i], STR("clock"))))
+            edge_raise(e, raised[i], STR("The clock is right."), false, now, out);
+    }
+}
+
+/* ---- receivers ---- */
+
+void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, struct now now,
+                         struct out *out)
+{
+    struct labels labels = alarm_labels(e, ALARM_RECEIVER, entry, NULL, out_arena(out));
+
+    if (!fires(e, labels))
+        edge_raise(e, labels, summary, true, now, out);
+}
+
+void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct now now,
+                                struct out *out)
+{
+    size_t raised_n;
+    struct labels *raised = with_subjects(e, ALARM_RECEIVER, &raised_n, out_arena(out));
+
+    for (size_t i = 0; i < raised_n; i++) {
+        if (!fails(e, labels_get(raised[i], STR("receiver")), now))
+            edge_raise(e, raised[i], STR("The receiver accepts again, or is not asked any more."),
+                       false, now, out);
+    }
+}
+
+/* ---- this machine's ---- */
+
+/* Whose it is and where it lies: whoever reads this has to find it. Repeated as it is for days, so
+ * it counts no hours. A CRL's end is borne for a week. */
+static struct str certificate_summary(const struct edge *e, struct str what, int64_t ends_wall_ms,
+                                      struct arena *a)
+{
+    const struct federation_config *f = e->config->federation;
+    struct str at = time_rfc3339_ms(a, ends_wall_ms), file = STR_EMPTY;
+
+    if (f != NULL)
+        file = str_eq_c(what, "certificate") ? f->uplink.cert_file
+               : str_eq_c(what, "ca")        ? f->uplink.ca_file
+                                             : f->uplink.crl_file;
+    return arena_fmt(a,
+                     "The uplink's " STR_FMT " " STR_FMT " of " STR_FMT "/" STR_FMT
+                     " ends at " STR_FMT " " STR_FMT " UTC. Renew it: %s no global node can be "
+                     "reached.",
+                     STR_ARG(what), STR_ARG(file), STR_ARG(f != NULL ? f->site : STR_EMPTY),
+                     STR_ARG(e->options.node), STR_ARG(str_sub(at, 0, 10)),
+                     STR_ARG(str_sub(at, 11, 16)),
+                     str_eq_c(what, "crl") ? "a week later" : "from then on");
+}
+
+static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_ms, struct now now,
+                            struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct str summary = STR("renewed");
+    size_t held = 0; /* bands[held - 1] */
+
+    if (ends_wall_ms != TIME_NEVER) {
+        while (held < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[held].ms)
+            held++;
+        if (held > 0)
+            summary = certificate_summary(e, what, ends_wall_ms, a);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(bands); i++) {
+        bool wanted = i + 1 == held;
+        struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &bands[i], a);
+
+        if (wanted != fires(e, labels))
+            edge_raise(e, labels, summary, wanted, now, out);
+    }
+}
+
+/* An empty summary stands for the alarm's fixed one. */
+static void set_health(struct edge *e, unsigned which, bool firing, struct str summary,
+                       struct now now, struct out *out)
+{
+    struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, out_arena(out));
+
+    if (firing != fires(e, labels))
+        edge_raise(e, labels, summary.n > 0 ? summary : alarms[which].summary, firing, now, out);
+}
+
+void edge_alarm_health(struct edge *e, struct now now, struct out *out)
+{
+    struct str rejected = str_from(e->health.alerts_rejected);
+
+    if (!e->started)
+        return;
+    set_certificate(e, STR("certificate"), e->health.cert_ends_wall_ms, now, out);
+    set_certificate(e, STR("ca"), e->health.ca_ends_wall_ms, now, out);
+    set_certificate(e, STR("crl"), e->health.crl_ends_wall_ms, now, out);
+    set_health(e, ALARM_STORE_FAILING, e->health.store_failing, STR_EMPTY, now, out);
+    set_health(e, ALARM_WEB_CONFIG, e->health.authentication_removed, STR_EMPTY, now, out);
+    set_health(e, ALARM_ALERTS_REJECTED, rejected.n > 0, rejected, now, out);
+}

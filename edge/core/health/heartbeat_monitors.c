@@ -1,0 +1,203 @@
+#include "edge/core/health/heartbeat_monitors.h"
+
+#include "common/base/text/time_text.h"
+#include "common/core/gossip/wire/parts.h"
+#include "edge/core/health/alarms.h"
+#include "edge/core/node/node.h"
+
+#define OWN_LABELS 4
+
+static struct str site_of(const struct edge *e)
+{
+    return e->config->federation != NULL ? e->config->federation->site : STR_EMPTY;
+}
+
+/* ---- the alert ---- */
+
+static struct labels labels_of(const struct edge *e, const struct monitor_rule *r, struct arena *a)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, OWN_LABELS + r->labels.n);
+    size_t n = 0;
+
+    v[n++] = (struct label){STR("alertname"), STR(MONITOR_ALERTNAME)};
+    v[n++] = (struct label){STR("name"), r->name};
+    v[n++] = (struct label){STR("severity"), r->severity};
+    v[n++] = (struct label){STR("site"), site_of(e)};
+    LABELS_EACH (&r->labels, it)
+        v[n++] = *it;
+    return (struct labels){.v = v, .n = labels_sort(v, n)};
+}
+
+static struct str summary(const struct monitor_rule *r, struct arena *a)
+{
+    struct str text;
+    struct buf b;
+
+    buf_init(&b, 0);
+    buf_add_fmt(&b, "Heartbeat " STR_FMT ": no alert that matches ", STR_ARG(r->name));
+    matchers_add_text(&b, &r->matchers);
+    buf_add_str(&b, STR(" has come for "));
+    duration_add(&b, r->every_ms);
+    buf_add_str(&b, STR(". What sends it, or the way from there to this site's edges, is down."));
+    text = arena_str(a, buf_str(&b));
+    buf_clear(&b);
+    return text;
+}
+
+static bool is_firing(const struct edge *e, struct labels labels)
+{
+    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+
+    return a != NULL && a->firing;
+}
+
+/* Whether some monitor would have raised it. */
+static bool is_expected(const struct edge *e, struct labels labels, struct arena *a)
+{
+    bool found = false;
+
+    for (size_t i = 0; i < e->config->watch.heartbeats.n && !found; i++)
+        found = labels_eq(labels, labels_of(e, &e->config->watch.heartbeats.v[i], a));
+    return found;
+}
+
+/* Ends what no monitor would raise: it is gone, or has other labels. */
+static void end_strange(struct edge *e, struct now now, struct out *out)
+{
+    struct arena *arena = out_arena(out);
+
+    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        struct labels labels;
+
+        if (!str_eq_c(alert_label(a, STR("alertname")), MONITOR_ALERTNAME) || !edge_alarm_is_own(a))
+            continue;
+        labels = labels_copy(arena, alert_labels(a, arena));
+        if (!is_expected(e, labels, arena))
+            edge_alarm_raise(e, labels, STR("This heartbeat is not expected any more."), false,
+                             false, now, out);
+    }
+}
+
+static void follow(struct edge *e, struct now now, struct out *out)
+{
+    end_strange(e, now, out);
+    for (size_t i = 0; i < e->monitors.n; i++) {
+        struct monitor *m = &e->monitors.v[i];
+
+        m->raised = m->rule != NULL && is_firing(e, labels_of(e, m->rule, out_arena(out)));
+    }
+}
+
+/* ---- life ---- */
+
+void edge_monitors_config(struct edge *e, struct now now, struct out *out)
+{
+    monitors_config(&e->monitors, &e->config->watch.heartbeats, now);
+    if (e->started)
+        follow(e, now, out);
+}
+
+void edge_monitors_start(struct edge *e, struct now now, struct out *out)
+{
+    follow(e, now, out);
+    e->monitors.run_mono_ms = now.mono_ms;
+}
+
+void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
+{
+    for (size_t i = 0; i < e->monitors.n; i++) {
+        struct monitor *m = &e->monitors.v[i];
+
+        if (m->rule != NULL && matchers_match(&m->rule->matchers, labels))
+            monitors_heard(&e->monitors, m, now);
+    }
+}
+
+/* The spool had no room for it. A source would repeat it, and so offer it again. */
+static void offer_again(struct edge *e, const struct monitor *m, struct now now, struct out *out)
+{
+    struct labels labels = labels_of(e, m->rule, out_arena(out));
+    struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+
+    if (a != NULL && a->firing && !a->forwarded && edge_forwards(e, labels) &&
+        forward_admits(e, 1, out))
+        (void)edge_alert_changed(e, a, ALERT_REFRESH, true, now, out);
+}
+
+/* The alarm found no room. */
+static bool is_lost(const struct edge *e, const struct monitor *m, struct arena *a)
+{
+    return m->missing &&
+           alerts_find(e->alerts, labels_fingerprint(labels_of(e, m->rule, a))) == NULL;
+}
+
+int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    int64_t wake = monitors_run(&e->monitors, now);
+
+    for (size_t i = 0; i < e->monitors.n; i++) {
+        struct monitor *m = &e->monitors.v[i];
+
+        if (m->missing == m->raised) {
+            if (m->raised)
+                offer_again(e, m, now, out);
+            continue;
+        }
+        m->raised = m->missing;
+        edge_alarm_raise(e, labels_of(e, m->rule, a), summary(m->rule, a), m->missing,
+                         forward_admits(e, 1, out), now, out);
+        if (is_lost(e, m, a)) {
+            m->raised = false;
+            wake = min_i64(wake, now.mono_ms + 10 * MS_PER_S);
+        }
+    }
+    monitors_put_rows(&e->monitors, EDGE_ROW_MONITOR, out);
+    return wake;
+}
+
+/* ---- the cluster ---- */
+
+int64_t edge_monitors_send(struct edge *e)
+{
+    struct cluster *c = &e->cluster.base;
+    struct buf data;
+
+    if (c->leaving)
+        return TIME_NEVER;
+    buf_init(&data, 0);
+    if (monitors_say(&e->monitors, site_of(e), c->now, &data))
+        (void)cluster_send_all(c, STR(PART_HEARTBEATS), buf_str(&data)); /* said again soon */
+    buf_clear(&data);
+    return e->monitors.say_mono_ms;
+}
+
+void edge_monitors_take(struct edge *e, struct str data)
+{
+    struct err err;
+
+    if (monitors_take(&e->monitors, site_of(e), data, e->cluster.base.now, &err) < 0)
+        e->cluster.count.bad_parts++;
+}
+
+/* ---- who asks ---- */
+
+bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    if (!str_eq_c(r->path, "/api/tocsin/v1/heartbeats"))
+        return false;
+    if (!str_eq_c(r->method, "GET")) {
+        out_reply_error(out, r->id, 405, "method_not_allowed");
+        return true;
+    }
+    json_begin(&w, &b);
+    json_key(&w, "heartbeats");
+    monitors_add_json(&e->monitors, &w);
+    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
+    buf_clear(&b);
+    return true;
+}

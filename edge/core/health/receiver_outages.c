@@ -1,0 +1,75 @@
+/* Tells of receivers that accept nothing: whoever was to hear of an alert there hears nothing of
+ * it, nor of the receiver's fault. An alarm is no way around it: it goes where the routes lead. */
+#include "common/core/notify/receiver_outages.h"
+#include "edge/core/health/alarms.h"
+#include "edge/core/node/node.h"
+
+#define LOOK_MS MS_PER_MIN
+#define LASTING_MS (5 * MS_PER_MIN)
+#define SETTLE_MS (15 * MS_PER_MIN) /* after a start an alarm stands until something is known */
+#define KNOWN_MS MS_PER_DAY         /* when nothing is sent there any more */
+#define ALARMS_MAX 20
+
+/* "team/webhook[0]": a reload may have taken it away. */
+static bool is_configured(const struct edge *e, struct str entry)
+{
+    size_t slash = entry.n;
+    const struct receiver *r;
+    char name[64];
+
+    while (slash > 0 && entry.p[slash - 1] != '/')
+        slash--;
+    r = slash > 0 ? receivers_find(&e->config->am->receivers, str_sub(entry, 0, slash - 1)) : NULL;
+    for (size_t i = 0; r != NULL && i < r->n; i++) {
+        (void)snprintf(name, sizeof(name), "%s[%zu]", r->v[i].integration->name, r->v[i].index);
+        if (str_eq_c(str_sub(entry, slash, entry.n), name))
+            return true;
+    }
+    return false;
+}
+
+static bool fails(const struct edge *e, struct str entry, struct now now)
+{
+    const struct outage *o = outages_find(notifier_outages(e->notifier), entry);
+
+    if (o == NULL) /* it accepts what it is sent, or has been sent nothing since the start */
+        return now.mono_ms - e->started_mono_ms < SETTLE_MS;
+    return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < KNOWN_MS;
+}
+
+static struct str summary(const struct outage *o, struct now now, struct arena *a)
+{
+    return arena_fmt(a,
+                     "Receiver " STR_FMT
+                     " has accepted nothing for %lld min, in %llu attempts: its "
+                     "team does not hear of alerts there. Last error: %s",
+                     STR_ARG(o->entry), (long long)((now.mono_ms - o->first_mono_ms) / MS_PER_MIN),
+                     (unsigned long long)o->n, o->error);
+}
+
+static void look(struct edge *e, const struct outages *all, struct now now, struct out *out)
+{
+    size_t told = 0;
+
+    for (const struct outage *o = all->all; o != NULL && told < ALARMS_MAX; o = o->hh.next) {
+        if (o->last_mono_ms - o->first_mono_ms < LASTING_MS || !fails(e, o->entry, now))
+            continue;
+        edge_alarm_receiver(e, o->entry, summary(o, now, out_arena(out)), now, out);
+        told++;
+    }
+    edge_alarm_receivers_right(e, fails, now, out);
+}
+
+int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out)
+{
+    const struct outages *all = notifier_outages(e->notifier);
+    bool settled = now.mono_ms - e->started_mono_ms >= SETTLE_MS;
+
+    if (e->receivers_mono_ms == TIME_NEVER && all->all != NULL)
+        e->receivers_mono_ms = now.mono_ms + LOOK_MS;
+    if (now.mono_ms >= e->receivers_mono_ms) {
+        look(e, all, now, out);
+        e->receivers_mono_ms = all->all != NULL || !settled ? now.mono_ms + LOOK_MS : TIME_NEVER;
+    }
+    return e->receivers_mono_ms;
+}

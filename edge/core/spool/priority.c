@@ -1,0 +1,32 @@
+#include "edge/core/spool/priority.h"
+
+#include "common/base/hash.h"
+
+struct flood_key flood_key_of(struct str team, struct str alertname)
+{
+    uint64_t of_team = fnv1a_64(FNV1A_64_BASIS, team.p, team.n);
+    uint64_t of_name = fnv1a_64(FNV1A_64_BASIS, alertname.p, alertname.n);
+
+    return (struct flood_key){.team = (uint32_t)of_team, .alert = (uint32_t)of_name};
+}
+
+/* False: it is full, and as long as the flood goes on it has no room again. */
+static bool fill(struct flood_bucket *b, int64_t now_ms)
+{
+    int64_t full_ms = now_ms + FLOOD_BURST * FLOOD_LEAK_MS;
+
+    b->empty_ms = max_i64(b->empty_ms, now_ms) + FLOOD_LEAK_MS;
+    if (b->empty_ms <= full_ms)
+        return true;
+    b->empty_ms = full_ms;
+    return false;
+}
+
+bool floods_take(struct floods *f, struct flood_key key, int64_t now_ms)
+{
+    uint64_t pair = hash_mix(key.team, key.alert);
+    bool alert = fill(&f->alerts[pair % FLOOD_BUCKETS], now_ms);
+
+    return fill(&f->teams[key.team % FLOOD_BUCKETS], now_ms) ||
+           (alert && fill(&f->names[key.team % FLOOD_BUCKETS], now_ms));
+}

@@ -1,0 +1,49 @@
+/* What is acknowledged while a site's edges stand by. An ack that an edge takes covers what fires
+ * there at that moment, and one of the global tier the alerts that its node knew. The other edges
+ * are told the moment, and the alerts by name. What ends and fires again stays covered while its
+ * incident goes on (common/core/model/reopen.h). */
+#include "common/base/vec.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+
+bool standby_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
+{
+    return !i->ack_timed_out && (standby_names_have(&i->covered, a, since_mono_ms) ||
+                                 since_mono_ms <= i->covered_mono_ms);
+}
+
+int64_t standby_ack_ends_mono(const struct standby_incident *i)
+{
+    return i->r.ack.id[0] != '\0' && i->r.ack.timeout_ms > 0 ? i->ack_mono_ms + i->r.ack.timeout_ms
+                                                             : TIME_NEVER;
+}
+
+/* The edges see the timeout at slightly different moments. */
+bool standby_is_restarting(const struct standby_incident *i)
+{
+    return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_TOGETHER_MS;
+}
+
+void standby_cover_all(const struct edge *e, struct standby_incident *i, struct now now)
+{
+    i->r.covered_wall_ms = now.wall_ms;
+    i->covered_mono_ms = now.mono_ms;
+    i->since_mono_ms = i->again_mono_ms = 0;
+    i->covered.n = 0;
+    VEC_EACH (&i->firing, uint64_t, fp) {
+        const struct alert *a = alerts_find(e->alerts, *fp);
+
+        if (a != NULL)
+            (void)standby_names_add(&i->covered, a, now);
+    }
+}
+
+void standby_uncover(struct standby_incident *i)
+{
+    i->r.ack = (struct standby_ack){0};
+    i->r.covered_wall_ms = 0;
+    i->ack_timed_out = false;
+    i->ack_mono_ms = i->covered_mono_ms = STANDBY_LONG_AGO;
+    i->again_mono_ms = 0;
+    i->covered.n = 0;
+}

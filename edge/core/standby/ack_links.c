@@ -1,0 +1,117 @@
+/* The links in the pages of an edge that stands by. They lead to a copy of the web page in a folder
+ * of its own, which is open without a login, as "/" may be behind one. There a key shows one
+ * incident, and acknowledges it, as at the global tier; it is made of the site's key, so any edge
+ * of the site takes it. */
+#include "common/core/model/ack_link_key.h"
+#include "common/core/web/assets.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/uplink.h"
+
+#define INCIDENTS "/api/v1/incidents/"
+
+/* Who alone reads what the receiver gets; "": nobody says so. */
+static struct str reader(const struct standby_config *c, const struct receiver *r)
+{
+    for (size_t i = 0; i < c->steps_n; i++) {
+        const struct standby_step *step = &c->steps[i];
+
+        for (size_t k = 0; k < step->notify_n; k++) {
+            if (step->notify[k] == r && step->users[k].n > 0)
+                return step->users[k];
+        }
+    }
+    return STR_EMPTY;
+}
+
+struct str standby_link(const struct edge *e, const struct edge_config *c,
+                        const struct receiver *to, struct str incident, struct now now,
+                        struct arena *a)
+{
+    const struct federation_config *f = c->federation;
+    struct str base = f->web_url.n > 0 ? f->web_url : e->options.external_url;
+    struct str key = act_link_key(a, str_from(uplink_standby(e->uplink)->key), incident,
+                                  reader(&f->standby, to), now);
+
+    if (key.n == 0)
+        return arena_fmt(a, STR_FMT "/#/incidents/" STR_FMT, STR_ARG(base), STR_ARG(incident));
+    return arena_fmt(a, STR_FMT ACT_LINK_FOLDER "/#/incidents/" STR_FMT "?key=" STR_FMT,
+                     STR_ARG(base), STR_ARG(incident), STR_ARG(key));
+}
+
+struct str standby_comment(const struct standby *s, struct str comment, size_t max, struct out *out)
+{
+    struct str said = act_link_comment(out_arena(out), comment);
+
+    return s->by_link && said.n <= max ? said : comment;
+}
+
+/* The incident of a link, which may have got another name since. */
+static const struct standby_incident *find(const struct standby *s, struct str id)
+{
+    const struct standby_incident *i;
+
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->over_mono_ms == 0 && (str_eq_c(id, i->r.id) || str_eq_c(id, i->known_as)))
+            return i;
+    }
+    return NULL;
+}
+
+static void refuse(struct standby *s, const struct engine_request *r, int status, const char *why,
+                   struct out *out)
+{
+    s->count.links_refused += status == 403 || status == 429;
+    out_reply_error(out, r->id, status, "%s", why);
+}
+
+static void act(struct edge *e, struct standby *s, const struct engine_request *r, struct str path,
+                struct now now, struct out *out)
+{
+    struct str rest = str_sub(path, sizeof(INCIDENTS) - 1, path.n), user = STR_EMPTY;
+    struct str id = str_sub(rest, 0, str_find_char(rest, '/'));
+    struct str key = str_sub(r->query, sizeof(ACT_LINK_QUERY) - 1, r->query.n);
+    struct engine_request by_link = *r;
+    const struct standby_incident *i;
+    enum act_link is;
+
+    if (link_tries_wait_ms(&e->link_tries, r->from, key, now) > 0) {
+        refuse(s, r, 429, ACT_LINK_SAYS_WAIT, out);
+        return;
+    }
+    is = act_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
+    link_tries_note(&e->link_tries, r->from, key, is != ACT_LINK_WRONG, now);
+    i = is == ACT_LINK_HOLDS ? find(s, id) : NULL;
+    if (!str_starts(r->query, STR(ACT_LINK_QUERY)) || is == ACT_LINK_WRONG) {
+        refuse(s, r, 403, ACT_LINK_SAYS_WRONG, out);
+    } else if (is == ACT_LINK_OVER) {
+        refuse(s, r, 403, ACT_LINK_SAYS_OVER, out);
+    } else if (i == NULL) {
+        refuse(s, r, 404, "nothing of this fires here any more", out);
+    } else {
+        by_link.who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
+        by_link.path = arena_fmt(out_arena(out), INCIDENTS "%s" STR_FMT,
+                                 i->known_as[0] != '\0' ? i->known_as : i->r.id,
+                                 STR_ARG(str_sub(rest, id.n, rest.n)));
+        s->by_link = true;
+        (void)standby_request(e, s, &by_link, now, out);
+        s->by_link = false;
+    }
+}
+
+bool standby_link_request(struct edge *e, const struct engine_request *r, struct now now,
+                          struct out *out)
+{
+    struct str path = str_sub(r->path, sizeof(ACT_LINK_FOLDER) - 1, r->path.n);
+    const struct web_asset *page = web_asset_find_edge(path);
+
+    if (!str_starts(r->path, STR(ACT_LINK_FOLDER "/")))
+        return false;
+    if (page != NULL && str_eq_c(r->method, "GET"))
+        web_asset_reply(page, r, out);
+    else if (act_link_path(path, STR(INCIDENTS)))
+        act(e, uplink_standby(e->uplink), r, path, now, out);
+    else
+        return false;
+    return true;
+}

@@ -1,0 +1,91 @@
+/* What a global node had paged before the cut, and when its next step would be due. An edge that
+ * was restarted since may know nothing of that, and would page at once: the others tell it. That
+ * holds up alerts by name, and none for longer than the step's delay. */
+#include "common/base/json/json_fields.h"
+#include "edge/core/standby/standby.h"
+
+#include <stdlib.h>
+
+#define TELL_TIMES 2
+#define TELL_MAX 500 /* incidents in one message */
+
+static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
+{
+    if (llabs(until_mono_ms - i->held_until_mono_ms) <= STANDBY_TOGETHER_MS)
+        return false;
+    i->held_until_mono_ms = until_mono_ms;
+    return true;
+}
+
+void standby_hold(struct standby *s, struct standby_incident *i, const struct alert *a,
+                  int64_t due_mono_ms, struct now now)
+{
+    bool news;
+
+    if (due_mono_ms <= now.mono_ms)
+        return;
+    news = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));
+    if (!standby_names_add(&i->held, a, now) && !news)
+        return;
+    i->held_told = 0;
+    s->untold = true;
+}
+
+int64_t standby_held_mono(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
+{
+    return standby_names_have(&i->held, a, since_mono_ms) ? i->held_until_mono_ms
+                                                          : STANDBY_LONG_AGO;
+}
+
+/* ---- what the edges tell each other ---- */
+
+size_t standby_write_held(struct standby *s, struct now now, struct json_writer *w)
+{
+    struct standby_incident *i;
+    size_t n = 0;
+
+    json_key_array(w, "held");
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->held.n == 0 || i->held_told >= TELL_TIMES || i->held_until_mono_ms <= now.mono_ms)
+            continue;
+        if (n++ == TELL_MAX)
+            break;
+        i->held_told++;
+        json_open_object(w);
+        JSON_PUT(w, KV("incident", (const char *)i->r.id), KV("title", i->title),
+                 KV("for_ms", i->held_until_mono_ms - now.mono_ms));
+        standby_names_write(w, "alerts", &i->held);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    return n;
+}
+
+static void take(struct standby *s, struct json_object *o, struct now now)
+{
+    struct str id = STR_EMPTY, title = STR_EMPTY;
+    struct standby_incident *i;
+    int64_t for_ms = 0;
+    bool news;
+
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET(o, NULL, INTO("incident", &id), INTO("title", &title), INTO("for_ms", &for_ms)) <
+            0 ||
+        !standby_id_valid(id)) {
+        s->count.records_bad++;
+        return;
+    }
+    i = standby_find(s, id);
+    if (i == NULL)
+        i = standby_make(s, id, title);
+    news = set_until(i, now.mono_ms + clamp_i64(for_ms, 0, STANDBY_DELAY_MAX_MS));
+    if (standby_names_take(&i->held, o, "alerts", now) || news)
+        s->reviewed_high = 0;
+    i->held_told = TELL_TIMES; /* whoever knows it tells all */
+}
+
+void standby_take_held(struct standby *s, struct json_object *list, struct now now)
+{
+    JSON_EACH (list, it)
+        take(s, it.o, now);
+}

@@ -1,0 +1,103 @@
+/* What a message to those who were paged says. */
+#include "edge/core/standby/followups_internal.h"
+
+static size_t notice_alerts(const struct edge *e, const struct told_page *p, struct arena *a,
+                            struct notice_alert *v)
+{
+    size_t n = 0;
+
+    for (size_t k = 0; k < p->alerts_n; k++) {
+        const struct alert *from = alerts_find(e->alerts, p->alerts[k]);
+
+        if (from == NULL || (!from->firing && p->event != NOTICE_RESOLVED))
+            continue;
+        v[n++] =
+            (struct notice_alert){.labels = labels_copy(a, alert_labels(from, a)),
+                                  .annotations = labels_copy(a, alert_annotations(from, a)),
+                                  .starts_wall_ms = from->starts_wall_ms,
+                                  .ends_wall_ms = from->firing ? WALL_ABSENT : from->ends_wall_ms,
+                                  .resolved = !from->firing,
+                                  .generator_url = arena_str(a, alert_generator_url(from, a)),
+                                  .fp = from->fp};
+    }
+    for (size_t k = 0; k < n && p->r.forced_wall_ms != 0; k++) {
+        if (!v[k].resolved)
+            v[k].ends_wall_ms = p->r.forced_wall_ms;
+        v[k].resolved = true;
+    }
+    if (n == 0) { /* they have been swept, or have ended before the others */
+        struct label *name = ARENA_NEW(a, struct label);
+
+        *name = (struct label){STR("alertname"), arena_str(a, str_from(p->r.title))};
+        v[n++] = (struct notice_alert){.labels = {name, 1},
+                                       .starts_wall_ms = p->r.opened_wall_ms,
+                                       .ends_wall_ms = WALL_ABSENT,
+                                       .resolved = p->event == NOTICE_RESOLVED};
+    }
+    return n;
+}
+
+static int64_t ended_wall_ms(const struct told_page *p, struct now now)
+{
+    if (p->r.forced_wall_ms != 0)
+        return p->r.forced_wall_ms;
+    return now.wall_ms - (now.mono_ms - p->of->over_mono_ms);
+}
+
+static struct notice_page *notice_page(const struct told_page *p, struct now now, struct arena *a)
+{
+    struct notice_page *ret = ARENA_NEW(a, struct notice_page);
+    const struct told_incident *i = p->of;
+    struct str *site = ARENA_NEW(a, struct str);
+    struct str id = arena_str(a, str_from(p->r.as));
+    struct str text =
+        arena_fmt(a, STR_FMT "|%s|%u%.0u", STR_ARG(id), p->r.id, p->event, p->r.reopens);
+    char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
+    bool acked = p->event == NOTICE_ACKNOWLEDGED, reopened = p->event == NOTICE_REOPENED;
+
+    *site = arena_str(a, p->config->federation->site);
+    sha256_hex(text.p, text.n, hex);
+    *ret = (struct notice_page){
+        .event = p->event,
+        .incident = id,
+        .title = arena_str(a, str_from(p->r.title)),
+        .opened_wall_ms = p->r.opened_wall_ms,
+        .ended_wall_ms = p->event == NOTICE_RESOLVED ? ended_wall_ms(p, now) : 0,
+        .by = acked || (reopened && told_is_acked(p)) ? arena_str(a, str_from(i->by)) : STR_EMPTY,
+        .comment = acked ? arena_str(a, str_from(i->comment)) : STR_EMPTY,
+        .generation = p->r.generation,
+        .affected_sites = site,
+        .affected_sites_n = 1,
+        .target = arena_str(a, str_from(p->r.to)),
+        .reason = str_from(reopened ? REASON_FIRING_AGAIN : notice_event_name(p->event)),
+        .dedup_key = {hex, TOLD_KEY_N},
+        .key = arena_str(a, str_from(p->r.key)),
+        .address = arena_str(a, str_from(p->r.address)),
+        .possible_duplicate = str_from(p->cause),
+        .severity = STR("critical")};
+    return ret;
+}
+
+const struct notice *told_notice(const struct edge *e, const struct told_page *p, struct now now,
+                                 struct arena *a)
+{
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, TOLD_ALERTS_MAX);
+    struct notice *n = ARENA_NEW(a, struct notice);
+    struct label *group = ARENA_NEW(a, struct label);
+    struct notice_page *page = notice_page(p, now, a);
+
+    *n = (struct notice){.receiver = page->target,
+                         .group_key = arena_fmt(a, "%s/%lu", p->r.incident, p->r.generation),
+                         .group_labels = {group, 1},
+                         .alerts = v,
+                         .alerts_n = notice_alerts(e, p, a, v),
+                         .resolved = notice_event_closes(p->event),
+                         .external_url = e->options.external_url,
+                         .reason = page->reason,
+                         .page = page};
+    *group = (struct label){STR("alertname"), labels_get(v[0].labels, STR("alertname"))};
+    n->common_labels = notice_common_labels(v, n->alerts_n, a);
+    n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
+    page->team = labels_get(n->common_labels, STR("team"));
+    return n;
+}

@@ -1,0 +1,356 @@
+/* What has come of the incidents that this edge paged for, and what those who were paged are to
+ * hear of it. */
+#include "edge/core/standby/followups_internal.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "edge/core/uplink/uplink.h"
+
+#define LOOK_MS (5 * MS_PER_S)
+#define LOOKED_PER_MS 100 /* alerts: a look at many is followed by a longer pause */
+
+struct look {
+    struct edge *e;
+    struct standby *s;
+    struct standby_told *t;
+    struct now now;
+    struct out *out;
+    size_t n;
+};
+
+static void note_firing(struct look *l, const struct alert *a, bool suppressed)
+{
+    struct told_incident *i;
+    char id[STANDBY_ID_N + 1];
+
+    l->n++;
+    if (a == NULL || !a->firing)
+        return;
+    standby_make_id(id, l->e->config->federation->site, alert_label(a, STR("alertname")),
+                    alert_label(a, STR("service")));
+    HASH_FIND_STR(l->t->by_id, id, i);
+    if (i != NULL) {
+        i->fires = true;
+        i->unsuppressed |= !suppressed;
+    }
+}
+
+static void look_at_row(const struct spool_row *row, void *arg)
+{
+    struct look *l = arg;
+
+    note_firing(l, alerts_find(l->e->alerts, row->fp), row->suppressed.n > 0);
+}
+
+static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED, void *arg)
+{
+    note_firing(arg, a, false);
+}
+
+/* `names` identifies alerts as global/core/forced_alerts.c does. */
+static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
+{
+    struct str site = l->e->config->federation->site;
+    uint64_t own = fnv1a_64(standby_name_of(a->fp, a->starts_wall_ms), site.p, site.n), name;
+
+    JSON_EACH (names, it) {
+        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &name) &&
+            name == own)
+            return true;
+    }
+    return false;
+}
+
+/* Whether the page has firing alerts, and all of them are among `names`. */
+static bool fires_only(const struct look *l, const struct told_page *p, struct json_object *names)
+{
+    bool any = false;
+
+    for (size_t n = 0; n < p->alerts_n; n++) {
+        const struct alert *a = alerts_find(l->e->alerts, p->alerts[n]);
+
+        if (a == NULL || !a->firing)
+            continue;
+        if (!is_named(l, a, names))
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+/* A forced resolve closes the pages that were sent before it, although their alerts are firing. */
+static void look_at_forced(struct look *l, struct str body, int64_t taken_mono_ms)
+{
+    struct json_object *o = NULL, *names = NULL;
+    struct told_page *p;
+    int64_t at_ms = 0;
+
+    if (!str_contains(body, STR("\"forced_alerts\"")) || json_parse_object(body, &o, NULL) < 0)
+        return;
+    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &names), INTO("resolved_at_ms", &at_ms)) < 0)
+        names = NULL;
+    at_ms = min_i64(l->now.mono_ms - (l->now.wall_ms - standby_time(at_ms)), taken_mono_ms);
+    TAILQ_FOREACH (p, &l->t->pages, age) {
+        if (p->r.forced_wall_ms != 0 || at_ms <= p->at_mono_ms || !fires_only(l, p, names))
+            continue;
+        p->r.forced_wall_ms = l->now.wall_ms - (l->now.mono_ms - at_ms);
+        told_put(p, l->out);
+    }
+    json_object_put(o);
+}
+
+/* Where the incident stands at the global tier, after the cut. */
+static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t taken_mono_ms,
+                           void *arg)
+{
+    struct look *l = arg;
+    struct json_object *o = NULL, *keys = NULL, *acks = NULL;
+    struct str state = STR_EMPTY;
+    struct told_incident *i;
+
+    look_at_forced(l, body, taken_mono_ms);
+    if (memmem(body.p, body.n, "\"acknowledged\"", 14) == NULL ||
+        json_parse_object(body, &o, NULL) < 0)
+        return;
+    if (JSON_GET(o, NULL, INTO("state", &state), INTO_ARRAY("acks", &acks),
+                 INTO_ARRAY("standby", &keys)) < 0 ||
+        !str_eq_c(state, "acknowledged"))
+        keys = NULL;
+    JSON_EACH (keys, key) {
+        struct str id = json_object_is_type(key.o, json_type_string) ? json_str(key.o) : STR_EMPTY;
+
+        HASH_FIND(hh, l->t->by_id, id.p, id.n, i);
+        if (i == NULL)
+            continue;
+        JSON_EACH (acks, ack) {
+            struct str by = STR_EMPTY, comment = STR_EMPTY;
+            int64_t at_ms = 0;
+
+            if (JSON_GET(ack.o, NULL, INTO("user", &by), INTO("comment", &comment),
+                         INTO("at_ms", &at_ms)) < 0)
+                continue;
+            at_ms = min_i64(l->now.mono_ms - (l->now.wall_ms - standby_time(at_ms)), taken_mono_ms);
+            if (at_ms < i->acked_mono_ms)
+                continue;
+            i->acked_mono_ms = at_ms;
+            (void)snprintf(i->by, sizeof(i->by), STR_FMT, STR_ARG(by));
+            (void)snprintf(i->comment, sizeof(i->comment), STR_FMT, STR_ARG(comment));
+        }
+    }
+    json_object_put(o);
+}
+
+static void look_at_standby(const struct standby *s, struct told_incident *i)
+{
+    const struct standby_incident *from = standby_find(s, str_from(i->id));
+
+    if (s->on && from != NULL && from->unsuppressed > 0 && !from->covers)
+        i->acked_mono_ms = STANDBY_LONG_AGO; /* the acknowledgement has ended */
+    if (from == NULL || from->r.ack.id[0] == '\0' || !from->covers ||
+        from->ack_mono_ms < i->acked_mono_ms)
+        return;
+    i->acked_mono_ms = from->ack_mono_ms;
+    (void)snprintf(i->by, sizeof(i->by), "%s", from->r.ack.by);
+    (void)snprintf(i->comment, sizeof(i->comment), "%s", from->r.ack.comment);
+}
+
+static bool fires_still(const struct edge *e, const struct told_page *p)
+{
+    for (size_t n = 0; n < p->alerts_n; n++) {
+        const struct alert *a = alerts_find(e->alerts, p->alerts[n]);
+
+        if (a != NULL && a->firing)
+            return true;
+    }
+    return false;
+}
+
+static void look_at_firing(struct edge *e, struct standby *s, struct look *l)
+{
+    struct standby_told *t = l->t;
+    struct told_page *p;
+
+    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)
+        i->fires = i->unsuppressed = false;
+    spool_each_firing(uplink_spool(e->uplink), look_at_row, l);
+    standby_each_refused(e, s, look_at_refused, l);
+    TAILQ_FOREACH (p, &t->pages, age)
+        p->of->fires |= fires_still(e, p);
+    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next) {
+        if (i->fires)
+            i->over_mono_ms = 0;
+        else if (i->over_mono_ms == 0)
+            i->over_mono_ms = l->now.mono_ms;
+    }
+    t->high = spool_high(uplink_spool(e->uplink));
+}
+
+static bool is_replaced(const struct told_page *p)
+{
+    const struct told_page *later = p;
+
+    while (p->r.key[0] != '\0' && (later = TAILQ_NEXT(later, link)) != NULL) {
+        if (told_is_same(later, &p->r))
+            return true;
+    }
+    return false;
+}
+
+bool told_is_acked(const struct told_page *p)
+{
+    return p->of->acked_mono_ms > p->at_mono_ms;
+}
+
+bool told_can_reopen(const struct standby_told *t, const struct told_page *p, struct now now)
+{
+    return reopen_goes_on(p->resolved_mono_ms, t->reopen_ms, now);
+}
+
+/* ---- firing again after the resolved notification ---- */
+
+static bool is_in_current_step(const struct edge *e, const struct standby_incident *i,
+                               const struct told_page *p)
+{
+    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
+
+    for (size_t n = 0; n < step->notify_n; n++) {
+        if (str_eq_c(step->notify[n]->name, p->r.to))
+            return true;
+    }
+    return false;
+}
+
+/* The incident if the site is escalating it and `p` is a recipient of its current step. */
+static struct standby_incident *escalating_to(const struct look *l, const struct told_page *p)
+{
+    struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
+
+    if (!l->s->on || i == NULL || i->unsuppressed == 0 || i->r.steps == 0 ||
+        l->e->config->federation->standby.steps_n == 0)
+        return NULL;
+    return is_in_current_step(l->e, i, p) ? i : NULL;
+}
+
+static bool believes_resolved(const struct told_page *p)
+{
+    return p->r.heard == NOTICE_RESOLVED && p->of->unsuppressed && !is_replaced(p) &&
+           p->r.forced_wall_ms == 0;
+}
+
+/* A step that was taken after the resolve has paged its recipients already. */
+static void page_again(struct look *l, const struct told_page *p)
+{
+    struct standby_incident *i = escalating_to(l, p);
+    struct told_page *other;
+
+    if (i == NULL || p->paged_again || !TAILQ_EMPTY(&i->pages) ||
+        i->step_mono_ms > p->resolved_mono_ms)
+        return;
+    TAILQ_FOREACH (other, &p->of->pages, link)
+        other->paged_again = true;
+    standby_page_again(l->e, l->s, i, l->now, l->out);
+}
+
+/* The notice is for recipients that get no page. standby_review decides who is paged, and may see
+ * the alert a second later than we do. */
+static bool needs_reopened_notice(const struct look *l, const struct told_page *p)
+{
+    const struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
+
+    return believes_resolved(p) && !(l->s->on && i != NULL && i->over_mono_ms != 0) &&
+           escalating_to(l, p) == NULL;
+}
+
+/* ---- the next message ---- */
+
+static bool wants_resolved(const struct look *l, const struct told_page *p)
+{
+    const struct receiver_integration *to = told_find_entry(l->e, p, out_arena(l->out));
+
+    return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
+}
+
+static enum notice_event owed(const struct look *l, const struct told_page *p,
+                              int64_t *ret_due_mono_ms)
+{
+    const struct told_incident *i = p->of;
+
+    *ret_due_mono_ms = 0;
+    if (p->r.heard == NOTICE_RESOLVED)
+        return needs_reopened_notice(l, p) ? NOTICE_REOPENED : NOTICE_PAGE;
+    if (is_replaced(p))
+        return NOTICE_REPLACED;
+    if (p->r.forced_wall_ms != 0)
+        return NOTICE_RESOLVED;
+    if (i->over_mono_ms != 0) {
+        /* A recipient that gets no resolved notification keeps its page until the window ends. */
+        *ret_due_mono_ms =
+            i->over_mono_ms +
+            reopen_resolved_delay_ms(i->flapping || !wants_resolved(l, p), l->t->reopen_ms);
+        return NOTICE_RESOLVED;
+    }
+    return told_is_acked(p) && p->r.heard < NOTICE_ACKNOWLEDGED ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
+}
+
+/* A message that the next change has made wrong does not leave. If it got no response it may have
+ * arrived, so a service may have closed or opened its alert. */
+static void review(struct look *l, struct told_page *p)
+{
+    struct standby_told *t = l->t;
+    int64_t due_ms;
+    enum notice_event event = owed(l, p, &due_ms);
+
+    if (p->attempt.send_id != 0 || (event == p->event && due_ms == p->due_mono_ms))
+        return; /* its answer decides */
+    if (attempt_may_have_arrived(&p->attempt) &&
+        (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && p->of->fires))) {
+        told_note_sent(p, l->out);
+        event = owed(l, p, &due_ms);
+    }
+    (void)attempt_stop(&t->attempts, &p->attempt, l->out);
+    p->attempt.unsure = false;
+    heap_remove(&t->next, &p->next);
+    p->event = event;
+    p->due_mono_ms = due_ms;
+    p->first_mono_ms = TIME_NEVER;
+    p->cause = p->r.begun == event ? "restart" : "";
+    if (event == NOTICE_RESOLVED) {
+        p->resolved_mono_ms = p->of->over_mono_ms;
+        p->r.resolved_wall_ms = l->now.wall_ms - (l->now.mono_ms - p->resolved_mono_ms);
+    }
+    if (event != NOTICE_PAGE)
+        heap_set(&t->next, &p->next, max_i64(due_ms, l->now.mono_ms));
+}
+
+/* After reopen_window, alerts that fire again are a new incident. */
+static bool is_finished(const struct look *l, const struct told_page *p)
+{
+    return p->r.heard == NOTICE_RESOLVED && p->event == NOTICE_PAGE &&
+           (is_replaced(p) || p->r.forced_wall_ms != 0 || !told_can_reopen(l->t, p, l->now));
+}
+
+void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct now now,
+               struct out *out)
+{
+    struct look l = {.e = e, .s = s, .t = t, .now = now, .out = out};
+    struct told_page *p, *next;
+
+    if (t->high != spool_high(uplink_spool(e->uplink)) || s->refused != NULL)
+        look_at_firing(e, s, &l);
+    uplink_each_mirror(e->uplink, t->mirrors_mono_ms, look_at_mirror, &l);
+    t->mirrors_mono_ms = now.mono_ms;
+    t->reopen_ms = s->reopen_ms;
+    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)
+        look_at_standby(s, i);
+    TAILQ_FOREACH_SAFE (p, &t->pages, age, next) {
+        if (is_finished(&l, p)) {
+            told_drop(e, t, p, out);
+            continue;
+        }
+        review(&l, p);
+        if (believes_resolved(p))
+            page_again(&l, p);
+    }
+    t->look_mono_ms = now.mono_ms + LOOK_MS + (int64_t)(l.n / LOOKED_PER_MS);
+}

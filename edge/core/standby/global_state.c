@@ -1,0 +1,514 @@
+/* What the global nodes have done about the site's incidents, by the mirrors that the edge carries
+ * (docs/formats/federation.md): whether people have acknowledged them, and when the next step is
+ * due. Read once, when the edge begins to stand by: from then on no mirror comes. */
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/clock_samples.h"
+#include "edge/core/uplink/mirror_cache.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/uplink.h"
+
+#define INCIDENT_N 24 /* other names are of other things */
+
+struct known_ack {
+    struct standby_known_ack ack; /* its id is "" when somebody has closed the incident */
+    int64_t at_mono_ms;           /* ack.at_wall_ms by our clock */
+    bool of_alerts;               /* it covers those that its node knew, else everything */
+    struct json_object *streams;  /* … up to where in each stream; lent by `objects` */
+    int lap;                      /* in which it was given */
+    struct known_ack *next;
+};
+
+struct known_incident {
+    struct str id, team;  /* team: lent by `objects`; "": nobody has said */
+    uint64_t owner;       /* how often that had changed: the greater one holds */
+    int at[4];            /* lap, phase, round, step: the furthest of any node */
+    int64_t step_mono_ms; /* when that was taken */
+    bool sure;            /* … as the node says that has taken it */
+    int64_t due_mono_ms;  /* when the next one is, or was; TIME_NEVER: there is none */
+    bool forced;
+    int64_t ack_timeout_ms; /* 0 if the policy has none, -1 if no node has reported it */
+    struct known_ack *acks;
+    struct json_object *revoked[EDGE_MIRRORS_NODES_MAX]; /* lists of ids; lent */
+    size_t revoked_n;
+    UT_hash_handle hh;
+};
+
+struct known_key { /* a standby incident with alerts in that one; there may be more */
+    char id[STANDBY_ID_N + 1];
+    struct known_incident *of;
+    struct known_key *next;
+    UT_hash_handle hh;
+};
+
+struct known_alert { /* by the newest word of any node */
+    uint64_t fp;
+    struct known_incident *of;
+    int64_t told_mono_ms;
+    UT_hash_handle hh;
+};
+
+struct known_forced { /* an alert that a person has resolved by force */
+    uint64_t name;
+    UT_hash_handle hh;
+};
+
+struct standby_known {
+    struct known_forced *forced;
+    struct arena *a;
+    struct known_incident *incidents;
+    struct known_key *keys;
+    struct known_alert *alerts;
+    struct {
+        struct json_object **v;
+        size_t n, cap;
+    } objects;
+    bool untold; /* an older global node does not say which alerts an incident has */
+    struct now now;
+    int64_t ahead_ms; /* the global nodes' clock, of that */
+};
+
+void standby_known_free(struct standby_known *k)
+{
+    if (k == NULL)
+        return;
+    HASH_CLEAR(hh, k->incidents);
+    HASH_CLEAR(hh, k->keys);
+    HASH_CLEAR(hh, k->alerts);
+    HASH_CLEAR(hh, k->forced);
+    VEC_EACH (&k->objects, struct json_object *, o)
+        json_object_put(*o);
+    VEC_CLEAR(&k->objects);
+    arena_free(k->a);
+    free(k);
+}
+
+/* ---- reading ---- */
+
+static struct known_incident *incident_of(struct standby_known *k, struct str id)
+{
+    struct known_incident *i;
+
+    HASH_FIND(hh, k->incidents, id.p, id.n, i);
+    if (i != NULL)
+        return i;
+    i = ARENA_NEW(k->a, struct known_incident);
+    i->id = arena_str(k->a, id);
+    i->at[3] = -1;
+    i->ack_timeout_ms = -1;
+    i->due_mono_ms = TIME_NEVER;
+    HASH_ADD_KEYPTR(hh, k->incidents, i->id.p, i->id.n, i);
+    return i;
+}
+
+static void add_key(struct standby_known *k, struct str id, struct known_incident *i)
+{
+    struct known_key *key, *first;
+
+    if (id.n != STANDBY_ID_N)
+        return;
+    HASH_FIND(hh, k->keys, id.p, id.n, first);
+    for (key = first; key != NULL; key = key->next) {
+        if (key->of == i)
+            return;
+    }
+    key = ARENA_NEW(k->a, struct known_key);
+    memcpy(key->id, id.p, id.n);
+    key->of = i;
+    if (first != NULL) {
+        key->next = first->next;
+        first->next = key;
+    } else {
+        HASH_ADD(hh, k->keys, id, STANDBY_ID_N, key);
+    }
+}
+
+static void add_alert(struct standby_known *k, uint64_t fp, struct known_incident *i,
+                      int64_t told_mono_ms)
+{
+    struct known_alert *a;
+
+    HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
+    if (a == NULL) {
+        a = ARENA_NEW(k->a, struct known_alert);
+        a->fp = fp;
+        HASH_ADD(hh, k->alerts, fp, sizeof(a->fp), a);
+    } else if (told_mono_ms <= a->told_mono_ms) {
+        return;
+    }
+    a->of = i;
+    a->told_mono_ms = told_mono_ms;
+}
+
+static void add_ack(struct standby_known *k, struct known_incident *i, struct json_object *o)
+{
+    struct known_ack *a = ARENA_NEW(k->a, struct known_ack);
+
+    a->ack.id = a->ack.by = a->ack.comment = STR_EMPTY;
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET(o, NULL, INTO("id", &a->ack.id), INTO("user", &a->ack.by),
+                 INTO("comment", &a->ack.comment), INTO("at_ms", &a->ack.at_wall_ms),
+                 INTO("lap", &a->lap), INTO_OBJECT("known", &a->streams)) < 0)
+        return;
+    a->of_alerts = a->streams != NULL;
+    a->at_mono_ms = k->now.mono_ms -
+                    max_i64(k->now.wall_ms - (standby_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
+    a->next = i->acks;
+    i->acks = a;
+}
+
+/* Others than the node that has taken the step know its time by clocks only. It was not later than
+ * they told of it. */
+static int64_t step_mono(const struct standby_known *k, int64_t step_wall_ms, int64_t taken_mono_ms)
+{
+    int64_t age_ms = k->now.wall_ms - (step_wall_ms - k->ahead_ms);
+
+    return min_i64(k->now.mono_ms - clamp_i64(age_ms, 0, STANDBY_DELAY_MAX_MS), taken_mono_ms);
+}
+
+static void add_position(const struct standby_known *k, struct known_incident *i,
+                         struct json_object *o, int64_t taken_mono_ms)
+{
+    int64_t step_wall_ms = 0, step_ago_ms = -1, delay_ms = -1, ack_timeout_ms = -1;
+    int at[4] = {0, 0, 0, -1}, order = 0;
+
+    if (JSON_GET(o, NULL, INTO("lap", &at[0]), INTO("phase", &at[1]), INTO("round", &at[2]),
+                 INTO("step", &at[3]), INTO("step_at_ms", &step_wall_ms),
+                 INTO("step_ago_ms", &step_ago_ms), INTO("next_ms", &delay_ms),
+                 INTO("ack_timeout_ms", &ack_timeout_ms)) < 0)
+        return;
+    for (size_t n = 0; n < ARRAY_SIZE(at) && order == 0; n++)
+        order = at[n] - i->at[n];
+    if (order < 0 || (order == 0 && i->sure && step_ago_ms < 0))
+        return;
+    memcpy(i->at, at, sizeof(at));
+    if (ack_timeout_ms >= 0)
+        i->ack_timeout_ms = min_i64(ack_timeout_ms, STANDBY_TIMEOUT_MAX_MS);
+    i->sure = step_ago_ms >= 0;
+    i->step_mono_ms = i->sure ? taken_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
+                              : step_mono(k, standby_time(step_wall_ms), taken_mono_ms);
+    i->due_mono_ms =
+        delay_ms < 0 ? TIME_NEVER : i->step_mono_ms + min_i64(delay_ms, STANDBY_DELAY_MAX_MS);
+}
+
+static void add_forced(struct standby_known *k, struct json_object *o)
+{
+    struct json_object *list = NULL;
+
+    if (json_get_array(o, "forced_alerts", &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct known_forced *f = ARENA_NEW(k->a, struct known_forced);
+
+        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &f->name))
+            HASH_ADD(hh, k->forced, name, sizeof(f->name), f);
+    }
+}
+
+static void on_mirror(struct str incident, struct str body, int64_t taken_mono_ms, void *arg)
+{
+    struct standby_known *k = arg;
+    struct json_object *o = NULL, *acks = NULL, *revoked = NULL, *keys = NULL, *alerts = NULL;
+    struct str state = STR_EMPTY, team = STR_EMPTY;
+    struct known_incident *i;
+    uint64_t owner = 0;
+    bool forced = false;
+
+    if (incident.n != INCIDENT_N || json_parse_object(body, &o, NULL) < 0)
+        return;
+    *VEC_PUSH(&k->objects) = o;
+    if (JSON_GET(o, NULL, INTO("state", &state), INTO("team", &team), INTO("owner", &owner),
+                 INTO_ARRAY("acks", &acks), INTO_ARRAY("revoked", &revoked),
+                 INTO_ARRAY("standby", &keys), INTO_ARRAY("alerts", &alerts)) < 0 ||
+        json_get_bool(o, "forced", &forced, NULL) < 0 || (str_eq_c(state, "resolved") && !forced))
+        return;
+    k->untold |= keys == NULL;
+    i = incident_of(k, incident);
+    if (i->team.n == 0 || owner > i->owner) {
+        i->team = team;
+        i->owner = owner;
+    }
+    if (forced) { /* somebody has closed it although it fires */
+        add_ack(k, i, o);
+        add_forced(k, o);
+        i->forced = true;
+    }
+    add_position(k, i, o, taken_mono_ms);
+    JSON_EACH (acks, it)
+        add_ack(k, i, it.o);
+    if (revoked != NULL && i->revoked_n < ARRAY_SIZE(i->revoked))
+        i->revoked[i->revoked_n++] = revoked;
+    JSON_EACH (keys, it) {
+        if (json_object_is_type(it.o, json_type_string))
+            add_key(k, json_str(it.o), i);
+    }
+    JSON_EACH (alerts, it) {
+        uint64_t fp;
+
+        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &fp))
+            add_alert(k, fp, i, taken_mono_ms);
+    }
+}
+
+/* By how much the clock of the node that has paged is ahead of the time that we go by. */
+static int64_t ahead_ms(const struct edge *e, struct now now)
+{
+    struct uplink_clock clocks[UPLINK_GLOBALS_MAX];
+    size_t n = uplink_clocks(e->uplink, now, clocks);
+
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq_c(clocks[i].name, uplink_duty(e->uplink)->granted))
+            return clocks[i].ahead_ms + clocks[i].corrected_ms - e->clock_corrected_ms;
+    }
+    return 0;
+}
+
+static bool is_revoked(const struct known_incident *i, struct str ack)
+{
+    for (size_t n = 0; n < i->revoked_n; n++) {
+        JSON_EACH (i->revoked[n], it) {
+            if (json_object_is_type(it.o, json_type_string) && str_eq(json_str(it.o), ack))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* As at the global tier, all acknowledgements of an incident time out with the newest one. An
+ * incident that was resolved by force stays resolved. */
+static void set_ack_ends(struct known_incident *i)
+{
+    int64_t newest_ms = STANDBY_LONG_AGO;
+
+    for (const struct known_ack *a = i->acks; a != NULL; a = a->next) {
+        if (!is_revoked(i, a->ack.id))
+            newest_ms = max_i64(newest_ms, a->at_mono_ms);
+    }
+    for (struct known_ack *a = i->acks; a != NULL; a = a->next)
+        a->ack.ends_mono_ms =
+            i->ack_timeout_ms > 0 && a->ack.id.n > 0 ? newest_ms + i->ack_timeout_ms : TIME_NEVER;
+}
+
+struct standby_known *standby_known_new(const struct edge *e, struct now now)
+{
+    struct standby_known *k = xcalloc(1, sizeof(*k));
+
+    k->now = now;
+    k->ahead_ms = ahead_ms(e, now);
+    k->a = arena_new(0);
+    uplink_each_mirror(e->uplink, INT64_MIN, on_mirror, k);
+    for (struct known_incident *i = k->incidents; i != NULL; i = i->hh.next)
+        set_ack_ends(i);
+    return k;
+}
+
+/* ---- questions ---- */
+
+/* position: [epoch, cursor, from, to, …] */
+static bool is_of_epoch(struct json_object *position, uint64_t epoch)
+{
+    return position != NULL && json_object_array_length(position) >= 2 &&
+           json_object_get_uint64(json_object_array_get_idx(position, 0)) == epoch;
+}
+
+static bool has_row(struct json_object *position, uint64_t seq)
+{
+    size_t n = json_object_array_length(position);
+    uint64_t v[2];
+
+    if (seq <= json_object_get_uint64(json_object_array_get_idx(position, 1)))
+        return true;
+    for (size_t i = 2; i + 1 < n; i += 2) {
+        v[0] = json_object_get_uint64(json_object_array_get_idx(position, i));
+        v[1] = json_object_get_uint64(json_object_array_get_idx(position, i + 1));
+        if (seq >= v[0] && seq <= v[1])
+            return true;
+    }
+    return false;
+}
+
+/* Of a stream that the ack does not name the time decides: the site's other edges have told the
+ * alert. So it does in another epoch, where the rows have other numbers. */
+static bool covers(const struct known_ack *a, const struct spool *spool,
+                   const struct spool_row *row)
+{
+    struct json_object *position = NULL;
+    char stream[SPOOL_STREAM_CHARS + 1];
+
+    if (!a->of_alerts)
+        return true;
+    (void)snprintf(stream, sizeof(stream), STR_FMT, STR_ARG(spool_stream(spool)));
+    if (json_get_array(a->streams, stream, &position, NULL) == 0 &&
+        is_of_epoch(position, spool_epoch(spool)))
+        return has_row(position, row->episode);
+    return row->first_seen_mono_ms <= a->at_mono_ms;
+}
+
+static const struct known_ack *ack_of(const struct known_incident *i, const struct spool *spool,
+                                      const struct spool_row *row)
+{
+    const struct known_ack *longest = NULL;
+
+    for (const struct known_ack *a = i->acks; a != NULL; a = a->next) {
+        if (!is_revoked(i, a->ack.id) && covers(a, spool, row) &&
+            (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
+            longest = a;
+    }
+    return longest;
+}
+
+/* Somebody had acknowledged the incident when the alert began, and nobody was paged since: the
+ * global nodes gather such alerts for a while before they page. */
+static bool is_new_to(const struct known_incident *i, const struct spool_row *row)
+{
+    bool acked = false;
+
+    for (const struct known_ack *a = i->acks; a != NULL; a = a->next)
+        acked |= a->lap >= i->at[0] && !is_revoked(i, a->ack.id);
+    return acked && i->step_mono_ms < row->first_seen_mono_ms;
+}
+
+static struct known_key *keys_of(const struct standby_known *k, const char *id)
+{
+    struct known_key *key;
+
+    HASH_FIND(hh, k->keys, id, strlen(id), key);
+    return key;
+}
+
+struct str standby_known_team(const struct standby_known *k, const char *id)
+{
+    const struct known_key *first = keys_of(k, id);
+
+    for (const struct known_key *key = first; key != NULL; key = key->next) {
+        if (!str_eq(key->of->team, first->of->team))
+            return STR_EMPTY;
+    }
+    return first != NULL ? first->of->team : STR_EMPTY;
+}
+
+int64_t standby_known_ack_timeout_ms(const struct standby_known *k, const char *id)
+{
+    int64_t shortest_ms = -1;
+
+    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        int64_t ms = key->of->ack_timeout_ms;
+
+        shortest_ms =
+            ms > 0 && shortest_ms > 0 ? min_i64(ms, shortest_ms) : max_i64(ms, shortest_ms);
+    }
+    return shortest_ms;
+}
+
+uint64_t standby_known_position(const struct standby_known *k, const char *id)
+{
+    uint64_t position = 0;
+
+    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        const struct known_incident *i = key->of;
+
+        if (i->at[3] >= 0) /* in whatever order they are */
+            position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), i->at, sizeof(i->at));
+    }
+    return position;
+}
+
+int64_t standby_known_stepped_mono(const struct standby_known *k, const char *id)
+{
+    int64_t last_ms = STANDBY_LONG_AGO;
+
+    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (key->of->at[3] >= 0)
+            last_ms = max_i64(last_ms, key->of->step_mono_ms);
+    }
+    return last_ms;
+}
+
+bool standby_known_revoked(const struct standby_known *k, const char *id, struct str ack)
+{
+    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (is_revoked(key->of, ack))
+            return true;
+    }
+    return false;
+}
+
+/* NULL: no node has said it. Then it may be any that goes by that name, and only what covers it in
+ * all of them counts. */
+static const struct known_incident *incident_with(const struct standby_known *k, uint64_t fp)
+{
+    const struct known_alert *a;
+
+    HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
+    return a != NULL ? a->of : NULL;
+}
+
+/* The name counts only while no later incident has the alert, because a sender may reuse startsAt.
+ */
+bool standby_known_is_forced(const struct standby_known *k, struct str site, const struct alert *a)
+{
+    const struct known_incident *i = incident_with(k, a->fp);
+    uint64_t name = standby_site_name_of(site, a->fp, a->starts_wall_ms);
+    const struct known_forced *f;
+
+    HASH_FIND(hh, k->forced, &name, sizeof(name), f);
+    return f != NULL && (i == NULL || i->forced);
+}
+
+void standby_known_due(const struct standby_known *k, const char *id, const struct spool *spool,
+                       const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
+                       const struct standby_known_ack **ret_ack, struct str *ret_incident)
+{
+    const struct known_key *key = keys_of(k, id);
+    const struct known_incident *only = incident_with(k, row->fp);
+    const struct known_ack *ack = NULL;
+    int64_t due_ms = TIME_NEVER;
+    bool paged = false, open = false;
+
+    if (key == NULL && k->untold) /* the node is too old to say of whom somebody was notified */
+        *ret_mono_ms = TIME_NEVER;
+    for (; key != NULL; key = key->next) {
+        const struct known_ack *a;
+
+        if (only != NULL && key->of != only)
+            continue;
+        a = ack_of(key->of, spool, row);
+        if (a != NULL && a->ack.ends_mono_ms > now.mono_ms) {
+            ack = a;
+            continue;
+        }
+        open = true;
+        *ret_incident = key->of->id;
+        if (a != NULL) {
+            paged = true;
+            due_ms = min_i64(due_ms, a->ack.ends_mono_ms);
+        } else if (key->of->at[3] >= 0) {
+            paged = true;
+            due_ms = min_i64(due_ms, is_new_to(key->of, row) ? row->first_seen_mono_ms
+                                                             : key->of->due_mono_ms);
+        }
+    }
+    if (ack != NULL && !open) {
+        *ret_mono_ms = TIME_NEVER;
+        *ret_ack = ack->ack.id.n > 0 ? &ack->ack : NULL;
+    } else if (paged) {
+        *ret_mono_ms = due_ms;
+    }
+}
+
+bool standby_known_goes_on(const struct standby_known *k, const char *id, int64_t *ret_mono_ms)
+{
+    int64_t due_ms = TIME_NEVER;
+
+    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (key->of->acks != NULL || key->of->at[3] < 0)
+            return false;
+        due_ms = min_i64(due_ms, key->of->due_mono_ms);
+    }
+    if (due_ms == TIME_NEVER)
+        return false;
+    *ret_mono_ms = max_i64(*ret_mono_ms, due_ms);
+    return true;
+}

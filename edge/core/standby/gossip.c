@@ -1,0 +1,174 @@
+/* What the site's edges tell each other of the steps that they take while they stand by:
+ * docs/formats/gossip.md. Records are registers, so the order in which they come does not matter,
+ * and to say one twice does no harm: a packet may be lost, so each is. */
+#include "common/base/json/json_fields.h"
+#include "common/core/gossip/wire/parts.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/uplink.h"
+
+#define TELL_TIMES 2
+#define TELL_AGAIN_MS MS_PER_S
+#define TELL_MAX 500 /* records in one message */
+
+static const struct federation_config *federation(const struct edge *e)
+{
+    return e->config != NULL ? e->config->federation : NULL;
+}
+
+static void tell_all(struct standby *s)
+{
+    struct standby_incident *i;
+
+    TAILQ_FOREACH (i, &s->incidents, link)
+        i->told = i->held_told = 0;
+    s->untold = true;
+}
+
+/* Somebody has joined: it knows nothing. */
+static void note_peers(const struct edge *e, struct standby *s)
+{
+    size_t peers_n = edge_cluster_ours(e);
+
+    if (peers_n > s->peers_n)
+        tell_all(s);
+    s->peers_n = peers_n;
+}
+
+static size_t write_untold(struct standby *s, struct now now, struct json_writer *w)
+{
+    struct standby_incident *i;
+    size_t n = 0;
+
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->told >= TELL_TIMES || !standby_is_kept(i))
+            continue;
+        if (n++ == TELL_MAX)
+            break;
+        standby_write(w, i, false, now);
+        i->told++;
+    }
+    return n;
+}
+
+static void send_sealed(struct edge *e, const struct standby *s, struct str text)
+{
+    char seal[STANDBY_SEAL_N + 1] = "";
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (s->key[0] != '\0')
+        standby_seal(s, text, seal);
+    buf_add_str(&b, str_from(seal));
+    buf_add_str(&b, text);
+    (void)cluster_send_all(&e->cluster.base, STR(PART_STANDBY), buf_str(&b));
+}
+
+int64_t edge_cluster_send_standby(struct edge *e, struct standby *s, struct now now)
+{
+    struct json_writer w;
+    struct buf b;
+    size_t n, held;
+    struct edge_duty *d = uplink_duty(e->uplink);
+    bool asks, pause = d->asks_pause;
+
+    d->asks_pause = false; /* unheard it is no worse than unasked */
+    if (e->cluster.base.gossip == NULL || e->cluster.base.leaving)
+        return TIME_NEVER;
+    note_peers(e, s);
+    /* Whoever was down for a moment has missed something, and nobody else has noticed. */
+    asks = s->asked < TELL_TIMES && s->peers_n > 1;
+    if (!s->untold && !pause && now.mono_ms < s->tell_mono_ms && !(asks && s->asked == 0))
+        return s->tell_mono_ms;
+    s->asked += asks;
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("site", federation(e)->site), KV("group", e->options.group),
+             kv_bool("ask", asks), kv_bool("pause", pause));
+    json_key_array(&w, "records");
+    n = write_untold(s, now, &w);
+    json_close_array(&w);
+    held = standby_write_held(s, now, &w);
+    if (n > 0 || held > 0 || asks || pause)
+        send_sealed(e, s, json_end(&w));
+    buf_clear(&b);
+    s->untold = n > TELL_MAX || held > TELL_MAX;
+    s->tell_mono_ms = n > 0 || held > 0 || asks ? now.mono_ms + TELL_AGAIN_MS : TIME_NEVER;
+    return s->untold ? now.mono_ms : s->tell_mono_ms;
+}
+
+/* sealed: by the site's key. Without one the edges page in turns as well, but nobody's word keeps a
+ * person from being paged. */
+static void take_record(struct edge *e, struct standby *s, struct json_object *o, bool sealed,
+                        struct out *out)
+{
+    struct standby_incident *i;
+    struct standby_record r;
+    struct str title;
+    bool news, ended;
+
+    if (standby_read(o, e->cluster.base.now, &r, &title, NULL) < 0) {
+        s->count.records_bad++;
+        return;
+    }
+    /* An edge that is not on standby yet still repeats an acknowledgement from the last partition,
+     * even if the global tier has ended it since. */
+    ended = s->known != NULL && standby_known_revoked(s->known, r.id, str_from(r.ack.id));
+    if (!sealed)
+        json_object_object_del(o, "notes");
+    if (!sealed || ended) {
+        r.ack = (struct standby_ack){0};
+        r.covered_wall_ms = 0;
+        json_object_object_del(o, "covered");
+        if (r.steps == 0)
+            return;
+    }
+    news = standby_merge(e, s, &r, title, e->cluster.base.now, out);
+    i = standby_find(s, str_from(r.id));
+    if (i != NULL && (news || r.generation >= i->r.generation))
+        news |= standby_take_notes(i, o);
+    if (i != NULL && standby_names_take(&i->covered, o, "covered", e->cluster.base.now)) {
+        s->reviewed_high = 0;
+        news = true;
+    }
+    if (i != NULL && news)
+        standby_put(i, out);
+}
+
+/* Somebody who repeats it for ever delays each step, and prevents none. */
+static void take_pause(struct standby *s, struct now now)
+{
+    if (now.mono_ms >= s->paused_until_mono_ms + STANDBY_PAUSES_MS)
+        s->paused_until_mono_ms = now.mono_ms + STANDBY_PAUSE_MS;
+}
+
+void edge_cluster_take_standby(struct edge *e, struct str data, struct out *out)
+{
+    struct standby *s = e->uplink != NULL ? uplink_standby(e->uplink) : NULL;
+    struct str site = STR_EMPTY, group = STR_EMPTY;
+    struct json_object *o = NULL, *records = NULL, *held = NULL;
+    size_t seal_n = data.n > STANDBY_SEAL_N && data.p[0] != '{' ? STANDBY_SEAL_N : 0;
+    struct str text = str_sub(data, seal_n, data.n);
+    bool sealed = s != NULL && standby_seal_holds(s, text, str_sub(data, 0, seal_n)), asks = false;
+    bool pause = false;
+
+    if (s != NULL && s->key[0] != '\0' && !sealed) {
+        s->count.forged++;
+    } else if (json_parse_object(text, &o, NULL) < 0 ||
+               JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("ask", &asks),
+                        INTO("pause", &pause), INTO_ARRAY("records", &records),
+                        INTO_ARRAY("held", &held)) < 0) {
+        e->cluster.count.bad_parts++;
+    } else if (s != NULL && federation(e) != NULL && str_eq(site, federation(e)->site) &&
+               str_eq(group, e->options.group) && federation(e)->standby.steps_n > 0) {
+        JSON_EACH (records, it)
+            take_record(e, s, it.o, sealed, out);
+        if (sealed)
+            standby_take_held(s, held, e->cluster.base.now);
+        if (sealed && pause)
+            take_pause(s, e->cluster.base.now);
+        if (asks)
+            tell_all(s);
+        s->due_mono_ms = e->cluster.base.now.mono_ms;
+    }
+    json_object_put(o);
+}

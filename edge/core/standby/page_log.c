@@ -1,0 +1,75 @@
+/* Whom this edge has paged of an incident, and when: for whoever looks a page up, at this edge and
+ * later at the global nodes. The other edges are not told: they page by the record alone, which is
+ * to fit into one packet. */
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/message.h"
+#include "edge/core/standby/followups.h"
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct standby_paged, "id", id),
+    JSON_FIELD(struct standby_paged, "to", to),
+    JSON_FIELD(struct standby_paged, "as", as),
+    JSON_FIELD(struct standby_paged, "at_ms", at_wall_ms),
+    JSON_FIELD(struct standby_paged, "step", step),
+    JSON_FIELD(struct standby_paged, "refused", refused, .optional = true),
+};
+
+static void add(struct standby_incident *i, const struct standby_paged *p)
+{
+    if (i->paged.n >= STANDBY_PAGED_MAX) /* how it began, and how it stands */
+        VEC_REMOVE(&i->paged, STANDBY_PAGED_MAX / 2);
+    *VEC_PUSH(&i->paged) = *p;
+}
+
+void standby_note_page(struct standby *s, struct standby_incident *i, struct str to, bool refused,
+                       struct now now)
+{
+    struct standby_paged p = {.at_wall_ms = now.wall_ms, .step = i->r.steps, .refused = refused};
+
+    (void)snprintf(p.id, sizeof(p.id), "%016lx", rand_u64(&s->rand));
+    (void)snprintf(p.to, sizeof(p.to), STR_FMT, STR_ARG(to));
+    (void)snprintf(p.as, sizeof(p.as), "%s", standby_called(i));
+    add(i, &p);
+}
+
+void standby_note_accepted(struct standby *s, struct standby_incident *i, struct str to,
+                           const struct attempt *page, struct now now)
+{
+    struct standby_paged *p;
+
+    standby_note_page(s, i, to, false, now);
+    if (!page->to->integration->keeps_pages || page->call->left_open)
+        return;
+    p = &i->paged.v[i->paged.n - 1];
+    (void)snprintf(p->id, sizeof(p->id), STR_FMT,
+                   STR_ARG(str_sub(message_key(page->call), 0, sizeof(p->id) - 1)));
+}
+
+void standby_write_paged(struct json_writer *w, const struct standby_incident *i)
+{
+    if (i->paged.n == 0)
+        return;
+    json_key_array(w, "pages");
+    VEC_EACH (&i->paged, const struct standby_paged, p) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, fields, p);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void standby_restore_paged(struct standby_incident *i, struct json_object *record)
+{
+    struct json_object *list = NULL;
+
+    if (json_get_array(record, "pages", &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct standby_paged p = {0};
+
+        if (json_object_is_type(it.o, json_type_object) &&
+            JSON_GET_FIELDS(it.o, fields, &p, NULL) == 0 && p.id[0] != '\0')
+            add(i, &p);
+    }
+}

@@ -1,0 +1,251 @@
+/* What an edge has done for an incident while it stood by, as text. */
+#include "common/base/json/json_fields.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/standby/followups.h"
+#include "edge/core/standby/standby.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#define TITLE_MAX 200
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct standby_record, "incident", id),
+    JSON_FIELD(struct standby_record, "generation", generation),
+    JSON_FIELD(struct standby_record, "steps", steps),
+    JSON_FIELD(struct standby_record, "step_at_ms", step_wall_ms),
+    JSON_FIELD(struct standby_record, "next_ms", next_ms),
+    JSON_FIELD(struct standby_record, "by", by),
+    JSON_FIELD(struct standby_record, "paged", paged, .optional = true),
+    JSON_FIELD(struct standby_record, "ack", ack.id, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_by", ack.by, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_comment", ack.comment, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_stream", ack.stream, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_epoch", ack.epoch, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_seq", ack.seq, .optional = true),
+    JSON_FIELD(struct standby_record, "covered_at_ms", covered_wall_ms, .optional = true),
+};
+
+static void write_record(struct json_writer *w, const struct standby_incident *i)
+{
+    JSON_PUT_FIELDS(w, fields, &i->r);
+    json_put_str(w, "title", str_sub(str_from(i->title), 0, TITLE_MAX));
+    if (i->covered.n > 0)
+        standby_names_write(w, "covered", &i->covered);
+    standby_write_notes(w, i);
+}
+
+void standby_write(struct json_writer *w, const struct standby_incident *i, bool paged,
+                   struct now now)
+{
+    json_open_object(w);
+    write_record(w, i);
+    if (paged)
+        standby_write_paged(w, i);
+    if (i->r.steps > 0)
+        json_put_i64(w, "step_ago_ms", now.mono_ms - i->step_mono_ms);
+    if (i->r.ack.id[0] != '\0')
+        json_put_i64(w, "ack_ago_ms", now.mono_ms - i->ack_mono_ms);
+    if (i->r.covered_wall_ms != 0)
+        json_put_i64(w, "covered_ago_ms", now.mono_ms - i->covered_mono_ms);
+    json_close_object(w);
+}
+
+bool standby_id_valid(struct str id)
+{
+    for (size_t i = 0; i < id.n; i++) {
+        if (!((id.p[i] >= '0' && id.p[i] <= '9') || (id.p[i] >= 'a' && id.p[i] <= 'z')))
+            return false;
+    }
+    return id.n > 0 && id.n <= STANDBY_ID_N;
+}
+
+int standby_read(struct json_object *o, struct now now, struct standby_record *ret,
+                 struct str *ret_title, struct err *err)
+{
+    struct standby_record r = {0};
+    struct str title = STR_EMPTY;
+
+    if (!json_object_is_type(o, json_type_object))
+        return err_set(err, -EINVAL, "no object");
+    if (JSON_GET_FIELDS(o, fields, &r, err) < 0 || json_get_str(o, "title", &title, err) < 0 ||
+        standby_read_age(o, "step_ago_ms", now, &r.step_wall_ms, err) < 0 ||
+        standby_read_age(o, "ack_ago_ms", now, &r.ack.at_wall_ms, err) < 0 ||
+        standby_read_age(o, "covered_ago_ms", now, &r.covered_wall_ms, err) < 0)
+        return -EINVAL;
+    if (!standby_id_valid(str_from(r.id)) || !identity_name_valid(str_from(r.by)) ||
+        (r.steps == 0 && r.ack.id[0] == '\0' && !standby_has_notes(o)) || r.next_ms < 0 ||
+        r.next_ms > STANDBY_DELAY_MAX_MS)
+        return err_set(err, -EINVAL, "a field is out of bounds");
+    r.ack.timeout_ms = clamp_i64(r.ack.timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
+    *ret = r;
+    *ret_title = title;
+    return 0;
+}
+
+void standby_put(struct standby_incident *i, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    buf_init(&b, 0);
+    json_writer_init(&w, &b);
+    json_open_object(&w);
+    write_record(&w, i);
+    standby_write_paged(&w, i);
+    json_close_object(&w);
+    out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), buf_str(&b));
+    i->txn = out_txn(out);
+    i->receipts = i->under_way = 0;
+    buf_clear(&b);
+}
+
+void standby_changed(struct standby *s, struct standby_incident *i, struct out *out)
+{
+    standby_put(i, out);
+    i->told = 0;
+    s->untold = true;
+}
+
+/* When that was by our clock: not in the future, whatever the store says. */
+static int64_t mono_of(int64_t wall_ms, struct now now)
+{
+    return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
+}
+
+/* Of two records of an incident the one with the later step counts. Edges that were apart, or down,
+ * have each numbered generations and steps by themselves, so numbers decide only between steps that
+ * were taken together. */
+static bool is_later(const struct standby_record *r, int64_t step_ms,
+                     const struct standby_incident *than)
+{
+    const struct standby_record *was = &than->r;
+    bool together = llabs(step_ms - than->step_mono_ms) <= STANDBY_TOGETHER_MS;
+
+    if (r->steps == 0 || step_ms <= than->anew_mono_ms)
+        return false;
+    if (was->steps == 0)
+        return true;
+    if (together && r->steps == was->steps &&
+        (r->generation == was->generation || strcmp(r->by, was->by) == 0))
+        return false; /* the same one */
+    if (!together)
+        return step_ms > than->step_mono_ms;
+    return r->generation != was->generation ? r->generation > was->generation
+                                            : r->steps > was->steps;
+}
+
+/* The page of a step that we know of has been accepted. */
+static bool is_paged_now(const struct standby_record *r, int64_t step_ms,
+                         const struct standby_incident *i)
+{
+    return r->paged && !i->r.paged && r->steps == i->r.steps &&
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_TOGETHER_MS;
+}
+
+static bool is_newer_ack(const struct standby_record *r, const struct standby_incident *i,
+                         struct now now)
+{
+    return r->ack.id[0] != '\0' && strcmp(r->ack.id, i->r.ack.id) != 0 &&
+           mono_of(r->ack.at_wall_ms, now) > i->ack_mono_ms;
+}
+
+/* Word of the same ack is never quite as old as the ack. */
+static bool covers_more(const struct standby_record *r, const struct standby_incident *i,
+                        struct now now)
+{
+    return r->covered_wall_ms != 0 &&
+           mono_of(r->covered_wall_ms, now) > i->covered_mono_ms + STANDBY_TOGETHER_MS;
+}
+
+static void take_step(struct standby_incident *i, const struct standby_record *r, int64_t step_ms,
+                      struct now now)
+{
+    const struct standby_record was = i->r;
+
+    if (r->generation > was.generation)
+        i->notes.n = 0;
+    i->r = *r;
+    i->r.generation = r->generation > was.generation ? r->generation : was.generation;
+    i->r.ack = was.ack;
+    i->r.covered_wall_ms = was.covered_wall_ms;
+    i->step_mono_ms = step_ms;
+    i->heard_mono_ms = now.mono_ms;
+    i->cause = "";
+    i->refused = false;
+    i->told = UINT_MAX; /* whoever has taken the step tells all */
+}
+
+bool standby_merge(struct edge *e, struct standby *s, const struct standby_record *r,
+                   struct str title, struct now now, struct out *out)
+{
+    struct standby_incident *i = standby_find(s, str_from(r->id));
+    int64_t step_ms = max_i64(mono_of(r->step_wall_ms, now), now.mono_ms - STANDBY_DELAY_MAX_MS);
+    bool later, paged, acked, covers;
+
+    if (i == NULL)
+        i = standby_make(s, str_from(r->id), title);
+    if (strcmp(i->r.id, r->id) != 0) /* too many: it has joined the others */
+        return false;
+    if (!standby_is_kept(i)) { /* nothing but its name */
+        i->r.generation = r->generation > i->r.generation ? r->generation : i->r.generation;
+        memcpy(i->r.by, r->by, sizeof(i->r.by));
+    }
+    later = is_later(r, step_ms, i);
+    paged = !later && is_paged_now(r, step_ms, i);
+    acked = is_newer_ack(r, i, now);
+    covers = covers_more(r, i, now);
+    if (!later && !paged && !acked && !covers)
+        return false;
+    s->reviewed_high = 0; /* an ack covers what fires */
+    standby_drop_pages(e, s, i, out);
+    if (later)
+        take_step(i, r, step_ms, now);
+    i->r.paged |= paged;
+    if (i->r.paged && (later || paged) && out != NULL)
+        standby_told_yield(e, s->told, i, out);
+    if (acked) {
+        i->again_mono_ms = 0;
+        i->r.ack = r->ack;
+        i->ack_mono_ms = mono_of(r->ack.at_wall_ms, now);
+        i->ack_timed_out = false;
+    }
+    if (covers) {
+        i->r.covered_wall_ms = r->covered_wall_ms;
+        i->covered_mono_ms = mono_of(r->covered_wall_ms, now);
+    }
+    return true;
+}
+
+bool standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
+{
+    struct standby_incident *i;
+    struct json_object *o = NULL;
+    struct standby_record r;
+    struct str title;
+    bool ok;
+
+    if (standby_restore_key(s, row))
+        return true;
+    ok = json_parse_object(row->value, &o, NULL) == 0 &&
+         standby_read(o, now, &r, &title, NULL) == 0 && str_eq_c(row->key, r.id);
+
+    if (ok) {
+        (void)standby_merge(e, s, &r, title, now, NULL);
+        i = standby_find(s, row->key);
+        if (i != NULL) { /* else it has joined the others: there were too many */
+            i->restored = true;
+            i->position = STANDBY_POSITION_UNKNOWN;
+            (void)standby_take_notes(i, o);
+            (void)standby_names_take(&i->covered, o, "covered", now);
+            standby_restore_paged(i, o);
+        }
+    } else {
+        s->count.records_bad++;
+    }
+    json_object_put(o);
+    return ok;
+}

@@ -1,0 +1,81 @@
+/* What the site's edges need from the global nodes while none of these answers, so it is kept in
+ * the store. The site's key: global nodes make it of their own and give it to the site's edges
+ * alone, which sign with it what they tell each other while they stand by: else whoever reaches the
+ * cluster's port could acknowledge. And their reopen_window (common/core/model/reopen.h). */
+#include "common/base/ascii.h"
+#include "common/base/json/json_fields.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/standby/standby.h"
+
+#define ROW_KEY "site-key" /* no incident's */
+#define ROW_WINDOW "reopen-window"
+#define WINDOW_MAX_MS (30 * MS_PER_DAY)
+
+static bool is_key(struct str s)
+{
+    for (size_t n = 0; n < s.n; n++) {
+        if (strchr("0123456789abcdef", s.p[n]) == NULL || s.p[n] == '\0')
+            return false;
+    }
+    return s.n == STANDBY_SEAL_N;
+}
+
+static void take_window(struct standby *s, const struct json_view *answer, struct out *out)
+{
+    int64_t ms = -1;
+
+    if (JSON_GET(answer, NULL, INTO("reopen_window_ms", &ms)) < 0 || ms < 0 || ms > WINDOW_MAX_MS ||
+        ms == s->reopen_ms)
+        return;
+    s->reopen_ms = ms;
+    out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
+}
+
+void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out)
+{
+    struct str key = STR_EMPTY;
+
+    take_window(s, answer, out);
+    if (JSON_GET(answer, NULL, INTO("site_key", &key)) < 0 || !is_key(key) || str_eq_c(key, s->key))
+        return;
+    memcpy(s->key, key.p, key.n);
+    out_put(out, EDGE_ROW_STANDBY, STR(ROW_KEY), arena_str(out_arena(out), key));
+}
+
+bool standby_restore_key(struct standby *s, const struct row_op *row)
+{
+    uint64_t ms;
+
+    if (str_eq(row->key, STR(ROW_WINDOW))) {
+        if (str_to_u64(row->value, &ms) && ms <= WINDOW_MAX_MS)
+            s->reopen_ms = (int64_t)ms;
+        else
+            s->count.records_bad++;
+        return true;
+    }
+    if (!str_eq(row->key, STR(ROW_KEY)))
+        return false;
+    if (is_key(row->value))
+        memcpy(s->key, row->value.p, row->value.n);
+    else
+        s->count.records_bad++;
+    return true;
+}
+
+void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEAL_N + 1])
+{
+    uint8_t mac[SHA256_BYTES];
+
+    hmac_sha256(str_from(s->key), text, mac);
+    hex_text(mac, sizeof(mac), ret);
+}
+
+bool standby_seal_holds(const struct standby *s, struct str text, struct str seal)
+{
+    char want[STANDBY_SEAL_N + 1];
+
+    if (s->key[0] == '\0' || seal.n != STANDBY_SEAL_N)
+        return false;
+    standby_seal(s, text, want);
+    return bytes_eq_const_time(want, seal.p, STANDBY_SEAL_N);
+}

@@ -1,0 +1,74 @@
+/* Alerts that a full spool has refused: they are to go up, but there is no row of them to find them
+ * by. Noted while the edge stands by, and forgotten when they end, or when the spool has them. */
+#include "edge/core/health/alarms.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+
+struct standby_refused {
+    uint64_t fp;
+    int64_t since_mono_ms; /* it fires */
+    UT_hash_handle hh;
+};
+
+static bool is_refused(const struct alert *a)
+{
+    return a != NULL && a->firing && !a->forwarded;
+}
+
+void standby_note_refused(const struct edge *e, struct standby *s, const struct alert *a,
+                          struct now now)
+{
+    struct standby_refused *r;
+
+    if (!s->on || edge_is_alarm(e, a))
+        return;
+    HASH_FIND(hh, s->refused, &a->fp, sizeof(a->fp), r);
+    if (r != NULL)
+        return;
+    r = xmalloc(sizeof(*r));
+    r->fp = a->fp;
+    r->since_mono_ms = min_i64(a->turned_mono_ms, now.mono_ms);
+    HASH_ADD(hh, s->refused, fp, sizeof(r->fp), r);
+    s->reviewed_high = 0;
+}
+
+void standby_find_refused(const struct edge *e, struct standby *s, struct now now)
+{
+    struct arena *scratch = arena_new(0);
+
+    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+        if (is_refused(a) && edge_forwards(e, alert_labels(a, scratch)))
+            standby_note_refused(e, s, a, now);
+        arena_reset(scratch);
+    }
+    arena_free(scratch);
+}
+
+void standby_each_refused(const struct edge *e, struct standby *s,
+                          void (*fn)(const struct alert *a, int64_t since_mono_ms, void *arg),
+                          void *arg)
+{
+    struct standby_refused *r, *next;
+
+    HASH_ITER (hh, s->refused, r, next) {
+        const struct alert *a = alerts_find(e->alerts, r->fp);
+
+        if (is_refused(a)) {
+            fn(a, r->since_mono_ms, arg);
+            continue;
+        }
+        HASH_DELETE(hh, s->refused, r);
+        free(r);
+    }
+}
+
+void standby_forget_refused(struct standby *s)
+{
+    struct standby_refused *r, *next;
+
+    HASH_ITER (hh, s->refused, r, next) {
+        HASH_DELETE(hh, s->refused, r);
+        free(r);
+    }
+}

@@ -1,0 +1,419 @@
+#include "edge/core/standby/standby.h"
+
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics.h"
+#include "edge/core/node/node.h"
+#include "edge/core/standby/followups.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/uplink.h"
+
+#define COMPONENT "standby"
+#define REST "more" /* the incident of those that are too many to have one each */
+
+struct standby *standby_new(void)
+{
+    struct standby *s = xcalloc(1, sizeof(*s));
+
+    s->reopen_ms = STANDBY_REOPEN_MS;
+    TAILQ_INIT(&s->incidents);
+    TAILQ_INIT(&s->waiting);
+    heap_init(&s->next);
+    attempts_init(&s->attempts, COMPONENT, "incident", &s->rand);
+    s->told = standby_told_new(&s->rand);
+    return s;
+}
+
+/* ---- incidents ---- */
+
+struct standby_incident *standby_find(const struct standby *s, struct str id)
+{
+    struct standby_incident *i;
+
+    HASH_FIND(hh, s->by_id, id.p, id.n, i);
+    return i;
+}
+
+struct standby_incident *standby_make(struct standby *s, struct str id, struct str title)
+{
+    struct standby_incident *i;
+
+    if (HASH_COUNT(s->by_id) >= STANDBY_INCIDENTS_MAX && !str_eq_c(id, REST)) {
+        i = standby_find(s, STR(REST));
+        return i != NULL ? i : standby_make(s, STR(REST), STR("more alerts"));
+    }
+    i = xcalloc(1, sizeof(*i));
+    memcpy(i->r.id, id.p, id.n);
+    i->title = xstrndup(title.p, title.n);
+    i->cause = "";
+    i->due_mono_ms = TIME_NEVER;
+    i->ack_mono_ms = i->covered_mono_ms = i->anew_mono_ms = STANDBY_LONG_AGO;
+    TAILQ_INIT(&i->pages);
+    TAILQ_INSERT_TAIL(&s->incidents, i, link);
+    HASH_ADD(hh, s->by_id, r.id, id.n, i);
+    return i;
+}
+
+static void drop(struct edge *e, struct standby *s, struct standby_incident *i, struct out *out)
+{
+    standby_drop_pages(e, s, i, out);
+    if (out != NULL && standby_is_kept(i))
+        out_delete(out, EDGE_ROW_STANDBY, str_from(i->r.id));
+    HASH_DELETE(hh, s->by_id, i);
+    TAILQ_REMOVE(&s->incidents, i, link);
+    VEC_CLEAR(&i->firing);
+    VEC_CLEAR(&i->notes);
+    VEC_CLEAR(&i->covered);
+    VEC_CLEAR(&i->held);
+    VEC_CLEAR(&i->paged);
+    free(i->title);
+    free(i);
+}
+
+static void drop_all(struct edge *e, struct standby *s, struct out *out)
+{
+    struct standby_incident *i;
+
+    while ((i = TAILQ_FIRST(&s->incidents)) != NULL)
+        drop(e, s, i, out);
+}
+
+void standby_free(struct edge *e, struct standby *s)
+{
+    if (s == NULL)
+        return;
+    drop_all(e, s, NULL);
+    standby_told_free(e, s->told);
+    standby_known_free(s->known);
+    standby_forget_refused(s);
+    heap_clear(&s->next);
+    attempts_clear(&s->attempts);
+    free(s);
+}
+
+/* ---- steps ---- */
+
+static const struct standby_step *last_step(const struct edge *e, const struct standby_incident *i)
+{
+    const struct standby_config *c = &e->config->federation->standby;
+
+    return &c->steps[(i->r.steps - 1) % c->steps_n];
+}
+
+static bool is_own(const struct edge *e, const struct standby_incident *i)
+{
+    return str_eq_c(e->options.node, i->r.by);
+}
+
+/* When the pages of the last step are to leave from here, though they were another edge's, or ours
+ * before a restart. TIME_NEVER: they have left, or are about to. */
+static int64_t owed_mono(const struct edge *e, const struct standby_incident *i)
+{
+    if (i->r.steps == 0 || i->r.paged || i->refused || !TAILQ_EMPTY(&i->pages))
+        return TIME_NEVER;
+    return is_own(e, i) ? i->heard_mono_ms : i->heard_mono_ms + STANDBY_OWED_MS;
+}
+
+int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i)
+{
+    int64_t delay_ms;
+
+    /* What fires after an ack does not wait for the last step's sake. */
+    if (i->r.steps == 0 || e->config->federation->standby.steps_n == 0 ||
+        standby_is_restarting(i) ||
+        (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->since_mono_ms > i->step_mono_ms))
+        return i->since_mono_ms;
+    delay_ms = last_step(e, i)->delay_ms;
+    delay_ms = i->refused ? min_i64(delay_ms, STANDBY_REFUSED_MS) : delay_ms;
+    /* A global node may have paged since: nothing of it is due before. */
+    return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->due_mono_ms : 0);
+}
+
+/* Why a new step may say what somebody was told already. */
+static const char *cause_of(const struct edge *e, const struct standby *s,
+                            const struct standby_incident *i)
+{
+    /* One that is not heard may have granted a global node, or page itself. So may one that a
+     * global node knew of, while we are in no cluster. */
+    if (edge_peers_missing(e) > 0 ||
+        (edge_cluster_ours(e) <= 1 && uplink_duty(e->uplink)->lowest.node[0] != '\0'))
+        return "dc_split";
+    /* So may a node have done that was cut off, until its term ended. */
+    return i->was_due && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
+}
+
+/* The row is on disk before the page leaves: a restart knows of it. */
+static void take(struct edge *e, struct standby *s, struct standby_incident *i, bool again,
+                 struct now now, struct out *out)
+{
+    bool others = !is_own(e, i);
+
+    standby_drop_pages(e, s, i, out);
+    if (again) {
+        i->cause = others ? "takeover" : "restart";
+        s->count.takeovers += others;
+    } else {
+        size_t steps_n = e->config->federation->standby.steps_n;
+
+        if (standby_is_restarting(i)) /* Skip the rest of the round. */
+            i->r.steps += (steps_n - i->r.steps % steps_n) % steps_n;
+        i->cause = cause_of(e, s, i);
+        i->r.steps++;
+        i->r.step_wall_ms = now.wall_ms;
+        i->r.next_ms = last_step(e, i)->delay_ms;
+        i->step_mono_ms = now.mono_ms;
+        s->count.steps++;
+    }
+    i->heard_mono_ms = now.mono_ms;
+    i->r.paged = i->refused = false;
+    (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(e->options.node));
+    standby_changed(s, i, out);
+    standby_page_all(e, s, i, now, out);
+}
+
+/* When the first edge may page: an ack that we lack is on its way from the others. */
+static int64_t listened_mono(const struct edge *e, const struct standby *s)
+{
+    return s->begun_mono_ms + (edge_cluster_ours(e) > 1 ? STANDBY_LISTEN_MS : 0);
+}
+
+static int64_t run_incident(struct edge *e, struct standby *s, struct standby_incident *i,
+                            struct now now, struct out *out)
+{
+    int64_t turn_ms = uplink_duty(e->uplink)->turn_ms, owed_ms = owed_mono(e, i), next_ms;
+
+    if (i->unsuppressed == 0)
+        return TIME_NEVER;
+    /* Those who come before us page first, also what was due before anybody might. */
+    next_ms = max_i64(standby_next_mono(e, i), listened_mono(e, s)) + turn_ms;
+    if (next_ms <= now.mono_ms) {
+        take(e, s, i, false, now, out);
+        return standby_next_mono(e, i) + turn_ms;
+    }
+    if (owed_ms == TIME_NEVER)
+        return next_ms;
+    if (!is_own(e, i))
+        owed_ms += turn_ms;
+    if (owed_ms <= now.mono_ms) {
+        take(e, s, i, true, now, out);
+        return next_ms;
+    }
+    return min_i64(owed_ms, next_ms);
+}
+
+static void run_steps(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    struct standby_incident *i;
+
+    s->due_mono_ms = max_i64(s->due_mono_ms, listened_mono(e, s));
+    s->due_mono_ms = max_i64(s->due_mono_ms, s->paused_until_mono_ms);
+    if (now.mono_ms < s->due_mono_ms)
+        return;
+    s->due_mono_ms = TIME_NEVER;
+    TAILQ_FOREACH (i, &s->incidents, link)
+        s->due_mono_ms = min_i64(s->due_mono_ms, run_incident(e, s, i, now, out));
+}
+
+/* ---- when ---- */
+
+static void note_answers(const struct edge *e, struct standby *s, struct now now)
+{
+    bool answered = edge_duty_is_answered(uplink_duty(e->uplink));
+
+    if (answered == s->answered)
+        return;
+    s->answered = answered;
+    s->turned_mono_ms = now.mono_ms;
+}
+
+/* A node that answers gets the duty within seconds: then it pages, and nobody else. Should it not
+ * get it, somebody has to page all the same. */
+int64_t standby_begins_mono(const struct edge *e, const struct standby *s)
+{
+    int64_t lapses_ms = edge_duty_lapses_ms(uplink_duty(e->uplink));
+
+    return s->answered
+               ? max_i64(lapses_ms + STANDBY_GRANT_MS, s->turned_mono_ms + STANDBY_PATIENCE_MS)
+               : max_i64(lapses_ms, s->turned_mono_ms + STANDBY_SILENCE_MS);
+}
+
+/* Meanwhile a global node has had the duty. If it has taken a step, ours are no measure any more.
+ * An ack stands until it is taken back. */
+static void take_up(const struct standby *s, struct standby_incident *i, int64_t former_ms)
+{
+    int64_t stepped_ms = standby_known_stepped_mono(s->known, i->r.id);
+
+    if (standby_known_revoked(s->known, i->r.id, str_from(i->r.ack.id)))
+        standby_uncover(i);
+    if (i->position != STANDBY_POSITION_UNKNOWN) {
+        if (standby_known_position(s->known, i->r.id) != i->position)
+            standby_begin_anew(i, former_ms);
+    } else if (i->r.steps > 0 && stepped_ms > i->step_mono_ms) { /* there was a restart */
+        standby_begin_anew(i, stepped_ms);
+    }
+    i->resumed = s->handed_mono_ms != 0 && standby_is_kept(i);
+    if (i->receipts != 0) /* the global nodes have them */
+        i->paged.n = 0;
+}
+
+static void begin(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    const struct edge_duty *d = uplink_duty(e->uplink);
+    struct standby_incident *i;
+    int64_t former_ms;
+
+    s->known = standby_known_new(e, now);
+    s->begun_mono_ms = now.mono_ms;
+    s->asked = 0;
+    s->lapsed_mono_ms = edge_duty_lapses_ms(d);
+    standby_find_refused(e, s, now);
+    s->reviewed_high = 0;
+    s->acks_end_mono_ms = TIME_NEVER;
+    s->count.begun++;
+    /* Other edges may have ended a little after the last term began, and have begun again before
+     * this one does. In between some node had the duty for a whole term. */
+    former_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->sure_ms);
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->position == STANDBY_POSITION_UNKNOWN ||
+            (s->handed_mono_ms != 0 && (i->r.steps == 0 || i->step_mono_ms < former_ms)))
+            take_up(s, i, former_ms);
+    }
+    s->handed_mono_ms = 0;
+    OUT_LOG(out, LOG_WARN, COMPONENT,
+            "no global node can page for this site: its edges escalate by standby.steps",
+            KV("site", e->config->federation->site));
+}
+
+/* No page leaves any more. Those on their way may still arrive, and the journal says so. */
+static void end(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    struct standby_incident *i;
+
+    s->ended_mono_ms = now.mono_ms;
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        standby_drop_unsent(e, s, i, out);
+        i->position = standby_known_position(s->known, i->r.id);
+    }
+    standby_known_free(s->known);
+    s->known = NULL;
+    standby_forget_refused(s);
+    OUT_LOG(out, LOG_INFO, COMPONENT, "the edges of this site no longer escalate",
+            KV("site", e->config->federation->site),
+            KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
+}
+
+/* While none escalates here. What was done is kept for global nodes that start anew. */
+static int64_t rest(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    if (TAILQ_EMPTY(&s->incidents))
+        return TIME_NEVER;
+    if (s->handed_mono_ms == 0 && s->answered &&
+        edge_duty_lapses_ms(uplink_duty(e->uplink)) > now.mono_ms)
+        s->handed_mono_ms = now.mono_ms;
+    if (s->handed_mono_ms == 0)
+        return TIME_NEVER; /* the uplink wakes us */
+    if (now.mono_ms < s->handed_mono_ms + STANDBY_KEPT_MS)
+        return s->handed_mono_ms + STANDBY_KEPT_MS;
+    drop_all(e, s, out);
+    return TIME_NEVER;
+}
+
+bool standby_is_shared(const struct edge *e, const struct standby *s)
+{
+    return e->config->federation->standby.steps_n > 0 && s->key[0] != '\0' &&
+           edge_cluster_ours(e) > 1;
+}
+
+void standby_start(struct standby *s, uint64_t seed, struct now now)
+{
+    if (s->started) /* A reload must not restart the wait for the global nodes. */
+        return;
+    s->started = true;
+    rand_seed(&s->rand, seed);
+    s->turned_mono_ms = now.mono_ms;
+}
+
+static int64_t escalate(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    int64_t begins_ms, wake;
+    bool on;
+
+    if (e->config->federation->standby.steps_n == 0 && !s->on && TAILQ_EMPTY(&s->incidents))
+        return TIME_NEVER;
+    note_answers(e, s, now);
+    begins_ms = standby_begins_mono(e, s);
+    on = now.mono_ms >= begins_ms && edge_cluster_ready(e) &&
+         e->config->federation->standby.steps_n > 0;
+    if (on != s->on) {
+        s->on = on;
+        if (on)
+            begin(e, s, now, out);
+        else
+            end(e, s, now, out);
+    }
+    if (!on) {
+        wake = begins_ms > now.mono_ms ? begins_ms : TIME_NEVER; /* the cluster wakes us */
+        if (standby_is_sending(s, now))
+            wake = min_i64(wake, s->ended_mono_ms + STANDBY_HAND_OVER_MS);
+        wake = min_i64(wake, rest(e, s, now, out));
+        return min_i64(wake, edge_cluster_send_standby(e, s, now));
+    }
+    wake = TIME_NEVER;
+    if (s->reviewed_high != spool_high(uplink_spool(e->uplink)) ||
+        now.mono_ms >= s->acks_end_mono_ms) {
+        if (now.mono_ms >= s->review_mono_ms)
+            standby_review(e, s, now, out);
+        else
+            wake = s->review_mono_ms;
+    }
+    run_steps(e, s, now, out);
+    wake = min_i64(wake, max_i64(s->acks_end_mono_ms, s->review_mono_ms));
+    wake = min_i64(wake, min_i64(s->due_mono_ms, standby_run_pages(e, s, now, out)));
+    return min_i64(wake, edge_cluster_send_standby(e, s, now));
+}
+
+int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    int64_t wake = escalate(e, s, now, out);
+
+    return min_i64(wake, standby_told_run(e, s->told, now, out));
+}
+
+/* ---- the rest ---- */
+
+void standby_metrics(const struct standby *s, struct metrics *m)
+{
+    metrics_gauge(m, "tocsin_standby_active",
+                  "Whether the site's edges escalate, as no global node can.", s->on);
+    metrics_gauge(m, "tocsin_standby_incidents", "Incidents that they escalate.",
+                  (int64_t)HASH_COUNT(s->by_id));
+    metrics_counter(m, "tocsin_standby_acks_total", "Acknowledgements that this edge has taken.",
+                    s->count.acks);
+    metrics_counter(m, "tocsin_standby_notes_total", "Notes that this edge has taken.",
+                    s->count.notes);
+    metrics_counter(m, "tocsin_standby_unsigned_total",
+                    "Messages of edges that the site's key has not signed, ignored.",
+                    s->count.forged);
+    metrics_counter(m, "tocsin_standby_links_refused_total",
+                    "Requests by links in pages whose key does not hold.", s->count.links_refused);
+    metrics_counter(m, "tocsin_standby_begun_total", "Times that this has begun.", s->count.begun);
+    metrics_counter(m, "tocsin_standby_steps_total", "Steps that this edge has taken.",
+                    s->count.steps);
+    metrics_counter(m, "tocsin_standby_takeovers_total",
+                    "Steps of other edges whose pages left from here.", s->count.takeovers);
+    metrics_counter(m, "tocsin_standby_pages_total", "Pages that a receiver has accepted.",
+                    s->count.accepted);
+    metrics_counter(m, "tocsin_standby_pages_refused_total",
+                    "Pages that a receiver has refused for good.", s->count.refused);
+    standby_told_metrics(s->told, m);
+}
+
+uint64_t standby_digest(const struct standby *s)
+{
+    const struct standby_incident *i;
+    uint64_t h = s->on;
+
+    TAILQ_FOREACH (i, &s->incidents, link)
+        h = hash_mix(h, hash_mix(fnv1a_64(FNV1A_64_BASIS, i->r.id, strlen(i->r.id)),
+                                 hash_mix(i->r.steps, i->r.paged)));
+    return h;
+}

@@ -1,0 +1,244 @@
+#include "edge/core/uplink/uplink_internal.h"
+
+#define CLOCK_KNOWN_MS MS_PER_MIN
+
+static void write_echo(const struct uplink *u, size_t i, struct json_writer *w)
+{
+    const struct edge_duty_node *d = &u->duty.nodes[i];
+
+    json_key_object(w, "echo");
+    JSON_PUT(w, KV("node", d->name), KV("boot", d->token.boot), KV("mono_ms", d->token.mono_ms));
+    json_close_object(w);
+}
+
+static void write_globals(const struct uplink *u, size_t i, struct now now, struct json_writer *w)
+{
+    json_key_array(w, "globals");
+    for (size_t j = 0; j < u->nodes_n; j++) {
+        if (j == i || !u->duty.nodes[j].has_token)
+            continue;
+        JSON_OBJECT(w, KV("name", u->nodes[j]->name),
+                    KV("heard_ms", now.mono_ms - u->nodes[j]->last_answer_ms));
+    }
+    json_close_array(w);
+}
+
+static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, struct now now,
+                           struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    uplink_open_body(u, &b, &w);
+    JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
+             kv_bool("settled", uplink_settled(u, now)),
+             KV("firing", spool_stats(u->spool).firing));
+    n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms);
+    if (n->echoed) {
+        write_echo(u, i, &w);
+        edge_duty_echo_sent(&u->duty, i, now.mono_ms);
+        n->count.grants++;
+        out_ledger(out, &(struct ledger_row){.verdict = LEDGER_GRANT_SENT,
+                                             .site = u->config->site,
+                                             .node = str_from(n->name),
+                                             .stream = spool_stream(u->spool),
+                                             .until_mono_ms = u->duty.until_ms});
+    }
+    u->duty.news = true; /* the site's other edges hear how it stands with each heartbeat */
+    JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
+             KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
+    write_globals(u, i, now, &w);
+    JSON_PUT(&w, KV("wall_ms", now.wall_ms - u->clock_corrected_ms),
+             KV("corrected_ms", u->clock_corrected_ms));
+    json_close_object(&w);
+    uplink_send(u, n, CHANNEL_HEARTBEAT, "POST", STR("/federation/v1/heartbeats"), &b, now, out);
+}
+
+int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[CHANNEL_HEARTBEAT];
+    size_t i = uplink_index(u, n);
+    bool begins = edge_duty_begins(&u->duty, now.mono_ms);
+
+    if (c->send_id != 0)
+        return TIME_NEVER;
+    /* While perhaps nobody holds duty, or nobody else grants it any more, a grant does not wait for
+     * its turn. */
+    if (channel_idle(c, now) || (begins && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
+        send_heartbeat(u, n, i, now, out);
+    return c->send_id != 0 ? TIME_NEVER : c->next_ms;
+}
+
+static bool parse_token(struct json_object *o, const struct uplink_node *n,
+                        struct edge_duty_token *ret)
+{
+    struct json_object *token = NULL;
+    struct str node = STR_EMPTY, boot = STR_EMPTY;
+
+    if (json_get_object(o, "token", &token, NULL) < 0 || token == NULL ||
+        JSON_GET(token, NULL, INTO("node", &node), INTO("boot", &boot),
+                 INTO("mono_ms", &ret->mono_ms)) < 0)
+        return false;
+    if (!str_eq_c(node, n->name) || boot.n == 0 || boot.n > DUTY_BOOT_CHARS)
+        return false;
+    memcpy(ret->boot, boot.p, boot.n);
+    ret->boot[boot.n] = '\0';
+    return true;
+}
+
+/* A node of an earlier version does not say whether the stream grants it: then it may. */
+static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool *ret_grants)
+{
+    struct str node = STR_EMPTY, holder = STR_EMPTY;
+    bool live = false, grants = true;
+
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET(o, NULL, INTO("node", &node), INTO("holder", &holder), INTO("live", &live),
+                 INTO("grants", &grants)) < 0)
+        return false;
+    if (!live || !identity_name_valid(node) || holder.n > IDENTITY_NAME_MAX)
+        return false;
+    *ret = (struct edge_duty_other){0};
+    memcpy(ret->node, node.p, node.n);
+    if (holder.n > 0)
+        memcpy(ret->holder, holder.p, holder.n);
+    *ret_grants = grants;
+    return true;
+}
+
+/* The site's other streams as this node sees them: the lowest-named live one counts, and whether
+ * any grants the node, and any that comes before us. */
+static void take_streams(struct uplink *u, struct uplink_node *n, struct json_object *o,
+                         struct now now)
+{
+    size_t at = uplink_index(u, n);
+    bool *granted_before = &u->duty.nodes[at].granted_before;
+    struct json_object *list = NULL;
+
+    n->lowest = (struct edge_duty_other){0};
+    *granted_before = false;
+    if (json_get_array(o, "streams", &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct edge_duty_other other;
+        bool grants;
+
+        if (!parse_other(it.o, &other, &grants) || strcmp(other.node, u->node) == 0)
+            continue;
+        *granted_before |= grants && strcmp(other.node, u->node) < 0;
+        if (grants)
+            edge_duty_confirmed(&u->duty, at, now.mono_ms);
+        if (n->lowest.node[0] == '\0' || strcmp(other.node, n->lowest.node) < 0)
+            n->lowest = other;
+    }
+}
+
+/* Of what the answering nodes say the lowest name counts; of one name, who spoke last. */
+static void agree_on_others(struct uplink *u, const struct uplink_node *newest)
+{
+    const struct edge_duty_other *lowest = NULL;
+
+    if (newest->lowest.node[0] != '\0')
+        lowest = &newest->lowest;
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        const struct edge_duty_other *o = &u->nodes[i]->lowest;
+
+        if (!u->duty.nodes[i].answers || o->node[0] == '\0')
+            continue;
+        if (lowest == NULL || strcmp(o->node, lowest->node) < 0)
+            lowest = o;
+    }
+    edge_duty_set_others(&u->duty, lowest);
+}
+
+/* A node of an earlier version does not tell its clock. */
+static void take_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                       struct json_object *o, struct now now)
+{
+    int64_t wall_ms = 0, corrected_ms = 0, way_ms = (now.mono_ms - sent->sent_ms) / 2;
+
+    if (JSON_GET(o, NULL, INTO("wall_ms", &wall_ms), INTO("corrected_ms", &corrected_ms)) < 0 ||
+        wall_ms <= 0)
+        return;
+    n->clock_corrected_ms = corrected_ms;
+    n->clock_ahead_ms = wall_ms + way_ms - (now.wall_ms - u->clock_corrected_ms);
+    n->clock_mono_ms = now.mono_ms;
+}
+
+size_t uplink_clocks(const struct uplink *u, struct now now, struct uplink_clock *ret)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        const struct uplink_node *node = u->nodes[i];
+
+        if (node->clock_mono_ms > 0 && now.mono_ms - node->clock_mono_ms <= CLOCK_KNOWN_MS)
+            ret[n++] = (struct uplink_clock){.name = str_from(node->name),
+                                             .ahead_ms = node->clock_ahead_ms,
+                                             .corrected_ms = node->clock_corrected_ms};
+    }
+    return n;
+}
+
+void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms)
+{
+    u->clock_corrected_ms = corrected_ms;
+}
+
+void uplink_clock_set(struct uplink *u, int64_t by_ms)
+{
+    for (size_t i = 0; i < u->nodes_n; i++)
+        u->nodes[i]->clock_ahead_ms -= by_ms;
+}
+
+static bool answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                     struct json_object *o, struct now now, struct out *out)
+{
+    struct edge_duty_token token;
+    bool released = false, connected = !n->known;
+
+    if (!parse_token(o, n, &token) || json_get_bool(o, "released", &released, NULL) < 0)
+        return false;
+    if (!lanes_position(u, n, sent, o, now, out))
+        return false;
+    if (n->echoed)
+        edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
+    edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
+    take_streams(u, n, o, now);
+    if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
+        n->edges = 0;
+    take_clock(u, n, sent, o, now);
+    agree_on_others(u, n);
+    if (connected)
+        n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
+    return true;
+}
+
+void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                         const struct engine_delivery *d, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[CHANNEL_HEARTBEAT];
+    int64_t interval = u->config->heartbeat_ms;
+    struct json_object *o = NULL;
+
+    if (d->outcome == SEND_NOT_SENT && n->echoed)
+        edge_duty_echo_not_sent(&u->duty);
+    if (d->outcome == SEND_ANSWERED && d->status == 200)
+        o = uplink_answer(u, n, d->body, out);
+    if (o != NULL && answered(u, n, sent, o, now, out)) {
+        channel_ok(c, now);
+        c->next_ms = sent->sent_ms + interval - rand_between(&u->rand, 0, interval / 10);
+    } else {
+        if (d->outcome == SEND_ANSWERED && c->fails == 0)
+            OUT_LOG(out, LOG_WARN, "uplink", "global node refuses a heartbeat", KV("node", n->name),
+                    KV("status", d->status), KV("error", d->body));
+        c->fails++;
+        c->next_ms = now.mono_ms + UPLINK_RETRY_HEARTBEAT_MS + rand_between(&u->rand, 0, 200);
+        n->count.heartbeats_failed++;
+        edge_duty_failed(&u->duty, uplink_index(u, n));
+        u->duty.news = true;
+        agree_on_others(u, n);
+    }
+    n->echoed = false;
+    json_object_put(o);
+}

@@ -1,0 +1,208 @@
+#include "edge/core/uplink/uplink_internal.h"
+
+#define POLL_PAUSE_MS MS_PER_S /* after an answer without news that came at once */
+
+static void send_poll(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
+{
+    struct str stream = spool_stream(u->spool);
+    struct str path = arena_fmt(
+        out_arena(out),
+        "/federation/v1/directives?stream=" STR_FMT "&epoch=%llu&since=%llu&kinds=mirror",
+        STR_ARG(stream), (unsigned long long)n->poll_epoch, (unsigned long long)n->poll_since);
+
+    uplink_send(u, n, CHANNEL_POLL, "GET", path, NULL, now, out);
+}
+
+static void send_journal(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
+{
+    struct json_writer w;
+    struct buf b, list;
+
+    buf_init(&b, 0);
+    buf_init(&list, 0);
+    n->channels[CHANNEL_JOURNAL].rows = edge_mirrors_write_journal(
+        u->mirrors, uplink_index(u, n), n->journal_max, n->bytes_max, &list);
+    json_writer_init(&w, &b);
+    json_open_object(&w);
+    JSON_PUT(&w, KV("v", 1), KV("stream", spool_stream(u->spool)));
+    json_put_raw(&w, "mirrors", buf_str(&list));
+    standby_write_journal(u->standby, uplink_index(u, n), now, &w);
+    json_close_object(&w);
+    buf_clear(&list);
+    uplink_send(u, n, CHANNEL_JOURNAL, "POST", STR("/federation/v1/journal"), &b, now, out);
+}
+
+static int64_t run_channel(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
+                           void (*send)(struct uplink *, struct uplink_node *, struct now,
+                                        struct out *),
+                           struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[kind];
+
+    if (kind != CHANNEL_POLL && !channel_has_turn(n, now))
+        return TIME_NEVER;
+    if (channel_idle(c, now))
+        send(u, n, now, out);
+    return c->send_id != 0 ? TIME_NEVER : c->next_ms;
+}
+
+/* A node whose store is an older one, or new, would say what held then under a newer epoch, and the
+ * acks since would be gone. So it first gets back what it once said. */
+static bool waits_for_own(const struct uplink *u, struct uplink_node *n, struct now now)
+{
+    if (!edge_mirrors_lacking_own(u->mirrors, uplink_index(u, n)))
+        n->own_since_ms = TIME_NEVER;
+    else if (n->own_since_ms == TIME_NEVER)
+        n->own_since_ms = now.mono_ms;
+    return n->own_since_ms != TIME_NEVER && now.mono_ms < n->own_since_ms + UPLINK_OWN_WAIT_MS;
+}
+
+/* A restart may have been that of a backup: before the node pages again it is told of what it has
+ * said, and of the others' acks. */
+void relay_note_boot(struct uplink *u, struct uplink_node *n)
+{
+    size_t i = uplink_index(u, n);
+    const struct edge_duty_node *d = &u->duty.nodes[i];
+
+    if (!d->has_token || strcmp(n->boot, d->token.boot) == 0)
+        return;
+    if (n->boot[0] != '\0')
+        edge_mirrors_forget_receipts(u->mirrors, i, true);
+    standby_forget_receipts(u->standby, BIT(i));
+    memcpy(n->boot, d->token.boot, sizeof(n->boot));
+}
+
+int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
+{
+    int64_t wake = TIME_NEVER;
+
+    edge_mirrors_expire(u->mirrors, now, out);
+    if (!n->known || !n->reachable)
+        return TIME_NEVER;
+    if (waits_for_own(u, n, now))
+        wake = n->own_since_ms + UPLINK_OWN_WAIT_MS;
+    else if (n->poll_txn == 0)
+        wake = run_channel(u, n, CHANNEL_POLL, send_poll, now, out);
+    if (edge_mirrors_lacking(u->mirrors, uplink_index(u, n)) ||
+        standby_is_lacked(u->standby, uplink_index(u, n)))
+        wake = min_i64(wake, run_channel(u, n, CHANNEL_JOURNAL, send_journal, now, out));
+    return wake;
+}
+
+/* What is no news may still be on its way to the disk, from another node: then it waits as well. */
+static void confirm(struct uplink *u, struct uplink_node *n, struct now now)
+{
+    if (u->mirrors_txn != 0) {
+        n->poll_txn = u->mirrors_txn;
+    } else if (u->rows_lost) {
+        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now); /* nothing is confirmed */
+    } else {
+        n->poll_epoch = n->poll_news_epoch;
+        n->poll_since = n->poll_news_since;
+    }
+}
+
+void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                         const struct engine_delivery *d, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[CHANNEL_POLL];
+    const struct json_view *o = d->status == 200 ? uplink_answer_view(u, n, d->body, out) : NULL;
+    const struct json_view *list = NULL;
+    uint64_t epoch = 0, upto = 0;
+    bool moved, released = false;
+
+    if (o == NULL || JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("upto", &upto),
+                              INTO_ARRAY("mirrors", &list)) < 0) {
+        channel_fail(u, c, now);
+        return;
+    }
+    if (JSON_GET(o, NULL, INTO("released", &released)) == 0 && released)
+        edge_duty_released(&u->duty, uplink_index(u, n), now.mono_ms);
+    standby_take_key(u->standby, o, out);
+    channel_ok(c, now);
+    moved = epoch != n->poll_epoch || upto != n->poll_since;
+    if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS)
+        c->next_ms = now.mono_ms + POLL_PAUSE_MS;
+    if (n->poll_epoch != 0 && epoch != n->poll_epoch) /* an older store, or a new one */
+        edge_mirrors_forget_receipts(u->mirrors, uplink_index(u, n), false);
+    if (waits_for_own(u, n, now)) {
+        n->poll_epoch = epoch; /* and once more from the beginning */
+        n->poll_since = 0;
+    } else if (moved) {
+        if (edge_mirrors_take(u->mirrors, list, uplink_index(u, n), now, out) > 0)
+            u->mirrors_txn = out_txn(out);
+        n->poll_news_epoch = epoch;
+        n->poll_news_since = upto;
+        confirm(u, n, now);
+    }
+}
+
+void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result, struct now now)
+{
+    if (n->poll_txn == 0 || txn < n->poll_txn)
+        return;
+    n->poll_txn = 0;
+    if (result == STORE_OK) {
+        n->poll_epoch = n->poll_news_epoch;
+        n->poll_since = n->poll_news_since;
+    } else {
+        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now); /* nothing is confirmed */
+    }
+}
+
+/* One register that the node does not take must not hold up the others: it is looked for by halves,
+ * and left out. */
+static void leave_out(struct uplink *u, struct uplink_node *n, const struct engine_delivery *d,
+                      struct out *out)
+{
+    size_t rows = n->channels[CHANNEL_JOURNAL].rows;
+    uint64_t left_out;
+
+    n->journal_max = rows > 1 ? rows / 2 : 1;
+    edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), rows <= 1);
+    standby_journal_done(u->standby, uplink_index(u, n), rows <= 1);
+    if (rows > 1)
+        return;
+    left_out = ++u->count.mirrors_left_out;
+    if ((left_out & (left_out - 1)) == 0) /* 1, 2, 4, 8 … */
+        OUT_LOG(out, LOG_ERROR, "uplink", "global node refuses a mirror, which is left out",
+                KV("node", n->name), KV("status", d->status), KV("error", d->body),
+                KV("times", left_out));
+}
+
+static bool is_receipt(struct uplink *u, const struct uplink_node *n,
+                       const struct engine_delivery *d, struct out *out)
+{
+    struct json_object *o = NULL;
+    bool receipt = false;
+
+    if (d->outcome == SEND_ANSWERED && d->status == 200)
+        o = uplink_answer(u, n, d->body, out);
+    if (o != NULL && json_get_bool(o, "receipt", &receipt, NULL) < 0)
+        receipt = false;
+    json_object_put(o);
+    return receipt;
+}
+
+void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
+                             const struct engine_delivery *d, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[CHANNEL_JOURNAL];
+
+    if (d->outcome == SEND_ANSWERED && (d->status == 400 || d->status == 413 || d->status == 422)) {
+        leave_out(u, n, d, out);
+        channel_ok(c, now);
+        return;
+    }
+    if (is_receipt(u, n, d, out)) {
+        edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), true);
+        standby_journal_done(u->standby, uplink_index(u, n), true);
+        n->journal_max = min_i64(2 * (int64_t)n->journal_max, EDGE_MIRRORS_JOURNAL_MAX);
+        channel_ok(c, now);
+        return;
+    }
+    edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), false);
+    standby_journal_done(u->standby, uplink_index(u, n), false);
+    if (d->outcome == SEND_ANSWERED)
+        channel_fail(u, c, now);
+}

@@ -1,0 +1,457 @@
+#include "edge/core/uplink/paging_duty.h"
+
+#include <assert.h>
+
+static void name_set(char *ret, struct str name)
+{
+    size_t n = name.n < IDENTITY_NAME_MAX ? name.n : IDENTITY_NAME_MAX;
+
+    if (n > 0)
+        memcpy(ret, name.p, n);
+    ret[n] = '\0';
+}
+
+void edge_duty_init(struct edge_duty *d, int64_t lease_ms)
+{
+    *d = (struct edge_duty){.lease_ms = lease_ms};
+}
+
+void edge_duty_set_nodes(struct edge_duty *d, const struct str *names, size_t n)
+{
+    struct edge_duty_node old[DUTY_NODES_MAX];
+    size_t old_n = d->nodes_n;
+
+    assert(n <= DUTY_NODES_MAX);
+    memcpy(old, d->nodes, sizeof(old));
+    d->nodes_n = n;
+    for (size_t i = 0; i < n; i++) {
+        d->nodes[i] = (struct edge_duty_node){0};
+        name_set(d->nodes[i].name, names[i]);
+        for (size_t j = 0; j < old_n; j++) {
+            if (strcmp(old[j].name, d->nodes[i].name) == 0)
+                d->nodes[i] = old[j];
+        }
+    }
+}
+
+void edge_duty_start(struct edge_duty *d, bool known, struct str granted, int64_t now_ms)
+{
+    name_set(d->granted, known ? granted : STR_EMPTY);
+    name_set(d->persisted, known ? granted : STR_EMPTY);
+    d->persist = DUTY_PERSIST_DONE;
+    d->until_ms = known && granted.n == 0 ? now_ms : now_ms + edge_duty_term_ms(d->lease_ms);
+    d->until_before_ms = d->until_ms;
+    d->unanswered = d->echoed = false;
+    d->by[0] = '\0';
+}
+
+static bool is_granted(const struct edge_duty *d, size_t i)
+{
+    return d->granted[0] != '\0' && strcmp(d->nodes[i].name, d->granted) == 0;
+}
+
+void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_token *token,
+                        bool released, int64_t now_ms)
+{
+    struct edge_duty_node *node = &d->nodes[i];
+
+    assert(i < d->nodes_n);
+    if (!node->has_token || now_ms - node->token_at_ms > DUTY_TOKEN_AGE_MAX_MS)
+        node->answers_since_ms = now_ms; /* one lost heartbeat is no absence */
+    if (node->has_token && strcmp(node->token.boot, token->boot) != 0)
+        node->boot_at_ms = now_ms;
+    node->answers = true;
+    node->released = false;
+    node->has_token = true;
+    node->token = *token;
+    node->token_at_ms = now_ms;
+    if (is_granted(d, i))
+        d->unanswered = false;
+    if (released)
+        edge_duty_released(d, i, now_ms);
+}
+
+void edge_duty_released(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    assert(i < d->nodes_n);
+    d->nodes[i].released = true;
+    if (!is_granted(d, i))
+        return;
+    d->unanswered = false;
+    d->until_ms = d->own_until_ms = now_ms;
+}
+
+void edge_duty_confirmed(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    if (!is_granted(d, i))
+        return;
+    d->news |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS; /* the others did not know */
+    d->sure_ms = now_ms;
+}
+
+void edge_duty_failed(struct edge_duty *d, size_t i)
+{
+    assert(i < d->nodes_n);
+    d->nodes[i].answers = false;
+}
+
+void edge_duty_echo_not_sent(struct edge_duty *d)
+{
+    if (!d->unanswered)
+        return;
+    d->unanswered = false;
+    d->until_ms = d->until_before_ms;
+    d->own_until_ms = d->own_until_before_ms;
+}
+
+void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *lowest)
+{
+    d->lowest = lowest != NULL ? *lowest : (struct edge_duty_other){0};
+}
+
+static bool usable(const struct edge_duty *d, size_t i)
+{
+    return d->nodes[i].answers && !d->nodes[i].released && !d->nodes[i].left_behind;
+}
+
+static size_t find_usable(const struct edge_duty *d, const char *name)
+{
+    for (size_t i = 0; i < d->nodes_n; i++) {
+        if (name[0] != '\0' && usable(d, i) && strcmp(d->nodes[i].name, name) == 0)
+            return i;
+    }
+    return d->nodes_n;
+}
+
+/* From when on node i, which was not granted last, may get the duty for want of that one. */
+static int64_t stands_in_at(const struct edge_duty *d, size_t i)
+{
+    for (size_t j = 0; j < d->nodes_n; j++) {
+        if (is_granted(d, j) && !d->nodes[j].released)
+            return d->nodes[i].answers_since_ms + DUTY_PATIENCE_MS;
+    }
+    return d->nodes[i].answers_since_ms; /* there is nobody to wait for */
+}
+
+/* What a global node reports of the other edges is older than what they say themselves. But one
+ * that comes before whoever grants among those does not speak to us: it has no cluster, or an older
+ * version. It does not hear us either, so we follow it. */
+static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
+{
+    const char *first = d->granter[0] != '\0' ? d->granter : d->self;
+
+    if (d->heard_ms != 0 && now_ms - d->heard_ms < edge_duty_term_ms(d->lease_ms) &&
+        strcmp(d->lowest.node, first) >= 0)
+        return d->nodes_n;
+    return find_usable(d, d->lowest.holder);
+}
+
+/* Which global node is to page for this site. All edges of the site have to come to the same one,
+ * or two nodes would page. */
+size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
+{
+    size_t followed = find_followed(d, now_ms);
+    size_t held = find_usable(d, d->granted);
+
+    /* Of several edges the one whose name comes first decides. */
+    if (followed < d->nodes_n && d->self[0] != '\0' && strcmp(d->lowest.node, d->self) < 0)
+        return followed;
+    /* Whoever has it keeps it: each change costs a time in which nobody may page. */
+    if (held < d->nodes_n && (now_ms < d->until_ms || followed == d->nodes_n))
+        return held;
+    if (followed < d->nodes_n)
+        return followed;
+    /* Nobody has it: the first one of the configuration that answers. */
+    for (size_t i = 0; i < d->nodes_n; i++) {
+        if (usable(d, i) && now_ms >= stands_in_at(d, i))
+            return i;
+    }
+    return d->nodes_n;
+}
+
+int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
+{
+    int64_t lapse = max_i64(d->until_ms, d->others_until_ms), next = TIME_NEVER;
+    int64_t times[8 + 3 * DUTY_NODES_MAX] = {d->until_ms,
+                                             d->until_ms + DUTY_GATE_WAIT_MS,
+                                             d->others_until_ms,
+                                             lapse + d->turn_ms,
+                                             d->listen_until_ms,
+                                             d->granter_heard_ms + DUTY_MESSAGE_MS,
+                                             d->begun_ms + d->turn_ms,
+                                             d->paused_ms + DUTY_PAUSE_MS};
+    size_t n = 8;
+
+    for (size_t i = 0; i < d->nodes_n; i++) {
+        if (!usable(d, i))
+            continue;
+        times[n++] = stands_in_at(d, i);
+        times[n++] = d->nodes[i].answers_since_ms + DUTY_GATE_WAIT_MS;
+        times[n++] = d->nodes[i].boot_at_ms + DUTY_GATE_WAIT_MS;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (times[i] > now_ms)
+            next = min_i64(next, times[i]);
+    }
+    return next;
+}
+
+/* A grant of our own goes on: to `granted`. */
+static bool is_ours(const struct edge_duty *d, int64_t now_ms)
+{
+    return now_ms < d->own_until_ms;
+}
+
+/* Each echo that is lost puts off the moment at which another node can be granted. One edge does
+ * not do that to itself for long; several that took turns at a node which answers now and then
+ * would. So they go on with a term only as long as the node can have one, or when it has just
+ * begun: the link of the edge that began it may be the one that loses echoes. */
+static bool may_go_on(const struct edge_duty *d, int64_t now_ms)
+{
+    int64_t term_ms = edge_duty_term_ms(d->lease_ms);
+
+    if (now_ms >= d->begun_ms + d->turn_ms && now_ms < d->begun_ms + DUTY_BEGIN_MS)
+        return true;
+    return d->heard_ms == 0 || now_ms - d->heard_ms > 2 * term_ms || now_ms < d->sure_ms + term_ms;
+}
+
+/* It has been started anew, perhaps from a backup, and may have forgotten acks that we carry. */
+static bool is_reminded(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    const struct edge_duty_node *node = &d->nodes[i];
+
+    return node->boot_at_ms != 0 && node->mirrors_lacking &&
+           now_ms < node->boot_at_ms + DUTY_GATE_WAIT_MS;
+}
+
+/* May node i be granted, as far as other holders and the state of its mirrors go? */
+static bool is_free_for(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    bool others = now_ms < d->others_until_ms;
+    int64_t gate_ms;
+
+    /* A grant without an answer may have arrived: until its term has ended no other one is safe. */
+    if (edge_duty_choice(d, now_ms) != i || (d->unanswered && now_ms < d->until_ms) ||
+        is_reminded(d, i, now_ms))
+        return false;
+    if (now_ms < d->until_ms && !is_granted(d, i))
+        return false;                      /* another node's term */
+    if (now_ms < d->until_ms && d->echoed) /* one that goes on, by us or in another edge's place */
+        return may_go_on(d, now_ms) &&
+               (is_ours(d, now_ms) || (!others && !d->nodes[i].mirrors_lacking));
+    if (others ||
+        (now_ms >= d->until_ms && now_ms < max_i64(d->until_ms, d->others_until_ms) + d->turn_ms))
+        return false;
+    /* Another node may have decided in between, by grant of the site's other edges: also the one
+     * that we granted last has to know of it before it pages again. After a restart it has been
+     * waited for by the end of the term that we count. */
+    gate_ms = is_granted(d, i) && !d->echoed ? d->until_ms : d->until_ms + DUTY_GATE_WAIT_MS;
+    /* Nor does the wait begin before the node is there to be told. */
+    gate_ms = max_i64(gate_ms, d->nodes[i].answers_since_ms + DUTY_GATE_WAIT_MS);
+    return !d->nodes[i].mirrors_lacking || now_ms >= gate_ms;
+}
+
+static bool is_persisted(const struct edge_duty *d, size_t i)
+{
+    return strcmp(d->persisted, d->nodes[i].name) == 0;
+}
+
+bool edge_duty_wants_persist(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    return is_free_for(d, i, now_ms) && !is_persisted(d, i) && d->persist != DUTY_PERSIST_UNDER_WAY;
+}
+
+void edge_duty_persisting(struct edge_duty *d, size_t i)
+{
+    name_set(d->persisted, str_from(d->nodes[i].name));
+    d->persist = DUTY_PERSIST_UNDER_WAY;
+}
+
+void edge_duty_persisted(struct edge_duty *d)
+{
+    d->persist = DUTY_PERSIST_DONE;
+}
+
+/* Somebody else grants in our place; but not if the node itself knows nothing of it. */
+static bool defers(const struct edge_duty *d, size_t i)
+{
+    const struct edge_duty_node *node = &d->nodes[i];
+
+    return d->granter[0] != '\0' && (!node->has_token || node->granted_before ||
+                                     node->token_at_ms < d->granter_since_ms + DUTY_CONFIRM_MS);
+}
+
+static bool is_ready_for(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    const struct edge_duty_node *node = &d->nodes[i];
+
+    if (defers(d, i) || (now_ms < d->listen_until_ms && !is_ours(d, now_ms)))
+        return false;
+    return is_free_for(d, i, now_ms) && is_persisted(d, i) && d->persist == DUTY_PERSIST_DONE &&
+           node->has_token && now_ms - node->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS;
+}
+
+/* Another edge may page now, for all that is known. */
+static bool is_stood_by(const struct edge_duty *d, int64_t now_ms)
+{
+    return d->others_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_ALONE_MS;
+}
+
+static bool is_paused(const struct edge_duty *d, int64_t now_ms)
+{
+    return d->paused_ms != 0 && now_ms < d->paused_ms + DUTY_PAUSED_MS;
+}
+
+bool edge_duty_may_echo(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    return is_ready_for(d, i, now_ms) &&
+           (!is_stood_by(d, now_ms) ||
+            (is_paused(d, now_ms) && now_ms >= d->paused_ms + DUTY_PAUSE_MS));
+}
+
+void edge_duty_prepare(struct edge_duty *d, int64_t now_ms)
+{
+    if (!is_stood_by(d, now_ms) || is_paused(d, now_ms))
+        return;
+    for (size_t i = 0; i < d->nodes_n; i++) {
+        if (!is_ready_for(d, i, now_ms))
+            continue;
+        d->paused_ms = now_ms;
+        d->asks_pause = true;
+    }
+}
+
+void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    assert(edge_duty_may_echo(d, i, now_ms));
+    d->until_before_ms = is_granted(d, i) ? d->until_ms : now_ms;
+    d->own_until_before_ms = is_granted(d, i) ? d->own_until_ms : now_ms;
+    if (now_ms >= d->until_ms)
+        d->begun_ms = now_ms;
+    name_set(d->granted, str_from(d->nodes[i].name));
+    name_set(d->by, str_from(d->self));
+    d->own_until_ms = now_ms + edge_duty_term_ms(d->lease_ms);
+    d->until_ms = max_i64(d->until_ms, d->own_until_ms);
+    d->unanswered = d->echoed = d->news = true;
+}
+
+bool edge_duty_begins(const struct edge_duty *d, int64_t now_ms)
+{
+    return !is_ours(d, now_ms);
+}
+
+const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms)
+{
+    return now_ms < d->until_ms ? d->granted : "";
+}
+
+int64_t edge_duty_lapses_ms(const struct edge_duty *d)
+{
+    return max_i64(d->until_ms, d->others_until_ms);
+}
+
+bool edge_duty_is_answered(const struct edge_duty *d)
+{
+    for (size_t i = 0; i < d->nodes_n; i++) {
+        if (usable(d, i))
+            return true;
+    }
+    return false;
+}
+
+/* ---- the site's other edges ---- */
+
+/* Who comes before us and grants does so in our place. */
+static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
+{
+    int order = strcmp(w->edge, d->granter);
+
+    if (strcmp(w->edge, d->self) >= 0)
+        return;
+    if (w->granting && (d->granter[0] == '\0' || order <= 0)) {
+        if (order != 0)
+            d->granter_since_ms = now_ms;
+        name_set(d->granter, str_from(w->edge));
+        d->granter_heard_ms = now_ms;
+    } else if (!w->granting && order == 0) {
+        d->granter[0] = '\0'; /* it has said all that it granted */
+    }
+}
+
+/* Two nodes may hold: the grant of the edge that comes first is the one that goes on. An edge that
+ * has granted another node than before knew that the term before had ended. */
+static void take_other_node(struct edge_duty *d, const struct edge_duty_message *w,
+                            int64_t until_ms, int64_t now_ms)
+{
+    bool runs = now_ms < d->until_ms, same_edge = strcmp(w->edge, d->by) == 0;
+
+    if (is_ours(d, now_ms) && now_ms >= d->others_until_ms)
+        d->splits++;
+    if (runs && !same_edge && d->by[0] != '\0' && strcmp(w->edge, d->by) > 0) {
+        d->others_until_ms = max_i64(d->others_until_ms, until_ms);
+        return;
+    }
+    if (runs && !same_edge)
+        d->others_until_ms = max_i64(d->others_until_ms, d->until_ms);
+    name_set(d->granted, str_from(w->node));
+    name_set(d->by, str_from(w->edge));
+    d->granter_since_ms = d->begun_ms = now_ms;
+    d->until_ms = d->until_before_ms = until_ms;
+    d->own_until_ms = d->own_until_before_ms = now_ms;
+    d->unanswered = false;
+    d->echoed = true;
+}
+
+void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
+{
+    int64_t left_ms = clamp_i64(w->left_ms, 0, edge_duty_term_ms(d->lease_ms));
+    int64_t until_ms = now_ms + edge_duty_term_ms(left_ms); /* both clocks may be off */
+
+    d->heard_ms = now_ms;
+    defer_to(d, w, now_ms);
+    if (w->granting && (strcmp(w->node, d->granted) == 0 || strcmp(w->edge, d->granter) == 0))
+        d->sure_ms = now_ms;
+    if (left_ms == 0)
+        return;
+    if (strcmp(w->node, d->granted) != 0) {
+        take_other_node(d, w, until_ms, now_ms);
+        return;
+    }
+    if (!is_ours(d, now_ms))
+        name_set(d->by, str_from(w->edge));
+    if (until_ms - d->until_ms > edge_duty_term_ms(d->lease_ms) - DUTY_TURN_MS)
+        d->begun_ms = now_ms; /* by its clock the term before had ended */
+    d->until_ms = max_i64(d->until_ms, until_ms);
+    d->until_before_ms = max_i64(d->until_before_ms, until_ms);
+    d->echoed = true;
+}
+
+void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms)
+{
+    if (d->granter[0] == '\0' || (alive && now_ms - d->granter_heard_ms < DUTY_MESSAGE_MS))
+        return;
+    /* Its last word may have been lost: it may have granted until this moment. */
+    d->until_ms = max_i64(d->until_ms, now_ms + edge_duty_term_ms(d->lease_ms));
+    d->granter[0] = '\0';
+}
+
+bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_duty_message *ret)
+{
+    size_t i = find_usable(d, d->granted);
+
+    if (!is_ours(d, now_ms))
+        return false;
+    *ret = (struct edge_duty_message){.left_ms = d->own_until_ms - now_ms,
+                                      .granting = i < d->nodes_n && !defers(d, i) &&
+                                                  now_ms - d->sure_ms < DUTY_MESSAGE_MS};
+    name_set(ret->edge, str_from(d->self));
+    name_set(ret->node, str_from(d->granted));
+    return true;
+}
+
+const char *edge_duty_granter(const struct edge_duty *d, int64_t now_ms)
+{
+    if (d->granter[0] != '\0')
+        return d->granter;
+    return is_ours(d, now_ms) ? d->self : "";
+}

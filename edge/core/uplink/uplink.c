@@ -1,0 +1,704 @@
+#include "edge/core/uplink/uplink_internal.h"
+
+#include "edge/core/node/rows.h"
+
+#include <assert.h>
+
+#define KEY_GRANTED STR("granted")
+
+struct uplink *uplink_new(void)
+{
+    struct uplink *u = xcalloc(1, sizeof(*u));
+
+    u->spool = spool_new(0);
+    u->mirrors = edge_mirrors_new();
+    u->standby = standby_new();
+    edge_duty_init(&u->duty, UPLINK_LEASE_MIN_MS);
+    return u;
+}
+
+static void node_free(struct uplink_node *n)
+{
+    VEC_CLEAR(&n->suspects);
+    VEC_CLEAR(&n->refused);
+    free(n);
+}
+
+void uplink_free(struct uplink *u)
+{
+    if (u == NULL)
+        return;
+    for (size_t i = 0; i < u->nodes_n; i++)
+        node_free(u->nodes[i]);
+    spool_free(u->spool);
+    edge_mirrors_free(u->mirrors);
+    VEC_CLEAR(&u->overruled);
+    free(u);
+}
+
+struct spool *uplink_spool(struct uplink *u)
+{
+    return u->spool;
+}
+
+struct edge_duty *uplink_duty(struct uplink *u)
+{
+    return &u->duty;
+}
+
+struct standby *uplink_standby(struct uplink *u)
+{
+    return u->standby;
+}
+
+void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms, on_edge_mirror *fn,
+                        void *arg)
+{
+    edge_mirrors_each(u->mirrors, since_mono_ms, fn, arg);
+}
+
+static void name_set(char *ret, struct str name)
+{
+    size_t n = name.n < IDENTITY_NAME_MAX ? name.n : IDENTITY_NAME_MAX;
+
+    if (n > 0)
+        memcpy(ret, name.p, n);
+    ret[n] = '\0';
+}
+
+/* ---- configuration ---- */
+
+static struct uplink_node *node_take(struct uplink *u, struct str name, struct now now)
+{
+    struct uplink_node *n;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        if (u->nodes[i] != NULL && str_eq_c(name, u->nodes[i]->name)) {
+            n = u->nodes[i];
+            u->nodes[i] = NULL;
+            return n;
+        }
+    }
+    n = xcalloc(1, sizeof(*n));
+    name_set(n->name, name);
+    n->last_answer_ms = now.mono_ms;
+    n->rows_max = UPLINK_BATCH_ROWS;
+    n->bytes_max = UPLINK_BODY_BYTES_MAX;
+    n->stuck_since_ms = TIME_NEVER;
+    n->own_since_ms = TIME_NEVER;
+    n->journal_max = EDGE_MIRRORS_JOURNAL_MAX;
+    return n;
+}
+
+static void node_drop(struct uplink_node *n, struct out *out)
+{
+    for (size_t k = 0; k < CHANNELS; k++) {
+        if (n->channels[k].send_id != 0)
+            (void)out_send(out,
+                           &(struct engine_send){.id = n->channels[k].send_id, .cancel = true});
+    }
+    node_free(n);
+}
+
+void uplink_configure(struct uplink *u, const struct federation_config *federation, struct str node,
+                      int64_t resolve_timeout_ms, struct now now, struct out *out)
+{
+    struct uplink_node *nodes[UPLINK_GLOBALS_MAX];
+    struct str names[UPLINK_GLOBALS_MAX];
+    size_t n = federation != NULL ? federation->uplink.globals_n : 0;
+
+    assert(n <= UPLINK_GLOBALS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        const struct config_node *g = &federation->uplink.globals[i];
+
+        names[i] = g->name;
+        nodes[i] = node_take(u, g->name, now);
+        nodes[i]->url = g->url;
+    }
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        if (u->nodes[i] != NULL)
+            node_drop(u->nodes[i], out);
+    }
+    for (size_t i = 0; i < n; i++)
+        u->nodes[i] = nodes[i];
+    u->nodes_n = n;
+    u->config = federation;
+    u->resolve_timeout_ms = resolve_timeout_ms;
+    name_set(u->node, node);
+    name_set(u->duty.self, node);
+    /* The global nodes hold for their own fixed term: never count less. */
+    if (federation != NULL) {
+        u->duty.lease_ms = max_i64(federation->lease_ms, UPLINK_LEASE_MIN_MS);
+        spool_set_bytes_max(u->spool, federation->spool_bytes_max);
+    }
+    edge_duty_set_nodes(&u->duty, names, n);
+    edge_mirrors_set_nodes(u->mirrors, names, n);
+    standby_forget_receipts(u->standby, ~0U); /* they may have other numbers */
+}
+
+/* ---- start ---- */
+
+void uplink_restore(struct uplink *u, const struct row_op *row, struct now now)
+{
+    spool_restore(u->spool, row, now);
+    edge_mirrors_restore(u->mirrors, row, now);
+    if (row->kind == EDGE_ROW_DUTY && str_eq(row->key, KEY_GRANTED) &&
+        (row->value.n == 0 || identity_name_valid(row->value))) {
+        name_set(u->granted, row->value);
+        u->duty_known = true;
+    }
+}
+
+void uplink_start(struct uplink *u, const struct engine_start *start, struct now now,
+                  struct out *out)
+{
+    bool lost = start->regressed || spool_stats(u->spool).damaged > 0;
+
+    if (u->started)
+        return;
+    memcpy(u->boot, start->boot, sizeof(u->boot));
+    u->boot[sizeof(u->boot) - 1] = '\0';
+    rand_seed(&u->rand, fnv1a_64(FNV1A_64_BASIS, u->boot, strlen(u->boot)));
+    u->started = true;
+    u->started_ms = now.mono_ms;
+    u->whole_start = start->clean && !lost && !start->fresh;
+    u->lost = lost;
+    if (lost)
+        OUT_LOG(out, LOG_WARN, "uplink", "the store has lost rows, raising the epoch",
+                KV("damaged", spool_stats(u->spool).damaged));
+    spool_start(u->spool, start, now, out);
+    /* A store that has lost rows may have lost the newest grant. */
+    edge_duty_start(&u->duty, u->duty_known && !lost, str_from(u->granted), now.mono_ms);
+    if (!u->duty_known)
+        out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, STR_EMPTY);
+    for (size_t i = 0; i < u->nodes_n; i++)
+        u->nodes[i]->last_answer_ms = now.mono_ms;
+}
+
+bool uplink_settled(const struct uplink *u, struct now now)
+{
+    return u->whole_start || now.mono_ms - u->started_ms >= u->resolve_timeout_ms + 60 * MS_PER_S;
+}
+
+void uplink_set_is_over(struct uplink *u, bool (*is_over)(uint64_t fp, void *arg), void *arg)
+{
+    u->is_over = is_over;
+    u->is_over_arg = arg;
+}
+
+bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp)
+{
+    if (u->overruled.n == 0)
+        return false;
+    *ret_fp = u->overruled.v[--u->overruled.n];
+    return true;
+}
+
+bool uplink_now_settled(struct uplink *u, struct now now)
+{
+    if (u->sent_settled || !u->started || !uplink_settled(u, now))
+        return false;
+    u->sent_settled = true;
+    return true;
+}
+
+/* ---- channels ---- */
+
+bool channel_idle(const struct channel *c, struct now now)
+{
+    return c->send_id == 0 && now.mono_ms >= c->next_ms;
+}
+
+bool channel_has_turn(const struct uplink_node *n, struct now now)
+{
+    for (size_t k = 0; k < CHANNELS && now.mono_ms < n->crowded_until_ms; k++) {
+        if (k != CHANNEL_POLL && n->channels[k].send_id != 0)
+            return false;
+    }
+    return true;
+}
+
+void channel_ok(struct channel *c, struct now now)
+{
+    c->fails = 0;
+    c->held = false;
+    c->next_ms = now.mono_ms;
+}
+
+/* Full jitter (between the least delay and a bound that doubles): many edges that lost the same
+ * node at the same time do not come back at the same time. */
+void channel_fail(struct uplink *u, struct channel *c, struct now now)
+{
+    unsigned shift = c->fails < 6 ? c->fails : 6;
+    int64_t most = min_i64(UPLINK_BACKOFF_MAX_MS, (int64_t)UPLINK_BACKOFF_MIN_MS << (shift + 1));
+
+    c->fails++;
+    c->held = false;
+    c->next_ms = now.mono_ms + rand_between(&u->rand, UPLINK_BACKOFF_MIN_MS, most);
+}
+
+void channel_hold(struct channel *c, int64_t ms, struct now now)
+{
+    c->fails++;
+    c->held = true;
+    c->next_ms = now.mono_ms + ms;
+}
+
+void uplink_open_body(const struct uplink *u, struct buf *b, struct json_writer *w)
+{
+    buf_init(b, 0);
+    json_writer_init(w, b);
+    json_open_object(w);
+    JSON_PUT(w, KV("v", 1), KV("stream", spool_stream(u->spool)),
+             KV("epoch", spool_epoch(u->spool)));
+}
+
+struct str uplink_arena_body(struct buf *b, struct out *out)
+{
+    struct str body = arena_str(out_arena(out), buf_str(b));
+
+    buf_clear(b);
+    return body;
+}
+
+void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
+                 const char *method, struct str path, struct buf *body, struct now now,
+                 struct out *out)
+{
+    static const char *const lanes[CHANNELS] = {"backlog", "live", "heartbeat",
+                                                "digest",  "poll", "journal"};
+    struct channel *c = &n->channels[kind];
+    struct arena *a = out_arena(out);
+
+    assert(c->send_id == 0);
+    c->epoch = spool_epoch(u->spool);
+    c->cursor = n->cursor;
+    c->sent_ms = now.mono_ms;
+    c->bytes = body != NULL ? body->n : 0;
+    c->send_id = out_send(
+        out, &(struct engine_send){
+                 .way = SEND_UPLINK,
+                 .peer = arena_str(a, str_from(n->name)),
+                 .queue = arena_fmt(a, "%s/%s", n->name, lanes[kind]),
+                 .method = method,
+                 .url = arena_fmt(a, STR_FMT STR_FMT, STR_ARG(n->url), STR_ARG(path)),
+                 .content_type = body != NULL ? "application/json" : NULL,
+                 .body = body != NULL ? uplink_arena_body(body, out) : STR_EMPTY,
+                 .timeout_ms = kind == CHANNEL_POLL ? UPLINK_POLL_TIMEOUT_MS : UPLINK_TIMEOUT_MS});
+}
+
+static void note_bad_answer(struct uplink *u, const struct uplink_node *n, struct out *out)
+{
+    u->count.bad_answers++;
+    OUT_LOG(out, LOG_WARN, "uplink", "an answer is not a JSON object", KV("node", n->name));
+}
+
+struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
+                                  struct out *out)
+{
+    struct json_object *o = NULL;
+
+    if (json_parse_object(body, &o, NULL) < 0)
+        note_bad_answer(u, n, out);
+    return o;
+}
+
+const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
+                                           struct str body, struct out *out)
+{
+    const struct json_view *o = NULL;
+
+    if (json_view_parse_object(body, out_arena(out), &o, NULL) < 0)
+        note_bad_answer(u, n, out);
+    return o;
+}
+
+size_t uplink_index(const struct uplink *u, const struct uplink_node *n)
+{
+    size_t i = 0;
+
+    while (i < u->nodes_n && u->nodes[i] != n)
+        i++;
+    assert(i < u->nodes_n);
+    return i;
+}
+
+void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, struct now now,
+                        struct out *out)
+{
+    spool_raise_epoch(u->spool, above, now, out);
+    u->mark_high = 0;
+    u->count.epochs_raised++;
+    OUT_LOG(out, LOG_WARN, "uplink", "epoch raised, everything that fires is said again",
+            KV("epoch", spool_epoch(u->spool)), KV("cause", cause),
+            KV("rows", spool_high(u->spool)));
+    for (size_t i = 0; i < u->nodes_n; i++)
+        lanes_forget(u->nodes[i]);
+}
+
+/* ---- outcomes ---- */
+
+/* An answer that a cut link has swallowed comes when TCP tries again: after such a cut that may
+ * take as long as it has lasted. */
+static void poll_anew(struct uplink_node *n, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[CHANNEL_POLL];
+
+    if (c->send_id == 0)
+        return;
+    (void)out_send(out, &(struct engine_send){.id = c->send_id, .cancel = true});
+    c->send_id = 0;
+    channel_ok(c, now);
+}
+
+/* The node spoke: whatever waited because it did not is due now. */
+static void node_answered(struct uplink_node *n, struct now now, struct out *out)
+{
+    if (!n->reachable) {
+        OUT_LOG(out, LOG_INFO, "uplink", "global node answers", KV("node", n->name),
+                KV("silent_ms", now.mono_ms - n->last_answer_ms));
+        n->was_down = now.mono_ms - n->last_answer_ms > UPLINK_BACKLOG_MS;
+        for (size_t k = 0; k < CHANNELS; k++) {
+            struct channel *c = &n->channels[k];
+
+            if (c->send_id == 0 && c->fails > 0 && !c->held)
+                channel_ok(c, now);
+        }
+        n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
+        poll_anew(n, now, out);
+    }
+    n->reachable = true;
+    n->last_answer_ms = now.mono_ms;
+}
+
+/* Numbers aside: a time-out says how many milliseconds it took. */
+static bool is_same_cause(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        a += strspn(a, "0123456789");
+        b += strspn(b, "0123456789");
+        if (*a != *b)
+            return false;
+        if (*a == '\0')
+            return true;
+    }
+}
+
+/* The first failure is told as well as the first one after an answer: a wrong address or CA never
+ * gets any. */
+static void node_failed(struct uplink_node *n, struct str why, struct now now, struct out *out)
+{
+    char was[UPLINK_WHY_MAX];
+
+    memcpy(was, n->why, sizeof(was));
+    (void)snprintf(n->why, sizeof(n->why), STR_FMT, STR_ARG(why));
+    if (is_same_cause(was, n->why) && now.mono_ms < n->why_logged_ms + UPLINK_WHY_MS)
+        return;
+    n->why_logged_ms = now.mono_ms;
+    OUT_LOG(out, LOG_WARN, "uplink", "global node does not answer", KV("node", n->name),
+            KV("url", n->url), KV("error", n->why));
+}
+
+/* A body that the link does not carry within the time-out would never arrive. Bodies grow again
+ * when one twice as long would have had time to spare. */
+static void fit_bytes(struct uplink_node *n, const struct channel *sent, enum send_outcome outcome,
+                      struct now now)
+{
+    size_t half = sent->bytes / 2;
+
+    if (outcome == SEND_AMBIGUOUS && half >= UPLINK_BODY_BYTES_MIN && half < n->bytes_max)
+        n->bytes_max = half;
+    else if (outcome == SEND_ANSWERED && sent->bytes > n->bytes_max / 2 &&
+             now.mono_ms - sent->sent_ms < UPLINK_TIMEOUT_MS / 4)
+        n->bytes_max =
+            n->bytes_max < UPLINK_BODY_BYTES_MAX / 2 ? 2 * n->bytes_max : UPLINK_BODY_BYTES_MAX;
+}
+
+/* Somebody answers; is it a global node, and does it take us for an edge? */
+static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery *d, struct now now,
+                             struct out *out)
+{
+    if (d->status == 200)
+        n->why[0] = '\0';
+    else
+        node_failed(n,
+                    arena_fmt(out_arena(out), "status %d to a heartbeat: " STR_FMT, d->status,
+                              STR_ARG(str_sub(d->body, 0, 160))),
+                    now, out);
+}
+
+/* A poll takes a connection of its own, and no page waits for it: other edges get their first one
+ * before. */
+static void make_way(struct uplink *u, struct uplink_node *n, struct now now)
+{
+    n->crowded_until_ms = now.mono_ms + UPLINK_CROWDED_MS;
+    n->channels[CHANNEL_POLL].next_ms =
+        now.mono_ms + rand_between(&u->rand, UPLINK_CROWDED_MS / 6, UPLINK_CROWDED_MS / 2);
+}
+
+static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
+                       const struct engine_delivery *d, struct now now, struct out *out)
+{
+    struct channel *c = &n->channels[kind];
+    struct channel sent = *c;
+    bool back_slowly = d->outcome == SEND_ANSWERED && !n->reachable && kind != CHANNEL_POLL &&
+                       now.mono_ms - sent.sent_ms > UPLINK_CROWDED_ANSWER_MS;
+
+    c->send_id = 0;
+    if (d->outcome == SEND_ANSWERED)
+        c->bytes = 0;
+    fit_bytes(n, &sent, d->outcome, now);
+    if (d->outcome == SEND_ANSWERED) {
+        node_answered(n, now, out);
+    } else {
+        /* A long poll that is cut off says little about the node. */
+        if (kind != CHANNEL_POLL || d->outcome == SEND_NOT_SENT) {
+            node_failed(n, d->error, now, out);
+            n->reachable = false;
+        }
+        channel_fail(u, c, now);
+    }
+    if (kind == CHANNEL_HEARTBEAT) {
+        if (d->outcome == SEND_ANSWERED)
+            heartbeat_judged(n, d, now, out);
+        heartbeat_delivered(u, n, &sent, d, now, out);
+        relay_note_boot(u, n);
+    }
+    if (back_slowly && n->edges > UPLINK_CROWD_EDGES)
+        make_way(u, n, now);
+    if (kind == CHANNEL_JOURNAL)
+        relay_journal_delivered(u, n, d, now, out);
+    if (d->outcome != SEND_ANSWERED)
+        return;
+    if (kind == CHANNEL_BACKLOG || kind == CHANNEL_LIVE)
+        lanes_answered(u, n, kind, &sent, d, now, out);
+    if (kind == CHANNEL_DIGEST)
+        digest_answered(u, n, &sent, d, now, out);
+    if (kind == CHANNEL_POLL)
+        relay_poll_answered(u, n, &sent, d, now, out);
+}
+
+bool uplink_delivered(struct uplink *u, const struct engine_delivery *d, struct now now,
+                      struct out *out)
+{
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        for (unsigned k = 0; k < CHANNELS; k++) {
+            if (u->nodes[i]->channels[k].send_id == d->send_id && d->send_id != 0) {
+                on_outcome(u, u->nodes[i], k, d, now, out);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void duty_row_decided(struct uplink *u, bool stored, struct out *out)
+{
+    if (!stored)
+        OUT_LOG(out, LOG_WARN, "uplink", "granting duty although its row is not stored",
+                KV("node", u->duty.persisted));
+    u->duty_txn = 0;
+    edge_duty_persisted(&u->duty);
+}
+
+void uplink_stored(struct uplink *u, uint64_t txn, enum store_result result, struct now now,
+                   struct out *out)
+{
+    (void)spool_stored(u->spool, txn, result);
+    for (size_t i = 0; i < u->nodes_n; i++)
+        relay_stored(u->nodes[i], txn, result, now);
+    if (u->duty_txn != 0 && txn >= u->duty_txn)
+        duty_row_decided(u, result == STORE_OK, out);
+    if (u->mirrors_txn != 0 && txn >= u->mirrors_txn && result != STORE_UNKNOWN)
+        u->mirrors_txn = 0;
+    if (result == STORE_FULL)
+        u->rows_lost = true;
+}
+
+bool uplink_put_again(struct uplink *u, size_t bytes_max, struct out *out)
+{
+    if (u->rows_lost) {
+        u->rows_lost = false;
+        edge_mirrors_put_all(u->mirrors, out);
+        u->mirrors_txn = out_txn(out);
+        out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, str_from(u->duty.persisted));
+        u->putting = true;
+        u->put_next_seq = 0;
+    }
+    if (u->putting) {
+        u->put_next_seq = spool_put_slice(u->spool, u->put_next_seq, bytes_max, out);
+        u->putting = u->put_next_seq != 0;
+    }
+    return !u->putting;
+}
+
+/* ---- what is due ---- */
+
+uint64_t uplink_custody_cursor(const struct uplink *u)
+{
+    uint64_t sorted[UPLINK_GLOBALS_MAX] = {0};
+    size_t custody = u->config->uplink.custody;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        uint64_t cursor = u->nodes[i]->known ? u->nodes[i]->cursor : 0;
+        size_t at = i;
+
+        for (; at > 0 && sorted[at - 1] < cursor; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = cursor;
+    }
+    custody = custody < 1 ? 1 : custody > u->nodes_n ? u->nodes_n : custody;
+    return custody > 0 ? sorted[custody - 1] : 0;
+}
+
+/* A spool that is full gives up what `custody` nodes have: the others find voids, and their digests
+ * the rest. */
+void uplink_make_room(struct uplink *u, struct out *out)
+{
+    uint64_t freed;
+
+    if (!u->started || u->config == NULL || uplink_custody_cursor(u) <= spool_floor(u->spool))
+        return;
+    freed = spool_stats(u->spool).freed;
+    spool_free_to(u->spool, uplink_custody_cursor(u), out);
+    freed = spool_stats(u->spool).freed - freed;
+    u->count.freed_early += freed;
+    OUT_LOG(out, LOG_WARN, "uplink", "the spool is full, giving up rows that some node lacks",
+            KV("rows", freed));
+}
+
+/* Rows that every configured node has may go; nobody is left out who has not said. What `custody`
+ * nodes have is in good hands: is_down asks how long ago they had all that there was. */
+static void free_rows(struct uplink *u, struct now now, struct out *out)
+{
+    uint64_t least = UINT64_MAX;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        uint64_t cursor = u->nodes[i]->known ? u->nodes[i]->cursor : 0;
+
+        least = cursor < least ? cursor : least;
+    }
+    if (least != UINT64_MAX)
+        spool_free_to(u->spool, least, out);
+    if (uplink_spool_full(u))
+        uplink_make_room(u, out);
+    if (uplink_custody_cursor(u) >= u->mark_high) {
+        u->taken_ms = u->mark_ms;
+        u->mark_ms = now.mono_ms;
+        u->mark_high = spool_high(u->spool);
+    }
+}
+
+/* Duty goes to a node that knows what fires, which depends on what each of them has taken. The
+ * choice has to be on disk before a heartbeat grants it: an edge that restarts must know whom it
+ * has granted. */
+static void choose_holder(struct uplink *u, struct now now, struct out *out)
+{
+    size_t choice;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        struct edge_duty_node *d = &u->duty.nodes[i];
+        bool behind;
+
+        lanes_watch(u, u->nodes[i], now);
+        d->mirrors_lacking =
+            edge_mirrors_lacking(u->mirrors, i) ||
+            (d->answers && (lanes_are_lost(u->nodes[i]) || standby_is_lacked(u->standby, i) ||
+                            standby_is_sending(u->standby, now)));
+        behind = lanes_left_behind(u, u->nodes[i], now);
+        if (behind && !d->left_behind)
+            OUT_LOG(out, LOG_WARN, "uplink", "global node takes no rows, duty is for another one",
+                    KV("node", d->name), KV("cursor", u->nodes[i]->cursor),
+                    KV("high", spool_high(u->spool)));
+        d->left_behind = behind;
+    }
+    choice = edge_duty_choice(&u->duty, now.mono_ms);
+    if (u->duty_txn != 0 && now.mono_ms >= u->duty_put_ms + SPOOL_COMMIT_WAIT_MS)
+        duty_row_decided(u, false, out); /* the disk hangs */
+    if (choice == u->nodes_n || !edge_duty_wants_persist(&u->duty, choice, now.mono_ms))
+        return;
+    edge_duty_persisting(&u->duty, choice);
+    out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, str_from(u->duty.nodes[choice].name));
+    u->duty_txn = out_txn(out);
+    u->duty_put_ms = now.mono_ms;
+}
+
+/* The next moment at which time alone changes what is_down or the duty say. */
+static int64_t next_deadline(const struct uplink *u, struct now now)
+{
+    int64_t wake = edge_duty_next_ms(&u->duty, now.mono_ms);
+    int64_t settles = u->started_ms + u->resolve_timeout_ms + 60 * MS_PER_S;
+    int64_t duty_ms = u->duty_txn != 0 ? u->duty_put_ms + SPOOL_COMMIT_WAIT_MS : TIME_NEVER;
+    int64_t times[] = {settles, uplink_down_ms(u), duty_ms};
+
+    for (size_t i = 0; i < ARRAY_SIZE(times); i++) {
+        if (times[i] > now.mono_ms && times[i] < TIME_NEVER)
+            wake = min_i64(wake, times[i]);
+    }
+    return wake;
+}
+
+static void tell_holder(struct uplink *u, struct now now, struct out *out)
+{
+    struct str holder = uplink_holder(u, now);
+
+    if (str_eq_c(holder, u->told))
+        return;
+    (void)snprintf(u->told, sizeof(u->told), STR_FMT, STR_ARG(holder));
+    out_ledger(out, &(struct ledger_row){
+                        .verdict = LEDGER_HOLDER, .site = u->config->site, .node = holder});
+}
+
+/* What every node has is forgotten, and duty granted: by the heartbeat, which is the first of what
+ * goes to a node, since paging hangs on it. */
+static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
+{
+    int64_t wake = spool_check_waits(u->spool, now);
+
+    free_rows(u, now, out);
+    choose_holder(u, now, out);
+    edge_duty_prepare(&u->duty, now.mono_ms);
+    wake = min_i64(wake, next_deadline(u, now));
+    for (size_t i = 0; i < u->nodes_n; i++)
+        wake = min_i64(wake, heartbeat_run(u, u->nodes[i], now, out));
+    tell_holder(u, now, out);
+    return wake;
+}
+
+/* What the tiers tell each other besides rows. */
+static int64_t run_exchange(struct uplink *u, struct now now, struct out *out)
+{
+    int64_t wake = TIME_NEVER;
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        wake = min_i64(wake, relay_run(u, u->nodes[i], now, out));
+        wake = min_i64(wake, digest_run(u, u->nodes[i], now, out));
+    }
+    return wake;
+}
+
+int64_t uplink_run(struct uplink *u, struct now now, struct out *out)
+{
+    int64_t wake;
+
+    if (!u->started || u->config == NULL)
+        return TIME_NEVER;
+    wake = run_duty(u, now, out);
+    for (size_t i = 0; i < u->nodes_n; i++) /* each by itself: one that hangs holds up no other */
+        wake = min_i64(wake, lanes_run(u, u->nodes[i], now, out));
+    return min_i64(wake, run_exchange(u, now, out));
+}
+
+uint64_t uplink_digest(const struct uplink *u)
+{
+    uint64_t h = hash_mix(spool_digest(u->spool), edge_mirrors_digest(u->mirrors));
+
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        const struct uplink_node *n = u->nodes[i];
+
+        h = hash_mix(h, hash_mix(n->cursor, hash_mix(n->window_to, n->boundary)));
+        for (size_t k = 0; k < CHANNELS; k++)
+            h = hash_mix(h, hash_mix(n->channels[k].send_id, (uint64_t)n->channels[k].next_ms));
+    }
+    return hash_mix(h, (uint64_t)u->duty.until_ms);
+}
