@@ -4,7 +4,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/text/time_text.h"
-#include "global/core/global_rows.h"
+#include "global/core/node/rows.h"
 
 #define INCIDENT_ID_N 24
 #define WHAT_MAX 32

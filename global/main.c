@@ -9,8 +9,8 @@
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/cluster_key.h"
+#include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/core/global_config.h"
 #include "global/history_facts.h"
 #include "global/io/history_copy.h"
 

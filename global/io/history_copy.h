@@ -7,7 +7,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "global/core/history_config.h"
+#include "global/core/config/history_config.h"
 
 struct history_copy;
 

@@ -2,10 +2,10 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
-#include "global/core/global_config.h"
-#include "global/core/global_internal.h"
-#include "global/core/incident.h"
-#include "global/core/mirror_codec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/mirror_codec.h"
 
 #include <stdio.h>
 #include <time.h>

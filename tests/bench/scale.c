@@ -10,7 +10,7 @@
 
 #include "common/base/buf.h"
 #include "edge/core/edge.h"
-#include "global/core/global_internal.h"
+#include "global/core/node/node.h"
 
 #include <malloc.h>
 #include <stdio.h>

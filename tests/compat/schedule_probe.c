@@ -4,8 +4,8 @@
  * SWAP", with - for whoever it is, and 1 or 0. */
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/global_config.h"
-#include "global/core/schedule.h"
+#include "global/core/config/config.h"
+#include "global/core/config/schedule.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "edge/core/config/config.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 #include "tests/lib/config_again.h"
 
 static void check(const struct config_report *r, int rc, bool all)

@@ -1,7 +1,7 @@
 /* What global nodes say to each other over their cluster, before it is known who says it. */
 #include "tests/fuzz/fuzz.h"
 
-#include "global/core/cluster_message.h"
+#include "global/core/replication/cluster_message.h"
 
 static void check_bounds(const struct cluster_message *w)
 {

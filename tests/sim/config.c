@@ -3,7 +3,7 @@
 #include "tests/sim/verdicts.h"
 
 #include "edge/core/config/config.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>

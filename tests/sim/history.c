@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "edge/core/node/rows.h"
-#include "global/core/global_rows.h"
+#include "global/core/node/rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>

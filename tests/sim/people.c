@@ -2,7 +2,7 @@
 #include "tests/sim/escalation/escalation.h"
 
 #include "common/base/json/json.h"
-#include "global/core/global_rows.h"
+#include "global/core/node/rows.h"
 
 #include <stdio.h>
 

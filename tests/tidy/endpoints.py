@@ -7,7 +7,7 @@ import re
 import sys
 from pathlib import Path
 
-TABLE = "global/core/global_api.c"
+TABLE = "global/core/api/routes.c"
 PAGE = "docs/formats/global-api.md"
 DAEMON = {("POST", "/-/reload"), ("GET", "/api/v1/history")}  # common/daemon answers them, for both tiers
 

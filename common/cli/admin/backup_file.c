@@ -8,7 +8,7 @@
 #include "common/io/sys/clock.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/tar_bundle.h"
-#include "global/core/global_rows.h"
+#include "global/core/node/rows.h"
 
 #include <dirent.h>
 #include <libgen.h>

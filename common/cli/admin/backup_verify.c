@@ -10,7 +10,7 @@
 #include "common/io/sys/clock.h"
 #include "edge/core/alerts/stored_alerts.h"
 #include "edge/core/node/rows.h"
-#include "global/core/global_rows.h"
+#include "global/core/node/rows.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

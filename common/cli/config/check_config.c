@@ -15,8 +15,8 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/coverage.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
+#include "global/core/config/coverage_check.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/twilio.h"
-#include "global/core/contacts.h"
+#include "global/core/paging/contact_status.h"
 
 struct check {
     const struct person *person;

@@ -3,6 +3,6 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 void check_contacts(const struct person *p, struct mistakes *ret);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "global/core/history_config.h"
+#include "global/core/config/history_config.h"
 
 /* False: no connection can come of it; *err says why. What is only doubtful goes to *doubts. */
 MUST_CHECK bool check_postgres(const struct postgres_config *c, const char *config_file,

@@ -5,7 +5,7 @@
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config_parse.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 static const struct {
     const struct config_section *section;

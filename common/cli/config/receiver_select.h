@@ -5,7 +5,7 @@
 #include "common/base/buf.h"
 #include "common/cli/lib/cli.h"
 #include "common/core/model/user.h"
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 struct edge_config;
 

@@ -16,7 +16,7 @@ struct standby_told *standby_told_new(struct rand *rand);
 void standby_told_free(struct edge *e, struct standby_told *t);
 bool standby_told_restore(struct standby_told *t, const struct row_op *row, struct now now);
 /* Fills in `key`, `address` and `repeats_open` if the service is still escalating an earlier page
- * of this incident (see global/core/open_page.h). */
+ * of this incident (see global/core/paging/open_service_pages.h). */
 void standby_told_continue(const struct standby_told *t, const struct standby_incident *i,
                            const struct receiver *r, const struct receiver_integration *to,
                            struct now now, struct notice_page *ret, struct arena *a);

@@ -47,7 +47,7 @@ static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED,
     note_firing(arg, a, false);
 }
 
-/* `names` identifies alerts as global/core/forced_alerts.c does. */
+/* `names` identifies alerts as global/core/incident/forced_alerts.c does. */
 static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
 {
     struct str site = l->e->config->federation->site;

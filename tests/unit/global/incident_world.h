@@ -3,10 +3,10 @@
 #pragma once
 
 #define FIXTURE_INCIDENTS
-#include "global/core/escalate.h"
-#include "global/core/incident.h"
-#include "global/core/mirror_codec.h"
-#include "global/core/pages.h"
+#include "global/core/incident/incident.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
+#include "global/core/replication/mirror_codec.h"
 #include "tests/unit/global/fixture.h"
 
 #define RECEIVERS \

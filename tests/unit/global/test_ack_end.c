@@ -1,7 +1,7 @@
 /* What happens when an acknowledgement ends or a shift changes during an escalation. */
 #include "tests/unit/global/cluster_pair.h"
 
-#include "global/core/targets.h"
+#include "global/core/paging/targets.h"
 
 #define SOON_MS 20
 /* Tests start at 22:13:20. Mia is on call until 22:20, and then Noah. */

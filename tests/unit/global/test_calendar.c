@@ -1,6 +1,6 @@
 /* Calendars of who is on call: who may read them, and what stands in them. */
 #include "common/base/json/json.h"
-#include "global/core/ics.h"
+#include "global/core/api/ics.h"
 #include "tests/unit/global/incident_world.h"
 
 /* The worlds begin on Tuesday, 14 November 2023, at 22:13 UTC. */

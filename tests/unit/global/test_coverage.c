@@ -1,7 +1,7 @@
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
-#include "global/core/coverage.h"
+#include "global/core/config/coverage_check.h"
 
 #define RECEIVERS \
     "receivers:\n" \

@@ -3,7 +3,7 @@
 #include "tests/unit/global/cluster_pair.h"
 
 #include "common/core/gossip/wire/parts.h"
-#include "global/core/cluster_message.h"
+#include "global/core/replication/cluster_message.h"
 
 #define SOON_MS 20
 

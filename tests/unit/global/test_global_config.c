@@ -1,7 +1,7 @@
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 static struct arena *arena;
 static struct config_report report;

@@ -1,7 +1,7 @@
 /* An orderly stop with pages on their way. */
 #include "tests/unit/global/incident_world.h"
 
-#include "global/core/hand_over.h"
+#include "global/core/shutdown.h"
 
 static void begin(struct world *w)
 {

@@ -2,7 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"
-#include "global/core/holding.h"
+#include "global/core/incident/firing_index.h"
 
 #define SITES 5
 #define MEMBERS 40

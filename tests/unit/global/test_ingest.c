@@ -1,4 +1,4 @@
-#include "global/core/ingest.h"
+#include "global/core/federation/ingest.h"
 #include "tests/unit/global/fixture.h"
 
 #include "common/base/rand.h"

@@ -1,4 +1,4 @@
-#include "global/core/known.h"
+#include "global/core/sites/stream_cursors.h"
 #include "tests/lib/test.h"
 
 static struct known known_of(const char *json)

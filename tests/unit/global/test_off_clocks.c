@@ -1,5 +1,5 @@
 /* Nodes, edges and machines whose clocks differ: people are paged as if they did not. */
-#include "global/core/escalate.h"
+#include "global/core/paging/escalate.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define CONFIG \

@@ -1,6 +1,6 @@
 #include "tests/unit/global/incident_world.h"
 
-#include "global/core/known.h"
+#include "global/core/sites/stream_cursors.h"
 
 #define SITES 200 /* so many that a mirror waits longer than a review */
 

@@ -1,7 +1,7 @@
 /* What people do at PagerDuty, as its webhooks tell it. */
 #include "common/base/text/time_text.h"
 #include "common/core/model/standby_id.h"
-#include "global/core/paged.h"
+#include "global/core/paging/followups.h"
 #include "tests/unit/global/incident_world.h"
 
 #define SECRET_1 "q2w3e4r5t6"

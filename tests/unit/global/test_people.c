@@ -2,7 +2,7 @@
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
-#include "global/core/global_config.h"
+#include "global/core/config/config.h"
 
 #define BASE \
     "receivers: [{name: mail, webhook_configs: &w [{url: 'http://r/'}]}, {name: dumb}, " \

@@ -1,7 +1,7 @@
 /* Acks by a key that is pressed in a call, and by text message. */
 #include "tests/unit/global/phone_world.h"
 
-#include "global/core/responders.h"
+#include "global/core/paging/responders.h"
 
 static void begin(struct world *w)
 {

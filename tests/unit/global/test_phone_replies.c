@@ -1,7 +1,7 @@
 /* Which text messages count as an acknowledgement, and which incident they apply to. */
 #include "tests/unit/global/phone_world.h"
 
-#include "global/core/phone_text.h"
+#include "global/core/webhooks/sms_reply.h"
 
 #define CONFIG(rules) \
     WAYS "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \

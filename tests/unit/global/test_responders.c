@@ -1,8 +1,8 @@
 /* People who are paged for an incident because somebody asked for them. */
 #include "tests/unit/global/cluster_pair.h"
 
-#include "global/core/responders.h"
-#include "global/core/targets.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
 
 #define SOON_MS 20
 #define CONFIG \

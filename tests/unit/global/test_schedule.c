@@ -3,7 +3,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/text/tzif.h"
-#include "global/core/schedule.h"
+#include "global/core/config/schedule.h"
 
 static struct arena *arena;
 static struct tzif *berlin;

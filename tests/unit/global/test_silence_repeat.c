@@ -1,5 +1,5 @@
 /* When a repeated silence comes back. */
-#include "global/core/silence_repeat.h"
+#include "global/core/silences/recurring.h"
 #include "tests/lib/test.h"
 
 /* Summer, an hour ahead, from 2026-03-29 01:00 UTC to 2026-10-25 01:00. */

@@ -2,8 +2,8 @@
  * that another team owns, and all that is theirs. */
 #include "common/base/rand.h"
 #include "common/core/mute/org_silence_copy.h"
-#include "global/core/authority.h"
-#include "global/core/silence_scope.h"
+#include "global/core/config/permissions.h"
+#include "global/core/silences/silence_scope.h"
 #include "tests/lib/test.h"
 
 #define HEAD \

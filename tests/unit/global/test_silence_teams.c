@@ -1,6 +1,6 @@
 /* A global silence never covers more teams than it did when it was created. */
-#include "global/core/global_rows.h"
-#include "global/core/silence_teams.h"
+#include "global/core/node/rows.h"
+#include "global/core/silences/silence_teams.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define CONFIG(root, plat, quiet) \

@@ -1,0 +1,295 @@
+/* Requests for deeds, and their answers: 200 once the node that pages has it, too. */
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/config/permissions.h"
+#include "global/core/incident/actions.h"
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/paging/ack_links.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+struct waiting_deed {
+    uint64_t request_id;
+    char incident[INCIDENT_ID_N + 1];
+    char id[sizeof(((struct deed *)0)->id)];
+    bool asked, kept; /* the other nodes; and the one that pages says so */
+    int64_t until_mono_ms;
+};
+
+static void copy(char *to, size_t size, struct str from)
+{
+    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
+}
+
+/* ---- requests ---- */
+
+/* The wording is that of an edge on standby. */
+static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
+                         struct deed *ret, struct out *out)
+{
+    struct json_object *o = NULL;
+    struct str comment = STR_EMPTY;
+    bool ok = r->body.n == 0 || (json_parse_object(r->body, &o, NULL) == 0 &&
+                                 json_get_str(o, "comment", &comment, NULL) == 0);
+
+    ok = ok && comment.n >= min && comment.n <= DEED_TEXT_MAX;
+    if (ok)
+        copy(ret->text, sizeof(ret->text), link_comment(g, comment, out));
+    else
+        out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %d bytes",
+                        min, DEED_TEXT_MAX);
+    json_object_put(o);
+    return ok;
+}
+
+static struct deed deed_of(const struct engine_request *r, enum deed_kind kind)
+{
+    struct deed d = {.at_wall_ms = 0};
+
+    copy(d.what, sizeof(d.what), str_from(deed_word(kind)));
+    copy(d.by, sizeof(d.by), r->who.user);
+    return d;
+}
+
+static bool do_and_answer(struct global *g, const struct engine_request *r, struct incident *i,
+                          struct deed *d, struct out *out)
+{
+    bool is_new = deed_do(g, i, d, out);
+    struct waiting_deed *w = VEC_PUSH(&g->waiting_deeds);
+
+    *w = (struct waiting_deed){.request_id = r->id, .until_mono_ms = g->now.mono_ms + ACK_WAIT_MS};
+    copy(w->incident, sizeof(w->incident), incident_id(i));
+    copy(w->id, sizeof(w->id), str_from(d->id));
+    return is_new;
+}
+
+void deed_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                    struct out *out)
+{
+    struct deed d = deed_of(r, DEED_NOTE);
+
+    if (read_comment(g, r, 1, &d, out) && act_may_begin(g, r, out))
+        (void)do_and_answer(g, r, i, &d, out);
+}
+
+static void note_position(const struct incident *i, struct deed *d)
+{
+    d->at.lap = i->at.lap;
+    d->at.phase = i->at.phase;
+    d->at.round = i->at.round;
+    d->at.step = i->at.step;
+}
+
+/* The next step, now. Whoever acknowledged wants it so, too: the policy goes on, or it would page
+ * once and then nobody. */
+void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out)
+{
+    struct deed d = deed_of(r, DEED_ESCALATED);
+    bool is_exhausted = !escalate_after(g, i).exists;
+
+    note_position(i, &d);
+    if (!read_comment(g, r, 0, &d, out))
+        return;
+    if (i->resolved)
+        out_reply_error(out, r->id, 409, "the incident is resolved");
+    else if (incident_suppressed(g, i))
+        out_reply_error(out, r->id, 409,
+                        "its alerts are silenced, inhibited or muted: nobody is paged");
+    else if (is_exhausted && !incident_has_ack(i))
+        out_reply_error(out, r->id, 409,
+                        "the escalation policy has no more steps; page a user, a schedule or a "
+                        "team instead");
+    else if (act_may_begin(g, r, out) && do_and_answer(g, r, i, &d, out) && incident_has_ack(i)) {
+        incident_revoke_acks(g, i, r->who.user, "the next step is due", out);
+        if (is_exhausted)
+            escalate_restart(g, i, r->who.user);
+    }
+}
+
+/* Exactly one of the three; false: answered. */
+static bool read_whom(const struct global *g, const struct engine_request *r, struct deed *ret,
+                      struct out *out)
+{
+    struct json_object *o = NULL;
+    struct str names[3] = {STR_EMPTY, STR_EMPTY, STR_EMPTY};
+    static const char *const words[] = {"user", "schedule", "team"};
+    size_t given = 0;
+    bool ok = json_parse_object(r->body, &o, NULL) == 0 &&
+              JSON_GET(o, NULL, INTO("user", &names[0]), INTO("schedule", &names[1]),
+                       INTO("team", &names[2])) == 0;
+
+    for (size_t n = 0; ok && n < ARRAY_SIZE(names); n++) {
+        if (names[n].n == 0)
+            continue;
+        given++;
+        copy(ret->whom, sizeof(ret->whom), str_from(words[n]));
+        copy(ret->name, sizeof(ret->name), names[n]);
+        ok = names[n].n < sizeof(ret->name);
+    }
+    json_object_put(o);
+    if (!ok || given != 1) {
+        out_reply_error(out, r->id, 400, "the body names a user, a schedule or a team");
+        return false;
+    }
+    if (targets_exist(g->config, ret->whom, str_from(ret->name)))
+        return true;
+    out_reply_error(out, r->id, 400, "no %s %s in global.yml", ret->whom, ret->name);
+    return false;
+}
+
+void deed_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
+                         struct out *out)
+{
+    struct deed d = deed_of(r, DEED_RESPONDER);
+
+    if (!read_comment(g, r, 0, &d, out) || !read_whom(g, r, &d, out))
+        return;
+    responder_prepare(g, i, &d);
+    if (i->resolved)
+        out_reply_error(out, r->id, 409, "the incident is resolved");
+    else if (incident_suppressed(g, i))
+        out_reply_error(out, r->id, 409,
+                        "its alerts are silenced, inhibited or muted: nobody is paged");
+    else if (!targets_call(g, i, d.whom, str_from(d.name), NULL, false))
+        out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.whom, d.name);
+    else if (act_may_begin(g, r, out))
+        (void)do_and_answer(g, r, i, &d, out);
+}
+
+/* Who speaks for the team that has it, or for the one that gets it; a user may take it. */
+static bool may_reassign(const struct global *g, const struct engine_request *r,
+                         const struct incident *i, const struct deed *d, struct out *out)
+{
+    const struct team *to =
+        strcmp(d->whom, "team") == 0 ? global_config_find_team(g->config, str_from(d->name)) : NULL;
+
+    if (authority_over(g->config, r->who.user, i->team) ||
+        (to != NULL ? authority_over(g->config, r->who.user, to) : str_eq_c(r->who.user, d->name)))
+        return true;
+    out_reply_error(out, r->id, 403, STR_FMT " is no member of %s, nor of a team above it",
+                    STR_ARG(r->who.user), i->team_name);
+    return false;
+}
+
+static void reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                     struct deed *d, struct out *out)
+{
+    bool to_team = strcmp(d->whom, "team") == 0;
+
+    if (!do_and_answer(g, r, i, d, out))
+        return;
+    if (incident_has_ack(i))
+        incident_revoke_acks(g, i, r->who.user, "somebody else has it now", out);
+    if (to_team)
+        owner_give_team(g, i, str_from(d->name), out);
+    else
+        owner_give_user(g, i, str_from(d->name), out);
+}
+
+void deed_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out)
+{
+    struct deed d = deed_of(r, DEED_REASSIGNED);
+
+    note_position(i, &d);
+    if (!read_comment(g, r, 0, &d, out) || !read_whom(g, r, &d, out))
+        return;
+    if (strcmp(d.whom, "schedule") == 0)
+        out_reply_error(out, r->id, 400, "an incident is a team's or a user's, not a schedule's");
+    else if (i->resolved)
+        out_reply_error(out, r->id, 409, "the incident is resolved");
+    else if (may_reassign(g, r, i, &d, out) && act_may_begin(g, r, out)) {
+        if (strcmp(d.whom, "user") == 0) {
+            responder_prepare(g, i, &d);
+            d.acks[0] = '\0'; /* they end, so any ack answers */
+        }
+        reassign(g, r, i, &d, out);
+    }
+}
+
+/* ---- answers ---- */
+
+bool deed_is_kept(const struct global *g, const struct incident *i, struct str id)
+{
+    char name[sizeof(DEEDS_KEY) + INCIDENT_ID_N];
+    const struct mirror *m;
+
+    (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", i->id);
+    m = mirror_find(g, str_from(g->node), str_from(name));
+    return deed_find(i, id) != NULL && m != NULL && !m->pending;
+}
+
+void deed_on_kept(struct global *g, struct str incident, struct str id)
+{
+    VEC_EACH (&g->waiting_deeds, struct waiting_deed, w)
+        w->kept |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+}
+
+/* Nobody else is to hear of it before it counts. */
+static bool is_ours(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    return i->resolved || who == PAGER_SELF ||
+           (g->config->nodes_n <= 1 && g->cluster.nodes_n == 0 &&
+            (winner.n == 0 || str_eq_c(winner, g->node)));
+}
+
+/* True when it is over. */
+static bool serve(struct global *g, struct waiting_deed *w, struct out *out)
+{
+    const struct incident *i = incident_get(g, str_from(w->incident));
+    bool late = w->until_mono_ms <= g->now.mono_ms;
+
+    if (g->failing) {
+        out_reply_error(out, w->request_id, 503, "not_stored");
+        return true;
+    }
+    if (i != NULL && deed_find(i, str_from(w->id)) != NULL && !deed_is_kept(g, i, str_from(w->id)))
+        return false; /* its fate is the commit's */
+    if (i == NULL || w->kept || is_ours(g, i)) {
+        act_answer(g, w->request_id, i, true, out);
+        return true;
+    }
+    if (!w->asked && !late)
+        w->asked = global_cluster_ask_ack(g, incident_id(i), str_from(w->id));
+    if (w->asked && !late)
+        return false;
+    act_answer(g, w->request_id, i, false, out);
+    return true;
+}
+
+int64_t waiting_deeds_step(struct global *g, struct out *out)
+{
+    int64_t wake = TIME_NEVER;
+
+    for (size_t n = 0; n < g->waiting_deeds.n;) {
+        if (serve(g, &g->waiting_deeds.v[n], out)) {
+            VEC_REMOVE(&g->waiting_deeds, n);
+            continue;
+        }
+        if (g->waiting_deeds.v[n].until_mono_ms > g->now.mono_ms)
+            wake = min_i64(wake, g->waiting_deeds.v[n].until_mono_ms);
+        n++;
+    }
+    return wake;
+}
+
+void waiting_deeds_gone(struct global *g, uint64_t request_id)
+{
+    for (size_t n = 0; n < g->waiting_deeds.n; n++) {
+        if (g->waiting_deeds.v[n].request_id == request_id) {
+            VEC_REMOVE(&g->waiting_deeds, n);
+            return;
+        }
+    }
+}
+
+void waiting_deeds_clear(struct global *g)
+{
+    VEC_CLEAR(&g->waiting_deeds);
+}

@@ -1,0 +1,233 @@
+#include "global/core/api/alerts_view.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json.h"
+#include "common/core/api/etag.h"
+#include "common/core/api/overview/overview.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+
+/* Whatever is shown has a row, but for what follows from the time, and from the configuration. */
+static uint64_t version(void *arg)
+{
+    const struct global *g = arg;
+    uint64_t silences = silence_set_changes(global_silences_set(g));
+
+    return hash_mix(hash_mix(g->engine.next_txn, silences), g->configs);
+}
+
+static void *begin(void *arg, const struct overview_query *q UNUSED)
+{
+    struct member_cursor *c = xcalloc(1, sizeof(*c));
+
+    member_cursor_init(arg, c);
+    return c;
+}
+
+static void end(void *arg, void *walk)
+{
+    member_cursor_clear(arg, walk);
+    free(walk);
+}
+
+/* ---- counting ---- */
+
+static const struct team *team_of(const struct global *g, const struct member *m)
+{
+    return m->incident != NULL ? m->incident->team : team_owner(g->config, m->s.labels);
+}
+
+static bool passes(const struct global *g, const struct overview_query *q, const struct member *m)
+{
+    const struct api_filter *f = &q->filter;
+    struct str cause = m->s.suppressed;
+
+    return member_holds_open(g, m) && (!q->one || m->fp == q->fp) &&
+           (f->active || member_suppressed(m)) &&
+           (f->silenced || !(m->silenced || str_starts(cause, STR("silence:")))) &&
+           (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
+           (f->muted || !str_starts(cause, STR("muted:"))) &&
+           api_filter_labels(&f->labels, m->s.labels) &&
+           (f->receiver == NULL || regex_match(f->receiver, team_of(g, m)->name)) &&
+           !member_repeats(g, m, NULL);
+}
+
+static uint64_t hash_of(const struct stream *s)
+{
+    return xxh64(s->uuid, strlen(s->uuid), 0);
+}
+
+static struct str instance_of(const void *member)
+{
+    return labels_get(((const struct member *)member)->s.labels, STR("instance"));
+}
+
+static void count(struct overview_tally *t, const struct overview_query *q, const struct member *m)
+{
+    struct overview_item item = {.ref = {{m->fp, hash_of(m->stream)}},
+                                 .severity =
+                                     overview_rank(labels_get(m->s.labels, STR("severity"))),
+                                 .starts_wall_ms = m->s.starts_wall_ms,
+                                 .active = !member_suppressed(m),
+                                 .word = instance_of,
+                                 .of = m};
+
+    t->alerts++;
+    t->active += item.active;
+    if (q->completes)
+        overview_count_texts(t, q, m->s.labels);
+    else
+        overview_count_by(t, q, m->s.labels, &item);
+}
+
+static bool look(void *arg, void *walk, const struct overview_query *q, struct overview_tally *t,
+                 struct now now UNUSED, size_t *cost)
+{
+    struct member_cursor *c = walk;
+    size_t until = *cost + API_SLICE_COST_MAX;
+
+    while (c->next != NULL && *cost < until) {
+        const struct member *m = c->next;
+
+        c->next = member_next(m);
+        *cost += OVERVIEW_COST_SEEN;
+        if (!passes(arg, q, m))
+            continue;
+        count(t, q, m);
+        *cost += OVERVIEW_COST_TAKEN;
+    }
+    return c->next == NULL;
+}
+
+/* ---- showing ---- */
+
+/* What was counted may have ended meanwhile, and its stream may be gone. */
+static const struct member *find(const struct global *g, struct overview_ref ref)
+{
+    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (hash_of(s) == ref.v[1])
+            return member_find(g, s, ref.v[0]);
+    }
+    return NULL;
+}
+
+static bool open_group(void *arg, const struct overview_query *q, const struct overview_group *g,
+                       struct json_writer *w)
+{
+    const struct member *m = find(arg, g->best.ref);
+
+    if (m != NULL)
+        overview_open_by(w, q, m->s.labels);
+    return m != NULL;
+}
+
+static void put_silences(struct json_writer *w, const struct global *g, const struct member *m)
+{
+    struct arena *a = arena_new(0);
+    const struct silence *const *v;
+    size_t n = m->silenced ? global_silences_match(g, m->s.labels, a, &v) : 0;
+
+    json_key_array(w, "silenced_by");
+    for (size_t i = 0; i < n; i++)
+        overview_add_silence(w, v[i]);
+    json_close_array(w);
+    arena_free(a);
+}
+
+static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSED,
+                        struct json_writer *w)
+{
+    const struct global *g = arg;
+    const struct member *m = find(g, ref);
+
+    if (m == NULL || !member_holds_open(g, m))
+        return false;
+    json_open_object(w);
+    json_key(w, "fingerprint");
+    json_add_hex(w, m->fp);
+    json_put_time(w, "starts_at", m->s.starts_wall_ms);
+    labels_put_json(w, "labels", m->s.labels);
+    overview_put_annotations(w, m->s.annotations);
+    if (m->s.generator_url.n > 0)
+        json_put_str(w, "generator_url", m->s.generator_url);
+    json_put_str(w, "team", team_of(g, m)->name);
+    put_silences(w, g, m);
+    json_put_str(w, "suppressed", m->s.suppressed);
+    json_close_object(w);
+    return true;
+}
+
+/* ---- requests ---- */
+
+static bool list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    bool completes = str_eq_c(r->path, "/api/tocsin/v1/labels");
+
+    if ((!completes && !str_eq_c(r->path, "/api/tocsin/v1/alerts")) ||
+        !str_eq_c(r->method, "GET") || r->who.kind != PRINCIPAL_USER)
+        return false;
+    if (g->overviews == NULL)
+        g->overviews = overviews_new(&(struct overview_source){.arg = g,
+                                                               .by = STR("alertname"),
+                                                               .version = version,
+                                                               .begin = begin,
+                                                               .look = look,
+                                                               .end = end,
+                                                               .open_group = open_group,
+                                                               .write_alert = write_alert});
+    overviews_request(g->overviews, r, completes, MATCHER_FALLBACK, str_from(g->boot), g->now, out);
+    return true;
+}
+
+void overview_members_gone(struct global *g, uint64_t request_id)
+{
+    if (g->overviews != NULL)
+        overviews_gone(g->overviews, request_id);
+}
+
+void overview_members_stop(struct global *g, struct out *out)
+{
+    if (g->overviews != NULL)
+        overviews_stop(g->overviews, out);
+}
+
+void overview_members_free(struct global *g)
+{
+    overviews_free(g->overviews);
+}
+
+int64_t overview_members_run(struct global *g, struct out *out)
+{
+    return g->overviews != NULL ? overviews_run(g->overviews, str_from(g->boot), g->now, out)
+                                : TIME_NEVER;
+}
+
+/* Whoever else may see them, and as whom: that is decided for each request. */
+static bool is_polled(const struct engine_request *r)
+{
+    static const char *const folders[] = {"/api/v1/incidents", "/api/v1/silences",
+                                          "/api/v2/silence", "/api/v1/teams", "/api/v1/schedules"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
+        if (str_starts(r->path, str_from(folders[i])))
+            return str_eq_c(r->method, "GET") && r->who.kind == PRINCIPAL_USER;
+    }
+    return false;
+}
+
+void global_polled_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str tag;
+
+    if (g->started && list(g, r, out))
+        return;
+    if (!g->started || !is_polled(r)) {
+        global_api_request(g, r, out); /* it knows whom to refuse */
+        return;
+    }
+    tag = poll_tag(r, str_from(g->boot), version(g), g->now, out_arena(out));
+    if (!poll_answered(r, tag, out)) {
+        global_api_request(g, r, out);
+        poll_mark(r, tag, out);
+    }
+}

@@ -1,0 +1,356 @@
+#include "global/core/api/bulk_actions.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/api/misnamed_fields.h"
+#include "common/core/model/matcher.h"
+#include "global/core/api/incident_view.h"
+#include "global/core/incident/incident.h"
+#include "global/core/sites/request_codec.h"
+
+struct one {
+    char incident[INCIDENT_ID_N + 1];
+    int status;   /* 0: there is no answer yet */
+    char *answer; /* its body */
+};
+
+struct many {
+    uint64_t request_id; /* 0: the client has left */
+    uint64_t first_id;   /* of our requests, one for each incident */
+    struct one *v;
+    size_t n, waiting;
+    TAILQ_ENTRY(many) link;
+};
+
+/* What can be done, and to which incidents. */
+static const struct verb {
+    const char *name;
+    const char *state; /* NULL: all that are open */
+} verbs[] = {
+    {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
+    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL},
+};
+
+struct wish { /* what the body says; lent by it */
+    struct str act, team, site;
+    struct json_object *matchers, *with;
+    struct json_object *only; /* ids; NULL: all that match */
+    uint64_t most;
+    bool dry_run;
+};
+
+static const struct restricting_field restricting[] = {
+    {"dry_run", json_type_boolean, "dry preview simulate no_op check_only validate_only"},
+    {"matchers", json_type_array,
+     "matcher match matches filter filters labels selector query alertname severity"},
+    {"team", json_type_string, "teams team_name"},
+    {"site", json_type_string, "sites site_name dc datacenter"},
+    {"only", json_type_array, "ids incidents incident_ids"},
+    {"most", json_type_int, "max maximum limit at_most"},
+};
+
+void many_init(struct global *g)
+{
+    TAILQ_INIT(&g->manies.list);
+    g->manies.next_id = MANY_FIRST_ID;
+}
+
+static void many_free(struct global *g, struct many *m)
+{
+    for (size_t n = 0; n < m->n; n++)
+        free(m->v[n].answer);
+    free(m->v);
+    TAILQ_REMOVE(&g->manies.list, m, link);
+    g->manies.n--;
+    free(m);
+}
+
+void many_clear(struct global *g)
+{
+    struct many *m;
+
+    while ((m = TAILQ_FIRST(&g->manies.list)) != NULL)
+        many_free(g, m);
+}
+
+void many_gone(struct global *g, uint64_t request_id)
+{
+    struct many *m;
+
+    TAILQ_FOREACH (m, &g->manies.list, link) {
+        if (m->request_id == request_id)
+            m->request_id = 0; /* what it has begun goes on */
+    }
+}
+
+/* ---- which ---- */
+
+static const struct verb *find_verb(struct str name)
+{
+    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
+        if (str_eq_c(name, verbs[n].name))
+            return &verbs[n];
+    }
+    return NULL;
+}
+
+static bool has_alert(const struct global *g, const struct incident *i,
+                      const struct matchers *matchers)
+{
+    const struct member *m;
+
+    if (i->system != NULL)
+        return matchers_match(matchers, i->system->labels);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (member_holds_open(g, m) && matchers_match(matchers, m->s.labels))
+            return true;
+    }
+    return false;
+}
+
+static bool is_at(const struct incident *i, struct str site)
+{
+    for (size_t n = 0; n < i->sites.n; n++) {
+        if (str_eq_c(site, i->sites.v[n]))
+            return true;
+    }
+    return site.n == 0;
+}
+
+static bool is_meant(const struct incident *i, struct json_object *only)
+{
+    JSON_EACH (only, it) {
+        if (json_object_is_type(it.o, json_type_string) && str_eq_c(json_str(it.o), i->id))
+            return true;
+    }
+    return only == NULL;
+}
+
+/* The first MANY_MAX of them, newest first; returns how many there are. */
+static size_t find(const struct global *g, const struct wish *w, const struct matchers *matchers,
+                   struct incident **ret)
+{
+    const char *state = find_verb(w->act)->state;
+    struct incident *i;
+    size_t n = 0;
+
+    TAILQ_FOREACH_REVERSE(i, &g->incidents->list, incident_list, list_link)
+    {
+        if (i->resolved || (state != NULL && strcmp(state, incident_state(i)) != 0) ||
+            (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !is_at(i, w->site) ||
+            !has_alert(g, i, matchers) || !is_meant(i, w->only))
+            continue;
+        if (n < MANY_MAX)
+            ret[n] = i;
+        n++;
+    }
+    return n;
+}
+
+/* ---- asking ---- */
+
+static void put_incidents(struct global *g, struct incident *const *v, size_t n, uint64_t request,
+                          struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    wire_open(&w, &b);
+    json_put_u64(&w, "matching", n);
+    json_key_array(&w, "incidents");
+    for (size_t k = 0; k < n; k++) {
+        json_open_object(&w);
+        incident_view_fields(&w, g, v[k]);
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    out_reply_json(out, request, 200, wire_close(&w, &b, out));
+}
+
+static void ask_all(struct global *g, const struct engine_request *r, const struct wish *wish,
+                    struct incident *const *v, size_t n, struct out *out)
+{
+    struct many *m = xcalloc(1, sizeof(*m));
+    struct engine_request one = *r;
+
+    *m = (struct many){.request_id = r->id,
+                       .first_id = g->manies.next_id,
+                       .v = xcalloc(n + 1, sizeof(*m->v)),
+                       .n = n,
+                       .waiting = n};
+    g->manies.next_id += n;
+    g->manies.n++;
+    TAILQ_INSERT_TAIL(&g->manies.list, m, link);
+    if (wish->with != NULL)
+        one.body =
+            arena_str(out_arena(out),
+                      str_from(json_object_to_json_string_ext(wish->with, JSON_C_TO_STRING_PLAIN)));
+    else
+        one.body = STR_EMPTY;
+    for (size_t k = 0; k < n; k++) {
+        memcpy(m->v[k].incident, v[k]->id, sizeof(m->v[k].incident));
+        one.id = m->first_id + k;
+        one.path = arena_fmt(out_arena(out), "/api/v1/incidents/%s/" STR_FMT, v[k]->id,
+                             STR_ARG(wish->act));
+        global_api_request(g, &one, out);
+    }
+}
+
+static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
+                         struct err *err)
+{
+    JSON_EACH (list, it) {
+        if (!json_object_is_type(it.o, json_type_string))
+            return err_set(err, -EINVAL, "matchers are texts such as alertname=\"DiskFull\"");
+        if (matchers_parse_typed(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static void act(struct global *g, const struct engine_request *r, const struct wish *w,
+                const struct matchers *matchers, struct out *out)
+{
+    struct incident **v = ARENA_ARRAY(out_arena(out), struct incident *, MANY_MAX);
+    size_t n = find(g, w, matchers, v);
+
+    if (n == 0 && w->team.n > 0 && global_config_find_team(g->config, w->team) == NULL)
+        out_reply_error(out, r->id, 400, "no team " STR_FMT " in global.yml", STR_ARG(w->team));
+    else if (n > w->most)
+        out_reply_error(out, r->id, 409, "%zu incidents match, more than %lu", n, w->most);
+    else if (w->dry_run || n == 0)
+        put_incidents(g, v, n, r->id, out);
+    else if (g->manies.n >= MANY_AT_ONCE)
+        out_reply_error(out, r->id, 503, "%d such requests are under way", MANY_AT_ONCE);
+    else
+        ask_all(g, r, w, v, n, out);
+}
+
+/* A resolve cannot be undone, and any unknown field may have been meant to restrict it. */
+static int reject_unknown_fields(struct json_object *o, struct err *err)
+{
+    static const char *const known[] = {"v",    "act",  "team", "site",   "matchers",
+                                        "with", "only", "most", "dry_run"};
+
+    json_object_object_foreach(o, key, value)
+    {
+        bool is_known = value == NULL;
+
+        for (size_t n = 0; n < ARRAY_SIZE(known); n++)
+            is_known |= strcmp(key, known[n]) == 0;
+        if (!is_known)
+            return err_set(err, -EINVAL,
+                           "unknown field \"%.40s\": select incidents with matchers, team, site or "
+                           "only",
+                           key);
+    }
+    return 0;
+}
+
+static int read_wish(struct json_object *o, struct wish *ret, struct arena *a,
+                     struct matchers *matchers, struct err *err)
+{
+    int rc = JSON_GET(o, err, INTO("act", &ret->act), INTO("team", &ret->team),
+                      INTO("site", &ret->site), INTO_ARRAY("matchers", &ret->matchers),
+                      INTO_OBJECT("with", &ret->with), INTO_ARRAY("only", &ret->only),
+                      INTO("most", &ret->most), INTO("dry_run", &ret->dry_run));
+
+    if (rc == 0)
+        rc = misnamed_check(o, restricting, ARRAY_SIZE(restricting), err);
+    if (rc == 0 && str_eq_c(ret->act, "resolve"))
+        rc = reject_unknown_fields(o, err);
+    if (rc < 0)
+        return rc;
+    if (!ret->dry_run && json_find_nocase(ret->with, "dry_run") != NULL)
+        return err_set(err, -EINVAL,
+                       "\"dry_run\" has no effect in \"with\": move it to the top level");
+    if (find_verb(ret->act) == NULL)
+        return err_set(err, -EINVAL,
+                       "act is ack, unack, resolve, note, escalate, responders or reassign");
+    if (ret->most == 0 || ret->most > MANY_MAX)
+        return err_set(err, -EINVAL, "most is a number from 1 to %d", MANY_MAX);
+    rc = read_matchers(ret->matchers, a, matchers, err);
+    if (rc == 0 && matchers->n == 0 && ret->team.n == 0 && ret->site.n == 0)
+        return err_set(err, -EINVAL, "matchers, team or site must say which incidents");
+    return rc;
+}
+
+void many_post(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct wish w = {.act = STR_EMPTY, .team = STR_EMPTY, .site = STR_EMPTY, .most = MANY_DEFAULT};
+    struct matchers matchers = {.n = 0};
+    struct json_object *o = NULL;
+    struct http_params query = http_query_parse(r->query, out_arena(out));
+    struct err err = {0};
+
+    if (misnamed_check_query(&query, restricting, ARRAY_SIZE(restricting), &err) < 0 ||
+        json_parse_object(r->body, &o, &err) < 0 ||
+        read_wish(o, &w, out_arena(out), &matchers, &err) < 0)
+        out_reply_error(out, r->id, 400, "%s", err.text);
+    else
+        act(g, r, &w, &matchers, out);
+    for (size_t n = 0; n < matchers.n; n++)
+        regex_free(matchers.v[n].regex);
+    json_object_put(o);
+}
+
+/* ---- answers ---- */
+
+static void take(struct global *g, const struct engine_reply *reply)
+{
+    struct many *m;
+
+    TAILQ_FOREACH (m, &g->manies.list, link) {
+        uint64_t at = reply->request_id - m->first_id;
+
+        if (reply->request_id < m->first_id || at >= m->n || m->v[at].status != 0)
+            continue;
+        m->v[at].status = reply->status;
+        m->v[at].answer = xstrndup(reply->body.p, reply->body.n);
+        m->waiting--;
+        return;
+    }
+}
+
+/* 200: all is done; 202: some of it is on its way to the node that pages; 409: some was refused. */
+static void reply_all(const struct many *m, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+    int status = 200;
+
+    wire_open(&w, &b);
+    json_key_array(&w, "incidents");
+    for (size_t n = 0; n < m->n; n++) {
+        const struct one *it = &m->v[n];
+
+        if (it->status != 200 && status != 409)
+            status = it->status == 202 ? 202 : 409;
+        json_open_object(&w);
+        JSON_PUT(&w, KV("id", it->incident), KV("status", it->status));
+        json_key(&w, "answer");
+        json_add_raw(&w, str_from(it->answer));
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    out_reply_json(out, m->request_id, status, wire_close(&w, &b, out));
+}
+
+void many_collect(struct global *g, struct out *out)
+{
+    const struct engine_reply *v;
+    struct many *m, *next;
+    size_t n;
+
+    if (g->manies.n == 0)
+        return;
+    n = out_take_replies(out, MANY_FIRST_ID, &v);
+    for (size_t k = 0; k < n; k++)
+        take(g, &v[k]);
+    TAILQ_FOREACH_SAFE (m, &g->manies.list, link, next) {
+        if (m->waiting > 0)
+            continue;
+        if (m->request_id != 0)
+            reply_all(m, out);
+        many_free(g, m);
+    }
+}

@@ -1,0 +1,317 @@
+#include "global/core/api/calendar.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json.h"
+#include "common/core/api/http.h"
+#include "common/core/template/gotime.h"
+#include "global/core/api/ics.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_links.h"
+
+#define KEY_N 32 /* hex digits: 128 bits */
+#define MONTHS_BACK 1
+#define MONTHS_AHEAD 3                 /* the present one included: 60 days and more */
+#define SHIFT_MS_MAX (31 * MS_PER_DAY) /* that the last one may go beyond them */
+#define EVENTS_MAX 1000
+#define LOOKS_MAX 5000 /* at who is on call: an answer must not delay pages */
+
+/* ---- the address ---- */
+
+struct subject { /* one of them */
+    const struct schedule *schedule;
+    const struct person *person;
+};
+
+static void make_key(const struct global *g, struct subject of, char ret[KEY_N + 1],
+                     struct arena *a)
+{
+    uint8_t mac[SHA256_BYTES];
+    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name;
+    struct str text = of.schedule != NULL ? of.schedule->calendar : of.person->calendar;
+
+    hmac_sha256(g->config->secret,
+                arena_fmt(a, "calendar\n%s\n" STR_FMT "\n" STR_FMT,
+                          of.schedule != NULL ? "schedule" : "user", STR_ARG(name), STR_ARG(text)),
+                mac);
+    for (size_t i = 0; i < KEY_N / 2; i++)
+        (void)snprintf(&ret[2 * i], 3, "%02x", mac[i]);
+}
+
+static struct str name_in_path(const struct engine_request *r, const char *before)
+{
+    struct str rest = str_sub(r->path, strlen(before), r->path.n);
+
+    return str_sub(rest, 0, str_find_char(rest, '/'));
+}
+
+static void show_address(const struct global *g, const struct engine_request *r, struct subject of,
+                         struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name;
+    const char *kind = of.schedule != NULL ? "schedule" : "user";
+    char key[KEY_N + 1];
+    struct json_writer w;
+    struct buf b;
+
+    make_key(g, of, key, a);
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("v", 1), KV(kind, name),
+             KV("url", arena_fmt(a, STR_FMT CALENDAR_PATH "?%s=" STR_FMT "&key=%s",
+                                 STR_ARG(link_base(g)), kind, STR_ARG(name), key)));
+    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
+    buf_clear(&b);
+}
+
+void calendar_of_schedule(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str name = name_in_path(r, "/api/v1/schedules/");
+    struct subject of = {.schedule = global_config_find_schedule(g->config, name)};
+
+    if (of.schedule != NULL)
+        show_address(g, r, of, out);
+    else
+        out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
+                        STR_ARG(str_sub(name, 0, 100)));
+}
+
+void calendar_of_user(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str name = name_in_path(r, "/api/v1/users/");
+    struct subject of = {.person = global_config_find_user(g->config, name)};
+
+    if (of.person != NULL)
+        show_address(g, r, of, out);
+    else
+        out_reply_error(out, r->id, 404, "no user " STR_FMT " in global.yml",
+                        STR_ARG(str_sub(name, 0, 100)));
+}
+
+/* ---- events ---- */
+
+struct writer {
+    const struct global *g;
+    const struct person *only; /* NULL: everybody's shifts */
+    int64_t from_ms, until_ms;
+    size_t events, looks, looks_max; /* at the present schedule */
+    struct arena *arena;
+    struct buf b;
+};
+
+/* We look from the beginning of a month on, so that the present shift has the same beginning, and
+ * name, in each answer. */
+static int64_t month_ms(int64_t wall_ms, int months)
+{
+    struct go_civil t = go_time_civil(go_time_from_ms(wall_ms));
+
+    return go_civil_seconds(t.year, t.month + months, 1, 0, 0, 0) * MS_PER_S;
+}
+
+struct changes { /* what people have changed about a shift */
+    int64_t n, last_ms;
+    const struct override *by; /* the one that put this person there; NULL: it is their turn */
+};
+
+static struct changes changes_of(const struct writer *w, const struct schedule *s, int64_t from_ms,
+                                 const struct shift *shift)
+{
+    struct changes ret = {.last_ms = w->from_ms};
+
+    for (size_t i = 0; i < w->g->overrides.n; i++) {
+        const struct override *o = &w->g->overrides.v[i];
+
+        /* One that only touches it has made it shorter. */
+        if (!str_eq_c(s->name, o->schedule) || o->ends_wall_ms < from_ms ||
+            o->starts_wall_ms > shift->until_wall_ms)
+            continue;
+        ret.n += 1 + o->cancelled;
+        ret.last_ms = max_i64(ret.last_ms, o->made_wall_ms);
+        if (shift->person != shift->planned && !o->cancelled && o->ends_wall_ms > from_ms &&
+            o->starts_wall_ms < shift->until_wall_ms)
+            ret.by = o;
+    }
+    return ret;
+}
+
+static void add_event(struct writer *w, const struct schedule *s, int64_t from_ms,
+                      const struct shift *shift)
+{
+    struct changes changes = changes_of(w, s, from_ms, shift);
+    struct str who = shift->person->user.name;
+
+    ics_add(&w->b, "BEGIN", STR("VEVENT"));
+    /* Google Calendar keeps an event as it was until its SEQUENCE rises, which it does not when
+     * global.yml changes: another person's shift, or a longer one, is another event. */
+    ics_add(&w->b, "UID",
+            arena_fmt(w->arena, "%lld-%lld-" STR_FMT "-" STR_FMT "@on-call.tocsin",
+                      (long long)(from_ms / MS_PER_S), (long long)(shift->until_wall_ms / MS_PER_S),
+                      STR_ARG(who), STR_ARG(s->name)));
+    ics_add_time(&w->b, "DTSTAMP", changes.last_ms);
+    ics_add(&w->b, "SEQUENCE", arena_fmt(w->arena, "%lld", (long long)changes.n));
+    ics_add_time(&w->b, "DTSTART", from_ms);
+    ics_add_time(&w->b, "DTEND", shift->until_wall_ms);
+    ics_add_text(&w->b, "SUMMARY",
+                 w->only != NULL ? arena_fmt(w->arena, "on call: " STR_FMT, STR_ARG(s->name))
+                                 : arena_fmt(w->arena, STR_FMT " (" STR_FMT ")", STR_ARG(who),
+                                             STR_ARG(s->name)));
+    if (changes.by != NULL && shift->planned != NULL)
+        ics_add_text(&w->b, "DESCRIPTION",
+                     arena_fmt(w->arena, "instead of " STR_FMT "%s%s",
+                               STR_ARG(shift->planned->user.name),
+                               changes.by->comment[0] != '\0' ? ": " : "", changes.by->comment));
+    ics_add(&w->b, "TRANSP", STR("TRANSPARENT"));
+    ics_add(&w->b, "END", STR("VEVENT"));
+    w->events++;
+}
+
+/* From then on until another one's turn, but no longer than to `end_ms`. */
+static struct shift next_shift(struct writer *w, const struct schedule *s,
+                               struct schedule_overrides o, int64_t from_ms, int64_t end_ms)
+{
+    struct interval_zones zones = zones_of_templates(&w->g->zones);
+    struct shift ret = schedule_at(s, o, from_ms, zones);
+
+    while (ret.until_wall_ms < end_ms && ++w->looks < w->looks_max) {
+        struct shift next = schedule_at(s, o, ret.until_wall_ms, zones);
+
+        if (next.person != ret.person || next.planned != ret.planned)
+            return ret;
+        ret.until_wall_ms = next.until_wall_ms;
+    }
+    ret.until_wall_ms = min_i64(ret.until_wall_ms, end_ms);
+    return ret;
+}
+
+static void add_schedule(struct writer *w, const struct schedule *s)
+{
+    struct schedule_overrides o = overrides_of(w->g, s, w->arena);
+    int64_t at_ms = w->from_ms;
+
+    w->looks = 0;
+    while (at_ms < w->until_ms && w->events < EVENTS_MAX && ++w->looks < w->looks_max) {
+        struct shift shift = next_shift(w, s, o, at_ms, w->until_ms + SHIFT_MS_MAX);
+
+        if (shift.until_wall_ms > w->g->now.wall_ms && shift.person != NULL &&
+            (w->only == NULL || shift.person == w->only))
+            add_event(w, s, at_ms, &shift);
+        at_ms = shift.until_wall_ms;
+    }
+}
+
+/* Could this one ever be on call by it? */
+static bool may_have(const struct global *g, const struct schedule *s, const struct person *p)
+{
+    for (size_t i = 0; i < s->layers_n; i++) {
+        for (size_t k = 0; k < s->layers[i].people_n; k++) {
+            if (s->layers[i].people[k] == p)
+                return true;
+        }
+    }
+    for (size_t i = 0; i < g->overrides.n; i++) {
+        if (str_eq_c(s->name, g->overrides.v[i].schedule) &&
+            str_eq_c(p->user.name, g->overrides.v[i].user))
+            return true;
+    }
+    return false;
+}
+
+/* The format wants a part of some kind. */
+static void add_nothing(struct buf *b)
+{
+    ics_add(b, "BEGIN", STR("VTIMEZONE"));
+    ics_add(b, "TZID", STR("UTC"));
+    ics_add(b, "BEGIN", STR("STANDARD"));
+    ics_add(b, "DTSTART", STR("19700101T000000"));
+    ics_add(b, "TZOFFSETFROM", STR("+0000"));
+    ics_add(b, "TZOFFSETTO", STR("+0000"));
+    ics_add(b, "END", STR("STANDARD"));
+    ics_add(b, "END", STR("VTIMEZONE"));
+}
+
+static bool is_part(const struct global *g, struct subject of, const struct schedule *s)
+{
+    return s == of.schedule || (of.person != NULL && may_have(g, s, of.person));
+}
+
+static struct str write_calendar(const struct global *g, struct subject of, struct arena *a)
+{
+    struct writer w = {.g = g,
+                       .only = of.person,
+                       .from_ms = month_ms(g->now.wall_ms, -MONTHS_BACK),
+                       .until_ms = month_ms(g->now.wall_ms, MONTHS_AHEAD),
+                       .arena = a};
+    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name, ret;
+    int64_t parts = 0;
+
+    buf_init(&w.b, 0);
+    ics_add(&w.b, "BEGIN", STR("VCALENDAR"));
+    ics_add(&w.b, "VERSION", STR("2.0"));
+    ics_add(&w.b, "PRODID", STR("-//tocsin//on call//EN"));
+    ics_add_text(&w.b, "NAME", arena_fmt(a, "on call: " STR_FMT, STR_ARG(name)));
+    ics_add_text(&w.b, "X-WR-CALNAME", arena_fmt(a, "on call: " STR_FMT, STR_ARG(name)));
+    ics_add(&w.b, "REFRESH-INTERVAL;VALUE=DURATION", STR("PT1H"));
+    ics_add(&w.b, "X-PUBLISHED-TTL", STR("PT1H"));
+    for (size_t i = 0; i < g->config->schedules_n; i++)
+        parts += is_part(g, of, &g->config->schedules[i]);
+    w.looks_max = LOOKS_MAX / max_i64(parts, 1); /* so that none of them is missing */
+    for (size_t i = 0; i < g->config->schedules_n; i++) {
+        if (is_part(g, of, &g->config->schedules[i]))
+            add_schedule(&w, &g->config->schedules[i]);
+    }
+    if (w.events == 0)
+        add_nothing(&w.b);
+    ics_add(&w.b, "END", STR("VCALENDAR"));
+    ret = arena_str(a, buf_str(&w.b));
+    buf_clear(&w.b);
+    return ret;
+}
+
+/* ---- the request ---- */
+
+/* Whoever lacks the key does not learn which names there are. */
+static bool find_subject(const struct global *g, const struct engine_request *r, struct arena *a,
+                         struct subject *ret)
+{
+    struct http_params q = http_query_parse(r->query, a);
+    struct str key = http_param_get(&q, "key");
+    char wanted[KEY_N + 1];
+
+    ret->schedule = global_config_find_schedule(g->config, http_param_get(&q, "schedule"));
+    if (ret->schedule == NULL)
+        ret->person = global_config_find_user(g->config, http_param_get(&q, "user"));
+    if ((ret->schedule == NULL && ret->person == NULL) || g->config->secret.n == 0)
+        return false;
+    make_key(g, *ret, wanted, a);
+    return key.n == KEY_N && bytes_eq_const_time(key.p, wanted, KEY_N);
+}
+
+void calendar_get(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct subject of = {.schedule = NULL};
+    struct str body, tag;
+    bool known;
+
+    if (!str_eq_c(r->method, "GET")) {
+        out_reply_error(out, r->id, 405, "method not allowed");
+        return;
+    }
+    if (!g->started || !find_subject(g, r, a, &of)) {
+        out_reply_error(out, r->id, 404,
+                        "no such calendar; tocsinctl schedule calendar shows its "
+                        "present address");
+        return;
+    }
+    body = write_calendar(g, of, a);
+    tag = arena_fmt(a, "\"%016lx\"", xxh64(body.p, body.n, 0));
+    known = str_eq(r->if_none_match, tag);
+    out_reply(out, &(struct engine_reply){.request_id = r->id,
+                                          .status = known ? 304 : 200,
+                                          .content_type = "text/calendar; charset=utf-8",
+                                          .headers = {{"Cache-Control", STR("private, no-cache")},
+                                                      {"ETag", tag},
+                                                      {"X-Content-Type-Options", STR("nosniff")},
+                                                      {"Referrer-Policy", STR("no-referrer")}},
+                                          .body = known ? STR_EMPTY : body});
+}

@@ -1,0 +1,664 @@
+#include "global/core/api/schedules_api.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/core/api/http.h"
+#include "common/core/api/misnamed_fields.h"
+#include "global/core/config/permissions.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+#include "global/core/oncall/shift_notices.h"
+#include "global/core/paging/contact_status.h"
+
+#include <errno.h>
+
+#define SHIFTS_MAX 1000            /* in one answer */
+#define SHOWN_MS (14 * MS_PER_DAY) /* when nothing is said */
+#define SHOWN_MS_MAX (366 * MS_PER_DAY)
+#define AHEAD_MS (60 * MS_PER_DAY) /* how far one looks for the end of a shift */
+#define STINT_SHIFTS_MAX 100       /* of one person in a row that are taken as one */
+
+/* ---- writing ---- */
+
+/* Times are those of the schedule's clock. */
+struct view {
+    const struct global *g;
+    const struct schedule *s;
+    struct schedule_overrides overrides;
+    struct interval_zones zones;
+    struct arena *arena;
+    struct json_writer *w;
+};
+
+static struct view view(const struct global *g, const struct schedule *s, struct json_writer *w,
+                        struct arena *a)
+{
+    return (struct view){.g = g,
+                         .s = s,
+                         .overrides = overrides_of(g, s, a),
+                         .zones = zones_of_templates(&g->zones),
+                         .arena = a,
+                         .w = w};
+}
+
+static void put_time(const struct view *v, const char *key, int64_t wall_ms)
+{
+    json_put_str(v->w, key, zone_rfc3339(v->arena, v->s->time_zone, wall_ms, v->zones));
+}
+
+static struct str name_of(const struct person *p)
+{
+    return p != NULL ? p->user.name : STR_EMPTY;
+}
+
+static void put_shift(const struct view *v, struct shift shift, int64_t end_wall_ms)
+{
+    json_put_str(v->w, "user", name_of(shift.person));
+    if (shift.person != shift.planned)
+        json_put_str(v->w, "planned", name_of(shift.planned));
+    if (shift.until_wall_ms < end_wall_ms)
+        put_time(v, "until", shift.until_wall_ms);
+}
+
+/* Consecutive shifts of one person count as one. Returns the person
+ * who is on call, or NULL. */
+static const struct person *put_now(const struct view *v, int64_t wall_ms)
+{
+    int64_t end = wall_ms + AHEAD_MS;
+    struct shift shift = schedule_shift(v->s, v->overrides, wall_ms, end, v->zones);
+
+    for (int n = 0; n < STINT_SHIFTS_MAX && shift.until_wall_ms < end; n++) {
+        struct shift next = schedule_shift(v->s, v->overrides, shift.until_wall_ms, end, v->zones);
+
+        if (next.person != shift.person)
+            break;
+        shift.until_wall_ms = next.until_wall_ms;
+    }
+    put_shift(v, shift, end);
+    return shift.person;
+}
+
+static void put_warning(struct json_writer *w, struct str warning)
+{
+    if (warning.n > 0)
+        json_put_str(w, "warning", warning);
+}
+
+static void reply(struct json_writer *w, struct buf *b, const struct engine_request *r,
+                  struct out *out)
+{
+    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(w)));
+    buf_clear(b);
+}
+
+/* ---- who is on call ---- */
+
+/* "18:00": when the clock shows that next. */
+static bool read_hour(const struct global *g, struct str zone, struct str text, int64_t after_ms,
+                      int64_t *ret_ms)
+{
+    struct interval_zones zones = zones_of_templates(&g->zones);
+    int64_t day_ms = after_ms + interval_offset_ms(zone, after_ms, zones);
+    char whole[] = "1970-01-02 00:00";
+    int64_t ms = 0;
+
+    if (text.n != strlen("00:00"))
+        return false;
+    memcpy(whole + strlen("1970-01-02 "), text.p, text.n);
+    if (!local_time_parse(str_from(whole), &ms))
+        return false;
+    day_ms += ms - MS_PER_DAY - day_ms % MS_PER_DAY;
+    *ret_ms = zone_first_shown(zone, day_ms, zones);
+    if (*ret_ms <= after_ms)
+        *ret_ms = zone_first_shown(zone, day_ms + MS_PER_DAY, zones);
+    return true;
+}
+
+/* What has no offset is meant as the schedule's clock shows it; s NULL: UTC's. What has no date is
+ * the next one after after_ms. "" leaves *ret. */
+static int read_time(const struct global *g, const struct schedule *s, const char *name,
+                     struct str text, int64_t after_ms, int64_t *ret, struct err *err)
+{
+    struct str zone = s != NULL ? s->time_zone : STR_EMPTY;
+    int64_t ms = 0;
+
+    if (text.n == 0)
+        return 0;
+    if (local_time_parse(text, &ms)) {
+        ms = zone_first_shown(zone, ms, zones_of_templates(&g->zones));
+    } else if (read_hour(g, zone, text, after_ms, &ms)) {
+        *ret = ms;
+        return 0;
+    } else if (time_parse(text, &ms, NULL) < 0 || ms <= 0) {
+        return err_set(err, -EINVAL,
+                       "%s is a time such as 2026-01-05T09:00:00+01:00, or 2026-01-05 09:00 or "
+                       "09:00 by %s clock",
+                       name, s != NULL ? "the schedule's" : "UTC's");
+    }
+    *ret = ms;
+    return 0;
+}
+
+/* A time of the query; false: answered. */
+static bool get_time(const struct global *g, const struct engine_request *r,
+                     const struct schedule *s, const char *name, int64_t *ret, struct out *out)
+{
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    struct err err;
+
+    if (read_time(g, s, name, http_param_get(&q, name), g->now.wall_ms, ret, &err) == 0)
+        return true;
+    out_reply_error(out, r->id, 400, "%s", err.text);
+    return false;
+}
+
+/* Whom a step pages by a role, or by what it names itself. */
+struct duty {
+    struct str team, role;
+    const struct schedule *schedule; /* one of these */
+    const struct person *person;
+    const struct receiver *receiver;
+};
+
+static void put_duty(const struct global *g, const struct duty *d, int64_t wall_ms,
+                     struct json_writer *w, struct out *out)
+{
+    const struct person *person = d->person;
+
+    json_open_object(w);
+    json_put_str(w, "team", d->team);
+    json_put_str(w, "role", d->role);
+    if (d->schedule != NULL) {
+        struct view v = view(g, d->schedule, w, out_arena(out));
+
+        json_put_str(w, "schedule", d->schedule->name);
+        person = put_now(&v, wall_ms);
+    } else if (d->person != NULL) {
+        json_put_str(w, "user", d->person->user.name);
+    } else {
+        json_put_str(w, "receiver", d->receiver->name);
+        put_warning(w, receiver_contact_warning(g, d->receiver, out_arena(out)));
+    }
+    if (person != NULL)
+        put_warning(w, person_contact_warning(g, person, out_arena(out)));
+    json_close_object(w);
+}
+
+static void put_role(const struct global *g, const struct team *t, const struct team_role *role,
+                     int64_t wall_ms, struct json_writer *w, struct out *out)
+{
+    put_duty(g,
+             &(struct duty){.team = t->name,
+                            .role = role->role,
+                            .schedule = role->schedule,
+                            .person = role->person,
+                            .receiver = role->receiver},
+             wall_ms, w, out);
+}
+
+/* Schedules and users in the team's own policy, without a role between: "step 2" is none's name. */
+static void put_steps(const struct global *g, const struct team *t, int64_t wall_ms,
+                      struct json_writer *w, struct out *out)
+{
+    for (size_t step = 0; step < t->policy->steps_n; step++) {
+        const struct policy_step *s = &t->policy->steps[step];
+
+        for (size_t i = 0; i < s->targets_n; i++) {
+            struct duty d = {.team = t->name,
+                             .role = arena_fmt(out_arena(out), "step %zu", step + 1),
+                             .schedule = s->targets[i].schedule,
+                             .person = s->targets[i].person};
+
+            if (d.schedule != NULL || d.person != NULL)
+                put_duty(g, &d, wall_ms, w, out);
+        }
+    }
+}
+
+static bool has_own_policy(const struct team *t)
+{
+    return t->parent == NULL || t->policy != t->parent->policy;
+}
+
+/* Those of the teams above it, too, that it has not given to somebody else. */
+static void put_all_roles(const struct global *g, const struct team *of, int64_t wall_ms,
+                          struct json_writer *w, struct out *out)
+{
+    for (const struct team *t = of; t != NULL; t = t->parent) {
+        for (size_t i = 0; i < t->roles_n; i++) {
+            if (team_role(of, t->roles[i].role) == &t->roles[i])
+                put_role(g, t, &t->roles[i], wall_ms, w, out);
+        }
+    }
+}
+
+void on_call_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    struct str name = http_param_get(&q, "team");
+    const struct team *team = global_config_find_team(g->config, name);
+    int64_t at = g->now.wall_ms;
+    struct json_writer w;
+    struct buf b;
+
+    if (!get_time(g, r, NULL, "at", &at, out))
+        return;
+    if (name.n > 0 && team == NULL) {
+        out_reply_error(out, r->id, 404, "no team " STR_FMT, STR_ARG(str_sub(name, 0, 100)));
+        return;
+    }
+    json_begin(&w, &b);
+    json_put_i64(&w, "v", 1);
+    json_put_time(&w, "at", at);
+    json_key_array(&w, "oncall");
+    for (size_t i = 0; team == NULL && i < g->config->teams_n; i++) {
+        const struct team *t = &g->config->teams[i];
+
+        for (size_t k = 0; k < t->roles_n; k++)
+            put_role(g, t, &t->roles[k], at, &w, out);
+        if (has_own_policy(t))
+            put_steps(g, t, at, &w, out);
+    }
+    if (team != NULL) {
+        put_all_roles(g, team, at, &w, out);
+        put_steps(g, team, at, &w, out);
+    }
+    json_close_array(&w);
+    reply(&w, &b, r, out);
+}
+
+void schedules_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_put_i64(&w, "v", 1);
+    json_key_array(&w, "schedules");
+    for (size_t i = 0; i < g->config->schedules_n; i++) {
+        struct view v = view(g, &g->config->schedules[i], &w, out_arena(out));
+
+        json_open_object(&w);
+        json_put_str(&w, "name", v.s->name);
+        json_put_str(&w, "time_zone", v.s->time_zone);
+        (void)put_now(&v, g->now.wall_ms);
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    reply(&w, &b, r, out);
+}
+
+/* ---- one schedule ---- */
+
+/* What stands in the path behind `before`, up to the next slash. */
+static struct str path_name(const struct engine_request *r, const char *before)
+{
+    struct str rest = str_sub(r->path, strlen(before), r->path.n);
+
+    return str_sub(rest, 0, str_find_char(rest, '/'));
+}
+
+static const struct schedule *find_schedule(const struct global *g, const struct engine_request *r,
+                                            struct out *out)
+{
+    struct str name = path_name(r, "/api/v1/schedules/");
+    const struct schedule *s = global_config_find_schedule(g->config, name);
+
+    if (s == NULL)
+        out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
+                        STR_ARG(str_sub(name, 0, 100)));
+    return s;
+}
+
+static void put_shifts(const struct view *v, int64_t from, int64_t until)
+{
+    size_t n = 0;
+
+    json_key_array(v->w, "shifts");
+    while (from < until && n++ < SHIFTS_MAX) {
+        struct shift shift = schedule_shift(v->s, v->overrides, from, until, v->zones);
+
+        json_open_object(v->w);
+        put_time(v, "from", from);
+        put_shift(v, shift, INT64_MAX);
+        json_close_object(v->w);
+        from = shift.until_wall_ms;
+    }
+    json_close_array(v->w);
+}
+
+/* until TIME_NEVER: all that are to come, as whoever has mistaken the year looks for it here. */
+static void put_overrides(const struct view *v, int64_t from, int64_t until)
+{
+    const struct overrides *all = &v->g->overrides;
+
+    json_key_array(v->w, "overrides");
+    for (size_t i = 0; i < all->n; i++) {
+        const struct override *o = &all->v[i];
+
+        if (!str_eq_c(v->s->name, o->schedule) || o->ends_wall_ms <= from ||
+            o->starts_wall_ms >= until)
+            continue;
+        json_open_object(v->w);
+        JSON_PUT(v->w, KV("id", o->id), KV("user", o->user));
+        if (o->instead_of[0] != '\0')
+            JSON_PUT(v->w, KV("instead_of", o->instead_of), KV("swap", o->swap));
+        put_time(v, "from", o->starts_wall_ms);
+        put_time(v, "until", o->ends_wall_ms);
+        JSON_PUT(v->w, KV("by", o->by), KV("comment", o->comment), KV("cancelled", o->cancelled));
+        json_close_object(v->w);
+    }
+    json_close_array(v->w);
+}
+
+void schedule_show(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct schedule *s = find_schedule(g, r, out);
+    int64_t from = g->now.wall_ms, until = 0;
+    bool bounded;
+    struct json_writer w;
+    struct view v;
+    struct buf b;
+
+    if (s == NULL || !get_time(g, r, s, "from", &from, out) ||
+        !get_time(g, r, s, "until", &until, out))
+        return;
+    bounded = until != 0;
+    until = bounded ? until : from + SHOWN_MS;
+    if (until <= from || until - from > SHOWN_MS_MAX) {
+        out_reply_error(out, r->id, 400, "until must come after from, by 366 days at most");
+        return;
+    }
+    json_begin(&w, &b);
+    v = view(g, s, &w, out_arena(out));
+    json_put_i64(&w, "v", 1);
+    json_put_str(&w, "name", s->name);
+    json_put_str(&w, "time_zone", s->time_zone);
+    put_shifts(&v, from, until);
+    put_overrides(&v, from, bounded ? until : TIME_NEVER);
+    reply(&w, &b, r, out);
+}
+
+/* ---- overrides ---- */
+
+static bool is_used_by(const struct schedule *s, const struct team *t)
+{
+    for (size_t i = 0; i < t->roles_n; i++) {
+        if (t->roles[i].schedule == s)
+            return true;
+    }
+    for (size_t i = 0; i < t->policy->steps_n; i++) {
+        for (size_t k = 0; k < t->policy->steps[i].targets_n; k++) {
+            if (t->policy->steps[i].targets[k].schedule == s)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Whoever is on it, and who speaks for a team that it serves; of one that serves none, for root. */
+static bool may_change(const struct global *g, const struct schedule *s, struct str login)
+{
+    const struct global_config *c = g->config;
+    bool used = false;
+
+    for (size_t i = 0; i < s->layers_n; i++) {
+        for (size_t k = 0; k < s->layers[i].people_n; k++) {
+            if (str_eq(s->layers[i].people[k]->user.name, login))
+                return true;
+        }
+    }
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (!is_used_by(s, &c->teams[i]))
+            continue;
+        if (authority_over(c, login, &c->teams[i]))
+            return true;
+        used = true;
+    }
+    return !used && authority_over(c, login, c->root);
+}
+
+static bool check_right(const struct global *g, const struct engine_request *r,
+                        const struct schedule *s, struct out *out)
+{
+    if (may_change(g, s, r->who.user))
+        return true;
+    out_reply_error(out, r->id, 403,
+                    STR_FMT " is not on the schedule " STR_FMT
+                            ", nor a member of a team that it serves",
+                    STR_ARG(r->who.user), STR_ARG(s->name));
+    return false;
+}
+
+struct wish { /* what the body says; lent by it */
+    struct str user, instead_of, from, until, lasts, comment;
+    bool swap;
+};
+
+static const struct json_field wish_fields[] = {
+    JSON_FIELD(struct wish, "user", user),       JSON_FIELD(struct wish, "instead_of", instead_of),
+    JSON_FIELD(struct wish, "swap", swap),       JSON_FIELD(struct wish, "from", from),
+    JSON_FIELD(struct wish, "until", until),     JSON_FIELD(struct wish, "for", lasts),
+    JSON_FIELD(struct wish, "comment", comment),
+};
+
+static const struct restricting_field restricting[] = {
+    {"from", json_type_string,
+     "start starts start_at starts_at start_time start_date begin begins since at date from_time "
+     "from_date"},
+    {"instead_of", json_type_string, "instead replace replaces replacing for_user original_user"},
+};
+
+static void copy(char *to, size_t size, struct str from)
+{
+    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
+}
+
+/* Is there anything in that time that it would change? */
+static bool has_effect(const struct global *g, const struct schedule *s, const struct override *o,
+                       struct arena *a)
+{
+    struct schedule_overrides before = overrides_of(g, s, a);
+    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, before.n + 1);
+    int64_t at = o->starts_wall_ms;
+
+    if (before.n > 0)
+        memcpy(v, before.v, before.n * sizeof(*v));
+    v[before.n] = (struct schedule_override){
+        .person = global_config_find_user(g->config, str_from(o->user)),
+        .instead_of = global_config_find_user(g->config, str_from(o->instead_of)),
+        .swap = o->swap,
+        .starts_wall_ms = o->starts_wall_ms,
+        .ends_wall_ms = o->ends_wall_ms};
+    while (at < o->ends_wall_ms && o->instead_of[0] != '\0') {
+        struct interval_zones zones = zones_of_templates(&g->zones);
+        struct shift was = schedule_at(s, before, at, zones);
+        struct shift is = schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
+
+        if (was.person != is.person)
+            return true;
+        at = min_i64(was.until_wall_ms, is.until_wall_ms);
+    }
+    return o->instead_of[0] == '\0';
+}
+
+/* Why not. */
+static int say_no_effect(const struct override *o, struct err *err)
+{
+    if (o->swap)
+        return err_set(err, -EINVAL,
+                       "it would change nothing: %s and %s have swapped already, or neither is on "
+                       "call then",
+                       o->instead_of, o->user);
+    return err_set(err, -EINVAL, "it would change nothing: %s is not on call then", o->instead_of);
+}
+
+static int check_users(const struct global *g, const struct wish *w, struct err *err)
+{
+    const struct str *names[] = {&w->user, &w->instead_of};
+
+    if (w->user.n == 0)
+        return err_set(err, -EINVAL, "user is missing: who takes over");
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (names[i]->n > 0 && global_config_find_user(g->config, *names[i]) == NULL)
+            return err_set(err, -EINVAL, "no user " STR_FMT " in global.yml",
+                           STR_ARG(str_sub(*names[i], 0, 100)));
+    }
+    if (str_eq(w->user, w->instead_of))
+        return err_set(err, -EINVAL, "user and instead_of are the same");
+    if (w->swap && w->instead_of.n == 0)
+        return err_set(err, -EINVAL, "a swap needs instead_of: the other user");
+    return 0;
+}
+
+static int read_times(const struct global *g, const struct schedule *s, const struct wish *w,
+                      struct override *o, struct err *err)
+{
+    int64_t now = g->now.wall_ms, lasts_ms = 0;
+
+    o->starts_wall_ms = now;
+    if (read_time(g, s, "from", w->from, now, &o->starts_wall_ms, err) < 0 ||
+        read_time(g, s, "until", w->until, o->starts_wall_ms, &o->ends_wall_ms, err) < 0 ||
+        (w->lasts.n > 0 && duration_parse(w->lasts, &lasts_ms, err) < 0))
+        return err->code;
+    if ((w->until.n > 0) == (w->lasts.n > 0))
+        return err_set(err, -EINVAL, "either until or for must say when it ends");
+    if (w->lasts.n > 0)
+        o->ends_wall_ms = o->starts_wall_ms + min_i64(lasts_ms, 2 * OVERRIDE_MS_MAX);
+    if (o->ends_wall_ms <= o->starts_wall_ms)
+        return err_set(err, -EINVAL, "it would end before it begins");
+    if (o->ends_wall_ms <= now)
+        return err_set(err, -EINVAL, "it would be over already: it ends in the past");
+    o->starts_wall_ms = max_i64(o->starts_wall_ms, now);
+    if (o->ends_wall_ms - now > OVERRIDE_MS_MAX)
+        return err_set(err, -EINVAL,
+                       "it would end in more than a year: for so long, change the schedule itself "
+                       "in global.yml");
+    return 0;
+}
+
+static int read_override(const struct global *g, const struct engine_request *r,
+                         const struct schedule *s, struct override *o, struct arena *a,
+                         struct err *err)
+{
+    struct json_object *json = NULL;
+    struct wish w = {.swap = false};
+    int rc = json_parse_object(r->body, &json, err);
+
+    if (rc == 0)
+        rc = JSON_GET_FIELDS(json, wish_fields, &w, err);
+    if (rc == 0)
+        rc = misnamed_check(json, restricting, ARRAY_SIZE(restricting), err);
+    if (rc == 0)
+        rc = check_users(g, &w, err);
+    if (rc == 0)
+        rc = read_times(g, s, &w, o, err);
+    if (rc == 0 && w.comment.n >= sizeof(o->comment))
+        rc = err_set(err, -EINVAL, "comment is longer than %zu bytes", sizeof(o->comment) - 1);
+    if (rc == 0) {
+        copy(o->schedule, sizeof(o->schedule), s->name);
+        copy(o->user, sizeof(o->user), w.user);
+        copy(o->instead_of, sizeof(o->instead_of), w.instead_of);
+        copy(o->comment, sizeof(o->comment), w.comment);
+        copy(o->by, sizeof(o->by), r->who.user);
+        o->swap = w.swap;
+        if (override_same(g, o) != NULL)
+            *o = *override_same(g, o);
+        else if (!has_effect(g, s, o, a))
+            rc = say_no_effect(o, err);
+    }
+    json_object_put(json);
+    return rc;
+}
+
+/* In a swap, both people are substitutes. */
+static struct str substitute_warning(const struct global *g, const struct override *o,
+                                     struct arena *a)
+{
+    const char *names[] = {o->user, o->swap ? o->instead_of : ""};
+    struct buf text = BUF_EMPTY;
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        const struct person *p = global_config_find_user(g->config, str_from(names[i]));
+        struct str warning = p != NULL ? person_contact_warning(g, p, a) : STR_EMPTY;
+
+        if (warning.n > 0)
+            buf_add_fmt(&text, "%s" STR_FMT, text.n > 0 ? "; " : "", STR_ARG(warning));
+    }
+    return buf_take(&text, a);
+}
+
+static void reply_stored(struct global *g, const struct engine_request *r, const struct schedule *s,
+                         const struct override *o, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("v", 1), KV("id", o->id), KV("schedule", o->schedule), KV("user", o->user));
+    if (s != NULL) {
+        struct view v = view(g, s, &w, out_arena(out));
+
+        put_time(&v, "from", o->starts_wall_ms);
+        put_time(&v, "until", o->ends_wall_ms);
+    }
+    if (!o->cancelled)
+        put_warning(&w, substitute_warning(g, o, out_arena(out)));
+    global_reply_stored(g, out,
+                        &(struct engine_reply){.request_id = r->id,
+                                               .status = 200,
+                                               .content_type = "application/json",
+                                               .body = arena_str(out_arena(out), json_end(&w))});
+    buf_clear(&b);
+}
+
+void override_post(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct schedule *s = find_schedule(g, r, out);
+    struct schedule_overrides before;
+    struct override o = {.n = 0};
+    struct err err;
+    bool there;
+
+    if (s == NULL || !check_right(g, r, s, out))
+        return;
+    if (read_override(g, r, s, &o, out_arena(out), &err) < 0) {
+        out_reply_error(out, r->id, 400, "%s", err.text);
+        return;
+    }
+    if (!act_may_begin(g, r, out))
+        return;
+    before = overrides_of(g, s, out_arena(out));
+    there = o.n > 0;
+    if (!there && !override_make(g, &o, out)) {
+        out_reply_error(out, r->id, 409, "there are %d overrides already", OVERRIDES_MAX);
+        return;
+    }
+    if (!there)
+        on_call_news(g, &o, before, r->who.user, false, out);
+    reply_stored(g, r, s, &o, out);
+}
+
+void override_delete(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str id = path_name(r, "/api/v1/overrides/");
+    const struct override *o = override_find(g, id);
+    struct schedule_overrides before = {0};
+    const struct schedule *s;
+
+    if (o == NULL || o->cancelled || o->over) {
+        out_reply_error(out, r->id, 404, "no override " STR_FMT " that is in force or to come",
+                        STR_ARG(str_sub(id, 0, 100)));
+        return;
+    }
+    s = global_config_find_schedule(g->config, str_from(o->schedule));
+    if ((s != NULL && !check_right(g, r, s, out)) || !act_may_begin(g, r, out))
+        return;
+    if (s != NULL)
+        before = overrides_of(g, s, out_arena(out));
+    override_cancel(g, id, out);
+    on_call_news(g, o, before, r->who.user, true, out);
+    reply_stored(g, r, s, o, out);
+}

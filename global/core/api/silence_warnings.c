@@ -1,0 +1,121 @@
+#include "global/core/api/silence_warnings.h"
+
+#include "global/core/node/node.h"
+
+#define SITES_NAMED_MAX 20
+
+static struct str text_of(const struct matcher *m, struct arena *a)
+{
+    struct buf b = BUF_UP_TO(KIB(1));
+
+    matcher_add_text(&b, m);
+    return buf_take(&b, a);
+}
+
+/* ---- sites ---- */
+
+static bool is_site(const struct matchers *m, const struct site *site)
+{
+    struct label l = {.name = STR("site"), .value = str_from(site->name)};
+
+    for (size_t i = 0; i < m->n; i++) {
+        if (str_eq_c(m->v[i].name, "site") &&
+            !matcher_matches(&m->v[i], (struct labels){.v = &l, .n = 1}))
+            return false;
+    }
+    return true;
+}
+
+static struct str sites_known(const struct global *g, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+    size_t n = 0;
+
+    for (const struct site *s = g->streams.sites; s != NULL && n < SITES_NAMED_MAX; s = s->hh.next)
+        buf_add_fmt(&b, "%s%s", n++ > 0 ? ", " : "", s->name);
+    if (HASH_COUNT(g->streams.sites) > n)
+        buf_add_str(&b, STR(" …"));
+    return buf_take(&b, a);
+}
+
+static struct str doubt_of_sites(const struct global *g, const struct matchers *m, struct arena *a)
+{
+    for (const struct site *s = g->streams.sites; s != NULL; s = s->hh.next) {
+        if (is_site(m, s))
+            return STR_EMPTY;
+    }
+    if (g->streams.sites == NULL)
+        return STR("no site has been heard yet");
+    return arena_fmt(a, "there is no such site; there are " STR_FMT, STR_ARG(sites_known(g, a)));
+}
+
+/* ---- labels ---- */
+
+static bool is_known_label(const struct global *g, struct str name)
+{
+    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (labels_get(m->s.labels, name).n > 0)
+            return true;
+    }
+    return false;
+}
+
+/* `tocsinctl maintenance add ams1` is about an alert of that name. */
+static struct str doubt_of_name(const struct global *g, const struct matcher *m, struct arena *a)
+{
+    if (m->op != MATCH_EQ || site_find(g, m->value) == NULL)
+        return STR_EMPTY;
+    return arena_fmt(a, STR_FMT " is a site: is site=\"" STR_FMT "\" meant?", STR_ARG(m->value),
+                     STR_ARG(m->value));
+}
+
+static struct str doubt_of_label(const struct global *g, const struct matcher *m, struct arena *a)
+{
+    if (str_eq_c(m->name, "alertname"))
+        return doubt_of_name(g, m, a);
+    if (g->members.n == 0 || is_known_label(g, m->name))
+        return STR_EMPTY;
+    if (matcher_matches(m, (struct labels){0})) /* absent is what is asked for */
+        return arena_fmt(
+            a, "no alert has had a label " STR_FMT " so far, so " STR_FMT " holds for every one",
+            STR_ARG(m->name), STR_ARG(text_of(m, a)));
+    return arena_fmt(a, "no alert has had a label " STR_FMT " so far", STR_ARG(m->name));
+}
+
+/* Alerts of ours have labels that those of edges lack. */
+static bool is_about_tocsin(const struct matchers *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (str_eq_c(m->v[i].name, "alertname") && str_starts(m->v[i].value, STR("Tocsin")))
+            return true;
+    }
+    return false;
+}
+
+/* Alerts there were silenced if the site were heard: its edges page on meanwhile. */
+static struct str doubt_of_cut_off(const struct global *g, const struct matchers *m,
+                                   struct arena *a)
+{
+    for (const struct member *x = member_first(g); x != NULL; x = member_next(x)) {
+        if (member_stale(x) && x->stream->site->silent && matchers_match(m, x->s.labels))
+            return arena_fmt(a,
+                             STR_FMT " is cut off: its edges hear of this when it is back, and "
+                                     "may page until then",
+                             STR_ARG(member_site(x)));
+    }
+    return STR_EMPTY;
+}
+
+struct str silence_doubt(const struct global *g, const struct silence *s, struct arena *a)
+{
+    const struct matchers *m = &s->sets[0];
+
+    for (size_t i = 0; i < m->n && !is_about_tocsin(m); i++) {
+        struct str doubt = str_eq_c(m->v[i].name, "site") ? doubt_of_sites(g, m, a)
+                                                          : doubt_of_label(g, &m->v[i], a);
+
+        if (doubt.n > 0)
+            return doubt;
+    }
+    return doubt_of_cut_off(g, m, a);
+}

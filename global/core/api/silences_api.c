@@ -1,0 +1,350 @@
+/* Silences as Alertmanager's clients ask for them: amtool, karma, Grafana. */
+#include "common/core/api/api_silences.h"
+#include "common/core/model/matcher_disjoint.h"
+#include "common/core/mute/silence_check.h"
+#include "global/core/api/silence_warnings.h"
+#include "global/core/config/permissions.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/silences/recurring.h"
+#include "global/core/silences/silence_scope.h"
+#include "global/core/silences/silence_teams.h"
+
+#define COMPONENT "silence"
+
+/* What comes behind the last slash. */
+static struct str id_of(const struct engine_request *r)
+{
+    struct str path = r->path;
+
+    while (path.n > 0 && path.p[path.n - 1] == '/')
+        path.n--;
+    for (size_t n = path.n; n > 0; n--) {
+        if (path.p[n - 1] == '/')
+            return str_sub(path, n, path.n);
+    }
+    return path;
+}
+
+static void reply_list(const struct silence *const *v, size_t n, const struct engine_request *r,
+                       struct now now, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    buf_init(&b, 0);
+    json_writer_init(&w, &b);
+    json_open_array(&w);
+    for (size_t i = 0; i < n; i++)
+        api_silence_write(&w, v[i], now);
+    json_close_array(&w);
+    api_reply(out, r, 200, arena_str(out_arena(out), buf_str(&b)));
+    buf_clear(&b);
+}
+
+void global_silences_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct http_params q = http_query_parse(r->query, a);
+    const struct silence *const *v;
+    struct matchers filter;
+    struct err err;
+    size_t n;
+
+    if (api_params_matchers(&q, "filter", MATCHER_FALLBACK, a, &filter, &err) < 0) {
+        api_reply_string(out, r, 400, arena_str(a, str_from(err.text)));
+        return;
+    }
+    n = silence_set_query(
+        global_silences_set(g),
+        &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, g->now, a,
+        &v);
+    reply_list(v, n, r, g->now, out);
+    matchers_clear(&filter);
+}
+
+void global_silence_show(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct silence *s = silence_set_find(global_silences_set(g), id_of(r));
+    struct json_writer w;
+    struct buf b;
+
+    if (s == NULL) {
+        api_reply_empty(out, r, 404);
+        return;
+    }
+    buf_init(&b, 0);
+    json_writer_init(&w, &b);
+    api_silence_write(&w, s, g->now);
+    api_reply(out, r, 200, arena_str(out_arena(out), buf_str(&b)));
+    buf_clear(&b);
+}
+
+static void log_change(const struct silence_change *c, struct out *out)
+{
+    struct buf b;
+
+    buf_init(&b, KIB(1));
+    matchers_add_text(&b, &c->silence->sets[0]);
+    OUT_LOG(out, LOG_INFO, COMPONENT, c->created ? "silence created" : "silence updated",
+            KV("id", c->silence->id), KV("created_by", c->silence->created_by),
+            KV("matchers", buf_str(&b)),
+            KV("replaces", c->expired != NULL ? c->expired->id : STR_EMPTY));
+    buf_clear(&b);
+}
+
+static void reply_stored(struct global *g, const struct engine_request *r, struct str json,
+                         struct out *out)
+{
+    struct engine_reply reply = api_make_reply(out_arena(out), r, 200, json);
+
+    global_reply_stored(g, out, &reply);
+}
+
+/* What its text says is wrong; empty: nothing. */
+static struct str objection(const struct global *g, const struct silence *s, struct arena *a)
+{
+    const char *words = api_silence_objection(s, g->now);
+    struct err err;
+
+    if (words != NULL)
+        return str_from(words);
+    if (silence_repeat_check(s, &g->zones, &err) < 0)
+        return arena_str(a, str_from(err.text));
+    return global_silence_too_large(s) ? STR("silence too large") : STR_EMPTY;
+}
+
+static bool is_somebody(const struct global *g, struct str login, struct arena *a)
+{
+    const bool *mine = authority_teams(g->config, login, a);
+
+    for (size_t i = 0; i < g->config->teams_n; i++) {
+        if (mine[i])
+            return true;
+    }
+    return false;
+}
+
+/* Whoever changes another's silence must speak for all whom that one speaks for: it would end for
+ * the others. */
+static bool may_change(const struct global *g, struct str login, const struct silence *s,
+                       struct arena *a)
+{
+    const bool *theirs = silence_teams(g->config, s, a);
+    const bool *mine = authority_teams(g->config, login, a);
+
+    for (size_t i = 0; i < g->config->teams_n; i++) {
+        if (theirs[i] && !mine[i])
+            return false;
+    }
+    return true;
+}
+
+/* Why its author may not make it; empty: it may be made. */
+static struct str no_authority(const struct global *g, const struct silence *s, struct arena *a)
+{
+    const struct silence *old = silence_set_find(global_silences_set(g), s->id);
+    struct matchers *sets;
+    size_t n;
+
+    if (!is_somebody(g, s->created_by, a))
+        return arena_fmt(a, STR_FMT " belongs to no team: see `members` of the teams in global.yml",
+                         STR_ARG(s->created_by));
+    if (old != NULL && !may_change(g, s->created_by, old, a))
+        return arena_fmt(a,
+                         "the silence is of " STR_FMT ", who speaks for more teams: make another",
+                         STR_ARG(old->created_by));
+    if (!silence_scope(g->config, silence_teams(g->config, s, a), &s->sets[0], a, &sets, &n) ||
+        n > 0)
+        return STR_EMPTY;
+    if (silence_scope(g->config, authority_teams(g->config, s->created_by, a), &s->sets[0], a,
+                      &sets, &n) &&
+        n == 0)
+        return arena_fmt(a, "only alerts of other teams than those of " STR_FMT " can match",
+                         STR_ARG(s->created_by));
+    return STR("this silence was created for other teams and cannot be extended to more teams; "
+               "create a new silence");
+}
+
+/* The silence that a request edits, or NULL. Posting an expired silence creates a new one. */
+static const struct silence *edited_by(const struct global *g, const struct silence *s)
+{
+    const struct silence *old = silence_set_find(global_silences_set(g), s->id);
+
+    return old != NULL && silence_state(old, g->now) != SILENCE_EXPIRED ? old : NULL;
+}
+
+bool global_silence_read(struct global *g, const struct engine_request *r, struct silence *ret,
+                         struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct api_error error;
+    struct silence s;
+    struct str why;
+    struct err err;
+    int status = 400;
+
+    if (api_silence_parse(r, a, &s, &error) < 0) {
+        api_reply_error(out, r, &error);
+        return false;
+    }
+    s.created_by = r->who.user; /* whatever the text says: authority is the login's */
+    silence_record_teams(&s, edited_by(g, &s), g->config, a);
+    why = objection(g, &s, a);
+    if (why.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
+        why = arena_str(a, str_from(err.text));
+    if (why.n > 0) {
+        api_reply_string(out, r, 400, why);
+        return false;
+    }
+    why = matchers_contradiction(&ret->sets[0], a);
+    if (why.n == 0) {
+        why = no_authority(g, ret, a);
+        status = 403;
+    }
+    if (why.n == 0)
+        return true;
+    api_reply_string(out, r, status, why);
+    silence_clear(ret);
+    return false;
+}
+
+static struct str join_warnings(struct str first, struct str second, struct arena *a)
+{
+    return arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(first),
+                     first.n > 0 && second.n > 0 ? "; " : "", STR_ARG(second));
+}
+
+static struct str other_teams_warning(const struct global *g, const struct silence *s,
+                                      struct arena *a)
+{
+    size_t others = 0;
+
+    if (silence_has_team_record(s))
+        (void)global_silences_count(g, s, &others);
+    if (others == 0)
+        return STR_EMPTY;
+    return arena_fmt(
+        a, "%zu matching %s not silenced, because this silence covers only these teams: " STR_FMT,
+        others, others == 1 ? "alert is" : "alerts are",
+        STR_ARG(labels_get(s->annotations, STR(SILENCE_TEAMS))));
+}
+
+/* What the author of the silence should know, or "". */
+static struct str warning_of(const struct global *g, const struct silence *s, struct arena *a)
+{
+    struct str warning = join_warnings(other_teams_warning(g, s, a), silence_doubt(g, s, a), a);
+
+    if (global_silences_whole(g, s))
+        return warning;
+    return join_warnings(
+        warning,
+        STR("it keeps pages back, but not what the edges send: what its matchers "
+            "and your teams have in common is too much to say without naming teams"),
+        a);
+}
+
+/* Planned work that somebody changes with a client that does not know of its return (another web
+ * page, amtool) changes this time only: the next time gets a silence of its own. False: nothing
+ * comes back. */
+static bool plan_return(struct global *g, const struct silence *s, struct arena *a,
+                        struct silence *ret)
+{
+    const struct silence *old = edited_by(g, s);
+    struct silence next;
+
+    if (old == NULL || !silence_repeats(old) || silence_repeats(s))
+        return false;
+    next = silence_repeat_next(old, &g->zones, (struct now){.wall_ms = old->ends_wall_ms}, a);
+    next.id = STR_EMPTY;
+    return silence_copy_checked(&next, false, a, ret, NULL) == 0;
+}
+
+/* Once the change is made. Returns what its maker should know. */
+static struct str leave_return(struct global *g, struct silence *next, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct silence_change change;
+    struct err err;
+    int rc = silence_set_put(global_silences_set(g), next, g->now, global_silences_rand(g), &change,
+                             &err);
+
+    silence_clear(next);
+    if (rc < 0)
+        return arena_fmt(a, "it does not come back: %s", err.text);
+    log_change(&change, out);
+    global_silences_changed(g, change.silence, true, out);
+    return arena_fmt(
+        a, "only this time has changed; it comes back as it was at " STR_FMT,
+        STR_ARG(zone_rfc3339(a, labels_get(change.silence->annotations, STR(REPEAT_ZONE)),
+                             change.silence->starts_wall_ms, zones_of_templates(&g->zones))));
+}
+
+void global_silences_post(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct silence_change change;
+    const struct silence *made;
+    struct silence s, next;
+    struct str id, warning;
+    struct err err;
+    bool returns;
+    int rc;
+
+    if (!act_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
+        return;
+    returns = plan_return(g, &s, a, &next);
+    rc =
+        silence_set_put(global_silences_set(g), &s, g->now, global_silences_rand(g), &change, &err);
+    silence_clear(&s);
+    if (rc < 0) {
+        if (returns)
+            silence_clear(&next);
+        api_reply_string(out, r, api_silence_refusal_status(rc), arena_str(a, str_from(err.text)));
+        return;
+    }
+    id = arena_str(a, change.silence->id);
+    log_change(&change, out);
+    if (change.expired != NULL)
+        global_silences_changed(g, change.expired, false, out);
+    global_silences_changed(g, change.silence, change.created && change.expired == NULL, out);
+    if (change.expired != NULL) /* nor does it come back */
+        (void)global_silences_end(g, arena_str(a, change.expired->id), out);
+    made = silence_set_find(global_silences_set(g), id);
+    warning = warning_of(g, made, a);
+    if (returns)
+        warning = join_warnings(warning, leave_return(g, &next, out), a);
+    reply_stored(g, r, api_silence_created_json(id, warning, a), out);
+}
+
+void global_silence_delete(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct silence *s;
+
+    if (!act_may_begin(g, r, out))
+        return;
+    if (silence_set_find(global_silences_set(g), id_of(r)) == NULL) {
+        api_reply_empty(out, r, 404);
+        return;
+    }
+    s = global_silences_end(g, id_of(r), out);
+    if (s != NULL) {
+        OUT_LOG(out, LOG_INFO, COMPONENT, "silence expired", KV("id", s->id),
+                KV("created_by", s->created_by), KV("by", r->who.user));
+    }
+    reply_stored(g, r, STR_EMPTY, out);
+}
+
+void global_silences_view(struct json_writer *w, const struct global *g, struct labels l)
+{
+    struct arena *a = arena_new(0);
+    const struct silence *const *v;
+    size_t n = global_silences_match(g, l, a, &v);
+
+    json_key_array(w, "silenced_by");
+    for (size_t i = 0; i < n; i++)
+        JSON_OBJECT(w, KV("id", v[i]->id), KV("created_by", v[i]->created_by),
+                    KV("comment", v[i]->comment), KV_TIME("ends_at", v[i]->ends_wall_ms));
+    json_close_array(w);
+    arena_free(a);
+}

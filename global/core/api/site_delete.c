@@ -1,0 +1,60 @@
+#include "global/core/api/site_delete.h"
+
+#include "global/core/config/permissions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/stream_eviction.h"
+#include "global/core/standby/handback.h"
+
+static const char path_begin[] = "/api/v1/sites/";
+
+static void forget_site(struct global *g, struct site *site, struct out *out)
+{
+    struct incident *i;
+
+    streams_forget_all(g, site, out);
+    g->streams.silent_sites--;
+    site->silent = false;
+    incident_on_site(g, site, false, out);
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        if (i->ended_site == site)
+            i->ended_site = NULL;
+    }
+    out_delete(out, GLOBAL_ROW_SITE, str_from(site->name));
+    standby_forget(site);
+    mirrors_forget_site(site);
+    HASH_DEL(g->streams.sites, site);
+    free(site);
+}
+
+void site_delete(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str name = str_sub(r->path, strlen(path_begin), r->path.n);
+    struct site *site = site_find(g, name);
+
+    if (site == NULL) {
+        out_reply_error(out, r->id, 404, "no site " STR_FMT, STR_ARG(str_sub(name, 0, 63)));
+        return;
+    }
+    if (!authority_over(g->config, r->who.user, g->config->root)) {
+        out_reply_error(out, r->id, 403, STR_FMT " is no member of the team " TEAM_ROOT,
+                        STR_ARG(r->who.user));
+        return;
+    }
+    if (!site->silent) {
+        out_reply_error(out, r->id, 409,
+                        "edges of %s are heard: stop them, and wait until the site is silent",
+                        site->name);
+        return;
+    }
+    if (!act_may_begin(g, r, out))
+        return;
+    OUT_LOG(out, LOG_WARN, "sites", "site retired", KV("site", site->name), KV("by", r->who.user));
+    out_reply_json(out, r->id, 200,
+                   arena_fmt(out_arena(out), "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}", g->node,
+                             site->name));
+    forget_site(g, site, out);
+}

@@ -1,0 +1,237 @@
+/* One timeline of what all nodes have written down. It follows from that alone, so it is the same
+ * wherever one asks. */
+#include "global/core/incident/timeline.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+
+static int cmp(int64_t a, int64_t b)
+{
+    return a < b ? -1 : a > b;
+}
+
+static int by_order(const void *a, const void *b)
+{
+    const struct told_entry *x = a, *y = b;
+    int c = cmp(x->order_ms, y->order_ms);
+
+    if (c == 0)
+        c = str_cmp(x->node, y->node);
+    if (c == 0)
+        c = str_cmp(x->said.what, y->said.what);
+    return c != 0 ? c : str_cmp(x->said.text, y->said.text);
+}
+
+/* ---- what has happened once ---- */
+
+static struct str key_of(const struct told_entry *e)
+{
+    if (str_eq_c(e->said.what, "site affected"))
+        return e->said.who;
+    return e->said.id.n > 0 ? e->said.id : e->said.key;
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const struct told_entry *x = *(const struct told_entry *const *)a;
+    const struct told_entry *y = *(const struct told_entry *const *)b;
+    int c = str_cmp(x->said.what, y->said.what);
+
+    if (c == 0)
+        c = str_cmp(key_of(x), key_of(y));
+    return c != 0 ? c : by_order(x, y);
+}
+
+static void drop(struct told_entry *e)
+{
+    e->said.what = STR_EMPTY;
+}
+
+/* Of those under one key the first holds. */
+static void drop_seen_twice(const struct told_entries *all, struct arena *a)
+{
+    struct told_entry **v = ARENA_ARRAY(a, struct told_entry *, all->n + 1), *last = NULL;
+    size_t n = 0;
+
+    VEC_EACH (all, struct told_entry, e) {
+        if (key_of(e).n > 0)
+            v[n++] = e;
+    }
+    qsort((void *)v, n, sizeof(struct told_entry *), by_key);
+    for (size_t i = 0; i < n; i++) {
+        if (last != NULL && str_eq(last->said.what, v[i]->said.what) &&
+            str_eq(key_of(last), key_of(v[i])))
+            drop(v[i]);
+        else
+            last = v[i];
+    }
+}
+
+/* What a node has forgotten others have kept, each for itself. Sorted, they are neighbours. */
+static void drop_kept_twice(const struct told_entries *all)
+{
+    for (size_t n = 1; n < all->n; n++) {
+        struct told_entry *a = &all->v[n - 1], *b = &all->v[n];
+
+        if (a->order_ms == b->order_ms && str_eq(a->node, b->node) &&
+            str_eq(a->said.what, b->said.what))
+            drop(a);
+    }
+}
+
+/* Each node sees by itself that the alerts have ended, and that they fire again. Who has ended it
+ * by hand is told in any case. */
+static void drop_same_state(const struct told_entries *all)
+{
+    enum { UNKNOWN, OPEN, OVER } state = UNKNOWN, next;
+    struct str who = STR_EMPTY;
+
+    VEC_EACH (all, struct told_entry, e) {
+        struct str what = e->said.what;
+
+        if (str_eq_c(what, "resolved") || str_eq_c(what, "superseded"))
+            next = OVER;
+        else if (str_eq_c(what, "reopened") || str_eq_c(what, "opened"))
+            next = OPEN;
+        else
+            continue;
+        if (next == state && (e->said.who.n == 0 || str_eq(e->said.who, who)))
+            drop(e);
+        else
+            who = e->said.who;
+        state = next;
+    }
+}
+
+static void close_gaps(struct told_entries *all)
+{
+    size_t n = 0;
+
+    VEC_EACH (all, struct told_entry, e) {
+        if (e->said.what.n > 0)
+            all->v[n++] = *e;
+    }
+    all->n = n;
+}
+
+/* As each node does with its own: the newer half stays whole, of the older one the milestones. */
+static void make_room(struct told_entries *all)
+{
+    size_t excess = all->n > TIMELINE_MAX ? all->n - TIMELINE_MAX : 0, older = all->n / 2;
+
+    all->left_out += excess;
+    for (size_t n = 0; n < older && excess > 0; n++) {
+        if (timeline_is_milestone(all->v[n].said.what))
+            continue;
+        drop(&all->v[n]);
+        excess--;
+    }
+    for (size_t n = 1; excess > 0; n++) {
+        if (all->v[n].said.what.n == 0)
+            continue;
+        drop(&all->v[n]);
+        excess--;
+    }
+    close_gaps(all);
+}
+
+/* ---- what only older versions have done ---- */
+
+static bool has_deed(const struct told_entries *all, struct str id)
+{
+    VEC_EACH (all, const struct told_entry, e) {
+        if (str_eq(e->said.id, id))
+            return true;
+    }
+    return false;
+}
+
+/* Their timelines did not name the ack. */
+static bool has_ack(const struct told_entries *all, const struct ack *a)
+{
+    VEC_EACH (all, const struct told_entry, e) {
+        if (str_eq_c(e->said.what, "acknowledged") &&
+            (str_eq_c(e->said.key, a->id) ||
+             (e->said.key.n == 0 && str_eq_c(e->said.who, a->user))))
+            return true;
+    }
+    return false;
+}
+
+/* Nodes that write no timeline for the others tell what people did all the same. */
+static void add_deeds(const struct incident *i, struct arena *a, struct told_entries *all)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (!has_deed(all, str_from(d->id)))
+            *VEC_PUSH(all) = (struct told_entry){
+                .said = deed_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
+    }
+    VEC_EACH (&i->acks, const struct ack, k) {
+        if (!has_ack(all, k))
+            *VEC_PUSH(all) = (struct told_entry){.said = {.at_wall_ms = k->at_wall_ms,
+                                                          .what = STR("acknowledged"),
+                                                          .who = str_from(k->user),
+                                                          .text = str_from(k->comment)},
+                                                 .order_ms = k->at_wall_ms,
+                                                 .node = STR_EMPTY};
+    }
+}
+
+/* ---- for people ---- */
+
+/* A node writes "opened" when it learns of an incident, which is after anything done on standby. */
+static void put_opened_first(const struct incident *i, const struct told_entries *all)
+{
+    for (size_t n = 1; n < all->n && !str_eq_c(all->v[0].said.what, "opened"); n++) {
+        struct told_entry opened = all->v[n];
+
+        if (!str_eq_c(opened.said.what, "opened"))
+            continue;
+        opened.said.at_wall_ms = min_i64(i->opened_wall_ms, all->v[0].said.at_wall_ms);
+        memmove(all->v + 1, all->v, n * sizeof(*all->v));
+        all->v[0] = opened;
+    }
+}
+
+static void put_some(struct json_writer *w, const char *name, struct str text)
+{
+    if (text.n > 0)
+        json_put_str(w, name, text);
+}
+
+static void add_entry(struct json_writer *w, const struct told_entry *e)
+{
+    json_open_object(w);
+    JSON_PUT(w, KV_TIME("at", e->said.at_wall_ms), KV("what", e->said.what));
+    put_some(w, "who", e->said.who);
+    put_some(w, "text", e->said.text);
+    put_some(w, "id", e->said.id);
+    put_some(w, "incident", e->said.as);
+    put_some(w, "node", e->node);
+    json_close_object(w);
+}
+
+void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    struct told_entries all = {0};
+    struct arena *a = arena_new(0);
+
+    timeline_gather(g, i, a, &all);
+    add_deeds(i, a, &all);
+    if (all.n > 0)
+        qsort(all.v, all.n, sizeof(*all.v), by_order);
+    drop_kept_twice(&all);
+    close_gaps(&all);
+    drop_seen_twice(&all, a);
+    drop_same_state(&all);
+    close_gaps(&all);
+    put_opened_first(i, &all);
+    make_room(&all);
+    json_key_array(w, "timeline");
+    VEC_EACH (&all, const struct told_entry, e)
+        add_entry(w, e);
+    json_close_array(w);
+    json_put_u64(w, "timeline_left_out", all.left_out);
+    VEC_CLEAR(&all);
+    arena_free(a);
+}

@@ -1,0 +1,324 @@
+#include "global/core/config/config.h"
+
+#include "common/base/ascii.h"
+#include "common/base/hash.h"
+#include "global/core/config/sections.h"
+
+#include <assert.h>
+#include <errno.h>
+
+#define NAME_MAX_BYTES 63
+
+static void parse_global(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    am_global_load(l, n, ret);
+}
+
+static void parse_receivers(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    receivers_load(l, n, ret);
+}
+
+static void parse_globals(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    struct global_config *c = ret;
+    struct config_nodes nodes;
+
+    config_nodes_load(l, n, "globals", true, &nodes);
+    c->nodes = nodes.v;
+    c->nodes_n = nodes.n;
+}
+
+#define KEYS_OF struct global_config
+static const struct config_field cluster_fields[] = {
+    KEY(secret_file, STR,
+        "Required with more than one node: holds the key that signs what they tell each other; at "
+        "least 16 bytes, white space around it is cut off. A lone node without it makes one at its "
+        "first start: cluster-NODE.key beside this file, if it may write there, and in the store's "
+        "folder."),
+};
+static const struct config_section cluster_section = {"cluster", KEYS(cluster_fields)};
+
+/* In the order in which they are read: each may look up what stands above it. */
+static const struct config_field fields[] = {
+    KEY(global, CUSTOM, "As in Alertmanager's file.", .type = "[global](#global)",
+        .parse = parse_global),
+    KEY(receivers, CUSTOM,
+        "As in Alertmanager's file; one that roles or steps name must have an integration.",
+        .type = "[receivers](#receivers)", .parse = parse_receivers),
+    KEY_WHOLE(globals, CUSTOM,
+              "Up to 16 nodes with the URL of their API, which answers point to; may be left out "
+              "with one node.",
+              .type = "list", .section = &config_node_section, .parse = parse_globals),
+    KEY(web_url, URL,
+        "Where people reach the web page of any node that is up: links in pages lead there. "
+        "Without "
+        "it they lead to the node that pages (`--web.external-url`)."),
+    KEY(time_zone, STR,
+        "Times in messages are those of its clock: a name of the tz database, such as "
+        "Europe/Berlin. UTC without it."),
+    KEY_WHOLE(cluster, PART, "What the nodes share.", .section = &cluster_section),
+    KEY_LIST(users, users, SECTIONS, "People, and how each of them is paged.", .max = USERS_MAX,
+             .section = &user_section),
+    KEY_LIST(schedules, schedules, SECTIONS, "Who is on call when.", .max = SCHEDULES_MAX,
+             .section = &schedule_section),
+    KEY_LIST(escalation_policies, policies, SECTIONS,
+             "Who is paged, one after the other. One that no team uses is warned about.",
+             .max = POLICIES_MAX, .section = &policy_section),
+    KEY_LIST(teams, teams, SECTIONS, "A tree, at most 16 levels below root.", .max = TEAMS_MAX,
+             .section = &team_section),
+    KEY_LIST(rules, rules, SECTIONS,
+             "The first one whose matchers hold says how an alert becomes part of an incident.",
+             .max = RULES_MAX, .section = &rule_section),
+    KEY_AT(reopen_window, reopen_window_ms, DURATION,
+           "An incident that fires again within it goes on, later it is a new generation; an ack "
+           "holds for as long after the incident has reopened.",
+           .fallback = "5m", .max = 30 * MS_PER_DAY),
+    KEY_AT(retention, retention_ms, DURATION, "Resolved incidents are kept this long.",
+           .fallback = "720h", .min = MS_PER_H, .max = 3650 * MS_PER_DAY),
+    KEY_AT(silent_after, silent_after_ms, DURATION,
+           "A site, or another global node, not heard from for this long becomes an incident.",
+           .fallback = "90s", .min = 10 * MS_PER_S, .max = MS_PER_H),
+    KEY(heartbeats, CUSTOM, "Jobs that must say again and again that they have run, up to 256.",
+        .type = "list", .section = &monitor_job_section, .parse = monitor_jobs_parse),
+    KEY(snitch, SECTION, "Who is told that this node is well, as long as it is.",
+        .section = &snitch_section),
+    KEY(pagerduty, SECTION, "Acknowledgements given at PagerDuty count here, too.",
+        .section = &pagerduty_acks_section),
+    KEY(history, SECTION, "Where this node's history goes, too.", .section = &history_section),
+    KEY_AT(templates, template_files, PATH_LIST,
+           "Patterns of files with templates; relative to this file's folder."),
+};
+const struct config_section global_section = {"global.yml", KEYS(fields)};
+
+bool global_name_check(struct global_loader *l, int line, const char *what, struct str name)
+{
+    bool valid = name.n > 0 && name.n <= NAME_MAX_BYTES;
+
+    for (size_t i = 0; i < name.n && valid; i++) {
+        char c = name.p[i];
+
+        valid = ascii_is_alnum(c) || c == '.' || c == '_' || c == '-';
+    }
+    if (!valid)
+        config_mistake(&l->base, line,
+                       "%s \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'", what,
+                       STR_ARG(str_sub(name, 0, NAME_MAX_BYTES + 7)), NAME_MAX_BYTES);
+    return valid;
+}
+
+const char *global_pager_fault(const struct receiver *r)
+{
+    if (r == NULL)
+        return "undefined";
+    return r->n == 0 ? "nobody is told by" : NULL;
+}
+
+static void load(struct global_loader *l, const struct yaml_node *root)
+{
+    const struct yaml_node *teams = yaml_find(root, "teams");
+
+    am_global_load(&l->base, NULL, &l->c->global);
+    config_load(&l->base, root, &global_section, l->c);
+    /* what has just been made may still be written on */
+    memcpy(&l->policies, &l->c->policies, sizeof(l->policies));
+    memcpy(&l->teams, &l->c->teams, sizeof(l->teams));
+    if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
+        config_mistake(&l->base, yaml_find(root, "globals")->line,
+                       "several globals need cluster.secret_file: they sign what they tell each "
+                       "other");
+    people_check(l);
+    policies_check(l);
+    teams_check(l, teams != NULL ? teams->line : 0);
+    rules_check(l);
+}
+
+static void add_text(struct buf *b, struct str s)
+{
+    buf_add_str(b, s);
+    buf_add_char(b, '\n');
+}
+
+static uint64_t hash_owners(const struct global_config *c)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < c->teams_n; i++) {
+        add_text(&b, c->teams[i].name);
+        add_text(&b, c->teams[i].parent != NULL ? c->teams[i].parent->name : STR_EMPTY);
+        matchers_add_text(&b, &c->teams[i].owns);
+        for (size_t k = 0; k < c->teams[i].members.n; k++)
+            add_text(&b, c->teams[i].members.v[k]);
+    }
+    for (size_t i = 0; i < c->rules_n; i++) {
+        const struct rule *r = &c->rules[i];
+
+        add_text(&b, r->name);
+        matchers_add_text(&b, &r->matchers);
+        for (size_t k = 0; k < r->by_n; k++)
+            add_text(&b, r->by[k]);
+        buf_add_fmt(&b, "%d %d\n", r->mode, r->dedup);
+    }
+    return xxh64(b.p, b.n, 0);
+}
+
+int global_config_parse(struct str text, enum matcher_mode mode, struct global_config **ret,
+                        struct config_report *report)
+{
+    struct arena *arena = arena_new(0), *tree = arena_new(0);
+    struct global_config *c = ARENA_NEW(arena, struct global_config);
+    struct global_loader l = {.base = {.arena = arena,
+                                       .mistakes = &report->mistakes,
+                                       .warnings = &report->warnings,
+                                       .mode = mode,
+                                       .own = true,
+                                       .folder = config_report_folder(report),
+                                       .global = &c->global},
+                              .c = c};
+    struct yaml_node *root;
+
+    c->arena = arena;
+    c->refs = 1;
+    c->templates = template_set_load(NULL, 0, NULL);
+    c->hash = xxh64(text.p, text.n, 0);
+    if (config_report_parse(report, text, true, tree, &root) == 0)
+        load(&l, root);
+    arena_free(tree);
+    config_report_sort(report);
+    if (report->mistakes.n > 0) {
+        global_config_unref(c);
+        return -EINVAL;
+    }
+    while (str_ends(c->web_url, STR("/")))
+        c->web_url.n--;
+    c->owners = hash_owners(c);
+    *ret = c;
+    return 0;
+}
+
+int global_config_set_secret(struct global_config *c, struct str secret, struct err *err)
+{
+    struct str trimmed = str_trim(secret);
+
+    if (trimmed.n < SECRET_BYTES_MIN)
+        return err_set(err, -EINVAL, "the cluster's secret must have at least %d bytes",
+                       SECRET_BYTES_MIN);
+    c->secret = arena_str(c->arena, trimmed);
+    return 0;
+}
+
+void global_config_set_templates(struct global_config *c, struct template_set *set)
+{
+    template_set_free(c->templates);
+    c->templates = set;
+}
+
+struct global_config *global_config_ref(struct global_config *c)
+{
+    assert(c->refs > 0);
+    c->refs++;
+    return c;
+}
+
+static void clear_matchers(const struct matchers *m)
+{
+    struct matchers copy = *m;
+
+    matchers_clear(&copy);
+}
+
+void global_config_unref(struct global_config *c)
+{
+    if (c == NULL)
+        return;
+    assert(c->refs > 0);
+    if (--c->refs > 0)
+        return;
+    template_set_free(c->templates);
+    for (size_t i = 0; i < c->teams_n; i++)
+        clear_matchers(&c->teams[i].owns);
+    for (size_t i = 0; i < c->rules_n; i++)
+        clear_matchers(&c->rules[i].matchers);
+    arena_free(c->arena);
+}
+
+const struct team *global_config_find_team(const struct global_config *c, struct str name)
+{
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (str_eq(c->teams[i].name, name))
+            return &c->teams[i];
+    }
+    return NULL;
+}
+
+const struct person *global_config_find_user(const struct global_config *c, struct str name)
+{
+    size_t from = 0, to = c->users_n;
+
+    while (from < to) {
+        size_t middle = from + (to - from) / 2;
+        int r = str_cmp(c->users_by_name[middle]->user.name, name);
+
+        if (r == 0)
+            return c->users_by_name[middle];
+        if (r < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    return NULL;
+}
+
+const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name)
+{
+    for (size_t i = 0; i < c->schedules_n; i++) {
+        if (str_eq(c->schedules[i].name, name))
+            return &c->schedules[i];
+    }
+    return NULL;
+}
+
+const struct config_node *global_config_find_node(const struct global_config *c, struct str name)
+{
+    for (size_t i = 0; i < c->nodes_n; i++) {
+        if (str_eq(c->nodes[i].name, name))
+            return &c->nodes[i];
+    }
+    return NULL;
+}
+
+const struct team *team_owner(const struct global_config *c, struct labels labels)
+{
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (matchers_match(&c->deepest_first[i]->owns, labels))
+            return c->deepest_first[i];
+    }
+    return c->root; /* comes last and has no matchers: not reached */
+}
+
+const struct team_role *team_role(const struct team *t, struct str role)
+{
+    for (; t != NULL; t = t->parent) {
+        for (size_t i = 0; i < t->roles_n; i++) {
+            if (str_eq(t->roles[i].role, role))
+                return &t->roles[i];
+        }
+    }
+    return NULL;
+}
+
+struct str team_role_holder(const struct team_role *r)
+{
+    return r->schedule != NULL ? r->schedule->name
+           : r->person != NULL ? r->person->user.name
+                               : r->receiver->name;
+}
+
+const struct rule *rule_for(const struct global_config *c, struct labels labels)
+{
+    size_t i = 0;
+
+    while (i + 1 < c->rules_n && !matchers_match(&c->rules[i].matchers, labels))
+        i++;
+    return &c->rules[i]; /* the last one matches everything */
+}

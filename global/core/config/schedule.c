@@ -1,0 +1,102 @@
+#include "global/core/config/schedule.h"
+
+#include "global/core/config/time_zones.h"
+
+/* ---- layers ---- */
+
+/* The one whose turn it is; NULL before the first one's. */
+static const struct person *turn(const struct schedule *s, const struct schedule_layer *l,
+                                 int64_t wall_ms, struct interval_zones zones, int64_t *until)
+{
+    int64_t local_ms = wall_ms + interval_offset_ms(s->time_zone, wall_ms, zones);
+    int64_t turns = (local_ms - l->start_local_ms) / l->every_ms, next;
+
+    if (l->people_n == 1 && l->start_local_ms == 0)
+        return l->people[0];
+    if (local_ms < l->start_local_ms)
+        turns = -1;
+    /* A clock that was put back may show a time before a change that has been. */
+    while ((next = zone_first_shown(s->time_zone, l->start_local_ms + (turns + 1) * l->every_ms,
+                                    zones)) <= wall_ms)
+        turns++;
+    *until = min_i64(*until, next);
+    return turns < 0 ? NULL : l->people[(size_t)turns % l->people_n];
+}
+
+static const struct person *layer_at(const struct schedule *s, const struct schedule_layer *l,
+                                     int64_t wall_ms, struct interval_zones zones, int64_t *until)
+{
+    if (l->only.n > 0) {
+        *until = min_i64(*until, named_interval_until(&l->only, wall_ms, zones));
+        if (!named_interval_contains(&l->only, wall_ms, zones))
+            return NULL;
+    }
+    return turn(s, l, wall_ms, zones, until);
+}
+
+/* ---- overrides ---- */
+
+static const struct person * override(const struct person *who, const struct schedule_override *o)
+{
+    if (o->instead_of == NULL || who == o->instead_of)
+        return o->person;
+    return o->swap && who == o->person ? o->instead_of : who;
+}
+
+static bool holds(const struct schedule_override *o, int64_t wall_ms)
+{
+    return o->starts_wall_ms <= wall_ms && wall_ms < o->ends_wall_ms;
+}
+
+/* These two have swapped already: whoever says so again does not want it undone. */
+static bool is_repeated(struct schedule_overrides o, size_t at, int64_t wall_ms)
+{
+    const struct schedule_override *v = &o.v[at];
+
+    for (size_t i = 0; v->swap && i < at; i++) {
+        const struct schedule_override *w = &o.v[i];
+
+        if (w->swap && holds(w, wall_ms) &&
+            ((w->person == v->person && w->instead_of == v->instead_of) ||
+             (w->person == v->instead_of && w->instead_of == v->person)))
+            return true;
+    }
+    return false;
+}
+
+struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
+                         struct interval_zones zones)
+{
+    struct shift ret = {.until_wall_ms = INT64_MAX};
+
+    for (size_t i = s->layers_n; i-- > 0 && ret.planned == NULL;)
+        ret.planned = layer_at(s, &s->layers[i], wall_ms, zones, &ret.until_wall_ms);
+    ret.person = ret.planned;
+    for (size_t i = 0; i < o.n; i++) {
+        const struct schedule_override *v = &o.v[i];
+
+        if (v->ends_wall_ms <= wall_ms)
+            continue;
+        if (holds(v, wall_ms) && !is_repeated(o, i, wall_ms))
+            ret.person = override(ret.person, v);
+        ret.until_wall_ms = min_i64(
+            ret.until_wall_ms, v->starts_wall_ms > wall_ms ? v->starts_wall_ms : v->ends_wall_ms);
+    }
+    return ret;
+}
+
+struct shift schedule_shift(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
+                            int64_t end_wall_ms, struct interval_zones zones)
+{
+    struct shift ret = schedule_at(s, o, wall_ms, zones);
+
+    while (ret.until_wall_ms < end_wall_ms) {
+        struct shift next = schedule_at(s, o, ret.until_wall_ms, zones);
+
+        if (next.person != ret.person || next.planned != ret.planned)
+            return ret;
+        ret.until_wall_ms = next.until_wall_ms;
+    }
+    ret.until_wall_ms = end_wall_ms;
+    return ret;
+}

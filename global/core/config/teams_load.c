@@ -1,0 +1,274 @@
+/* `teams`: the tree, who owns what, and whether every step finds somebody. */
+#include "common/core/schema/matchers_load.h"
+#include "global/core/config/permissions.h"
+#include "global/core/config/sections.h"
+
+#include <stdlib.h>
+
+#define SHOWN(s) STR_ARG(str_sub((s), 0, 70))
+
+/* Whoever is called so: a receiver, a user or a schedule. */
+static void find_holder(struct global_loader *l, int line, struct str name, struct team_role *ret)
+{
+    ret->receiver = receivers_find(&l->c->receivers, name);
+    ret->person = global_loader_find_user(l, name);
+    ret->schedule = global_config_find_schedule(l->c, name);
+    if ((ret->receiver != NULL) + (ret->person != NULL) + (ret->schedule != NULL) > 1)
+        config_mistake(
+            &l->base, line,
+            "role \"" STR_FMT "\": \"" STR_FMT
+            "\" is the name of a receiver, a user or a schedule at once; which is meant?",
+            SHOWN(ret->role), SHOWN(name));
+    else if (ret->person == NULL && ret->schedule == NULL && global_pager_fault(ret->receiver))
+        config_mistake(&l->base, line, "role \"" STR_FMT "\": %s receiver%s \"" STR_FMT "\"",
+                       SHOWN(ret->role), global_pager_fault(ret->receiver),
+                       ret->receiver == NULL ? ", user or schedule" : "", SHOWN(name));
+}
+
+static void parse_roles(struct config_loader *base, const struct yaml_node *map, void *ret)
+{
+    struct global_loader *l = (struct global_loader *)base;
+    struct team_role *v;
+    struct team *t = ret;
+
+    if (!config_is_map(base, map, "roles"))
+        return;
+    v = ARENA_ARRAY(base->arena, struct team_role, map->n);
+    for (size_t i = 0; i < map->n; i++) {
+        (void)global_name_check(l, map->key_lines[i], "role", map->keys[i]);
+        v[i].role = arena_str(base->arena, map->keys[i]);
+        find_holder(l, map->key_lines[i], config_str(base, map->items[i], "role"), &v[i]);
+    }
+    t->roles = v;
+    t->roles_n = map->n;
+}
+
+static void parse_policy(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    const struct global_config *c = ((struct global_loader *)l)->c;
+    struct str name = config_str(l, n, "escalation_policy");
+    const struct policy **to = ret;
+
+    for (size_t i = 0; i < c->policies_n && name.n > 0; i++) {
+        if (str_eq(c->policies[i].name, name))
+            *to = &c->policies[i];
+    }
+    if (name.n > 0 && *to == NULL)
+        config_mistake(l, n->line, "undefined escalation policy \"" STR_FMT "\"",
+                       STR_ARG(str_sub(name, 0, 70)));
+}
+
+#define KEYS_OF struct team
+static const struct config_field fields[] = {
+    KEY(name, STR, "Unique. There must be one named root: it gets what nobody owns.",
+        .required = true),
+    KEY_AT(parent, parent_name, STR, "The team above; root without it."),
+    KEY(owns, MATCHERS,
+        "Required, except in root, which has none. An alert for which all hold is the team's, "
+        "unless a deeper one has it."),
+    KEY_WHOLE(
+        roles, CUSTOM,
+        "ROLE: NAME of a receiver, a user or a schedule; a role that a team lacks is looked up "
+        "above it.",
+        .type = "map of names", .parse = parse_roles),
+    KEY_AT(escalation_policy, policy, CUSTOM,
+           "Required in root; that of the nearest team above without it.", .type = "name",
+           .parse = parse_policy),
+    KEY(members, STR_LIST,
+        "Logins that speak for it and for the teams below it: whose silences hold there. While "
+        "root has none, a login that no team lists speaks for all."),
+};
+const struct config_section team_section = {"team", KEYS(fields),
+                                            .line = offsetof(struct team, line)};
+
+static void check_team(struct global_loader *l, struct team *t)
+{
+    if (t->name.n == 0 || !global_name_check(l, t->line, "team", t->name))
+        return;
+    if (global_config_find_team(l->c, t->name) != t)
+        config_mistake(&l->base, t->line, "team \"" STR_FMT "\" is not unique", STR_ARG(t->name));
+    if (!str_eq(t->name, STR(TEAM_ROOT))) {
+        if (t->parent_name.n == 0)
+            t->parent_name = STR(TEAM_ROOT);
+        if (t->owns.n == 0)
+            config_mistake(&l->base, t->line, "team \"" STR_FMT "\" must own something",
+                           STR_ARG(t->name));
+        return;
+    }
+    if (t->parent_name.n > 0)
+        config_mistake(&l->base, t->line, "root has no parent");
+    if (t->owns.n > 0)
+        config_mistake(&l->base, t->line, "root must not have owns: it has what nobody owns");
+    t->parent_name = STR_EMPTY;
+}
+
+/* Goes on under root, so that the other teams can be judged. What depends on its true place is not:
+ * it would only be wrong in consequence. */
+static void misplace(struct global_loader *l, struct team *t)
+{
+    t->parent = l->c->root;
+    l->misplaced[t->index] = true;
+}
+
+static void link_parent(struct global_loader *l, struct team *t)
+{
+    struct str parent = t->parent_name;
+
+    if (parent.n == 0)
+        return;
+    t->parent = global_config_find_team(l->c, parent);
+    if (t->parent != NULL)
+        return;
+    misplace(l, t);
+    if (!str_eq(parent, STR(TEAM_ROOT))) /* that there is no root is told once */
+        config_mistake(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
+                       STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
+}
+
+static void open_circle(struct global_loader *l, struct team *t)
+{
+    const struct team *up = t->parent;
+
+    for (size_t n = 0; up != NULL && up != t && n < TEAM_DEPTH_MAX; n++)
+        up = up->parent;
+    if (up != t)
+        return;
+    config_mistake(&l->base, t->line, "team \"" STR_FMT "\" is above itself", STR_ARG(t->name));
+    misplace(l, t);
+}
+
+static void set_depth(struct global_loader *l, struct team *t)
+{
+    t->depth = 0;
+    for (const struct team *up = t->parent; up != NULL; up = up->parent) {
+        if (++t->depth <= TEAM_DEPTH_MAX)
+            continue;
+        config_mistake(&l->base, t->line,
+                       "team \"" STR_FMT "\" is more than %d deep, or those above it form a circle",
+                       STR_ARG(t->name), TEAM_DEPTH_MAX);
+        misplace(l, t);
+        t->depth = 1;
+        return;
+    }
+}
+
+static int cmp_deepest(const void *pa, const void *pb)
+{
+    const struct team *a = *(const struct team *const *)pa, *b = *(const struct team *const *)pb;
+
+    if (a->depth != b->depth)
+        return a->depth > b->depth ? -1 : 1;
+    return a->index < b->index ? -1 : a->index > b->index;
+}
+
+static void sort_by_depth(struct global_loader *l)
+{
+    size_t n = l->c->teams_n;
+    const struct team **v = ARENA_ARRAY(l->base.arena, const struct team *, n);
+
+    for (size_t i = 0; i < n; i++)
+        v[i] = &l->teams[i];
+    if (n > 1)
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is sorted */
+        qsort(v, n, sizeof(*v), cmp_deepest);
+    l->c->deepest_first = v;
+}
+
+/* Parents first, so that the nearest ancestor's policy is known when it is inherited. */
+static void inherit(struct global_loader *l)
+{
+    for (size_t i = l->c->teams_n; i-- > 0;) {
+        struct team *t = &l->teams[l->c->deepest_first[i]->index];
+
+        if (t->parent == NULL)
+            continue;
+        if (t->policy == NULL)
+            t->policy = t->parent->policy;
+        l->misplaced[t->index] |= l->misplaced[t->parent->index];
+    }
+    if (l->c->root->policy == NULL)
+        config_mistake(&l->base, l->c->root->line,
+                       "root needs an escalation_policy: others fall back on it");
+}
+
+/* With a receiver or not: that its receiver is undefined is a mistake of its own. */
+static bool role_is_given(const struct team *t, struct str role)
+{
+    for (; t != NULL; t = t->parent) {
+        for (size_t i = 0; i < t->roles_n; i++) {
+            if (str_eq(t->roles[i].role, role))
+                return true;
+        }
+    }
+    return false;
+}
+
+static void check_step(struct global_loader *l, const struct team *t, size_t step)
+{
+    const struct policy_step *s = &t->policy->steps[step];
+
+    for (size_t i = 0; i < s->targets_n; i++) {
+        const struct policy_target *target = &s->targets[i];
+
+        if (target->kind == TARGET_PARENT && t->parent == NULL)
+            config_mistake(&l->base, t->line,
+                           "team root uses escalation policy \"" STR_FMT
+                           "\", whose step %zu goes to the parent, but root has none",
+                           STR_ARG(t->policy->name), step + 1);
+        if (target->kind == TARGET_ROLE && !role_is_given(t, target->role))
+            config_mistake(&l->base, t->line,
+                           "team \"" STR_FMT "\" and those above it have no role \"" STR_FMT
+                           "\", which step %zu of its escalation policy \"" STR_FMT "\" pages",
+                           STR_ARG(t->name), STR_ARG(str_sub(target->role, 0, 70)), step + 1,
+                           STR_ARG(t->policy->name));
+    }
+}
+
+static void check_policies(struct global_loader *l)
+{
+    bool *used = xcalloc(l->c->policies_n + 1, sizeof(*used));
+
+    for (size_t i = 0; i < l->c->teams_n; i++) {
+        const struct team *t = &l->teams[i];
+
+        if (t->policy == NULL)
+            continue;
+        used[t->policy->index] = true;
+        for (size_t step = 0; step < t->policy->steps_n && !l->misplaced[i]; step++)
+            check_step(l, t, step);
+    }
+    for (size_t i = 0; i < l->c->policies_n; i++) {
+        if (!used[i])
+            config_note(&l->base, l->policies[i].line,
+                        "no team uses escalation policy \"" STR_FMT "\"",
+                        STR_ARG(l->policies[i].name));
+    }
+    free(used);
+}
+
+void teams_check(struct global_loader *l, int line)
+{
+    size_t n = l->c->teams_n;
+
+    l->misplaced = ARENA_ARRAY(l->base.arena, bool, n);
+    for (size_t i = 0; i < n; i++) {
+        l->teams[i].index = i;
+        check_team(l, &l->teams[i]);
+    }
+    l->c->root = global_config_find_team(l->c, STR(TEAM_ROOT));
+    if (l->c->root == NULL)
+        config_mistake(&l->base, line, "teams must have one named root: it gets what nobody owns");
+    for (size_t i = 0; i < n; i++)
+        link_parent(l, &l->teams[i]);
+    for (size_t i = 0; i < n; i++)
+        open_circle(l, &l->teams[i]);
+    if (l->c->root == NULL)
+        return;
+    for (size_t i = 0; i < n; i++)
+        set_depth(l, &l->teams[i]);
+    sort_by_depth(l);
+    authority_load(l);
+    inherit(l);
+    check_policies(l);
+    teams_check_ties(l);
+}

@@ -1,0 +1,117 @@
+#include "global/core/federation/anti_entropy.h"
+
+#include "global/core/node/node.h"
+#include "global/core/sites/request_codec.h"
+
+#include <errno.h>
+
+#define DIGEST_BYTES_MAX KIB(64)
+
+static int read_buckets(const struct json_view *o, uint64_t ret[DIGEST_BUCKETS], struct err *err)
+{
+    const struct json_view *v = NULL;
+
+    if (JSON_GET(o, err, INTO_ARRAY("buckets", &v)) < 0)
+        return -EINVAL;
+    if (v == NULL || v->n != DIGEST_BUCKETS)
+        return err_set(err, -EINVAL, "buckets: not %d", DIGEST_BUCKETS);
+    for (size_t i = 0; i < DIGEST_BUCKETS; i++) {
+        const struct json_view *sum = &v->v[i];
+
+        if (!json_view_is(sum, JSON_STRING) || !str_to_hex_u64(sum->text, &ret[i]))
+            return err_set(err, -EINVAL, "buckets: not 16 hexadecimal digits");
+    }
+    return 0;
+}
+
+static void sum_buckets(const struct stream *s, uint64_t ret[DIGEST_BUCKETS])
+{
+    const struct member *m;
+
+    memset(ret, 0, DIGEST_BUCKETS * sizeof(*ret));
+    TAILQ_FOREACH (m, &s->members, stream_link) {
+        if (m->s.firing)
+            ret[m->fp % DIGEST_BUCKETS] += hash_mix(m->fp, m->s.seq);
+    }
+}
+
+static void put_register(struct json_writer *w, const struct member *m)
+{
+    struct buf fp CLEARED = BUF_EMPTY;
+
+    buf_add_hex_u64(&fp, m->fp);
+    json_open_array(w);
+    json_add_str(w, buf_str(&fp));
+    json_add_u64(w, m->s.epoch);
+    json_add_u64(w, m->s.seq);
+    json_close_array(w);
+}
+
+/* This node's firing registers in the buckets that differ, DIGEST_ANSWER_BUCKETS of them. */
+static void put_have(struct json_writer *w, const struct stream *s,
+                     const uint64_t theirs[DIGEST_BUCKETS], const uint64_t ours[DIGEST_BUCKETS])
+{
+    size_t given = 0;
+
+    json_key_object(w, "have");
+    for (size_t i = 0; i < DIGEST_BUCKETS && given < DIGEST_ANSWER_BUCKETS; i++) {
+        const struct member *m;
+        char key[8];
+
+        if (theirs[i] == ours[i])
+            continue;
+        given++;
+        (void)snprintf(key, sizeof(key), "%zu", i);
+        json_key_array(w, key);
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            if (m->s.firing && m->fp % DIGEST_BUCKETS == i)
+                put_register(w, m);
+        }
+        json_close_array(w);
+    }
+    json_close_object(w);
+}
+
+static void answer(struct global *g, const struct engine_request *r, const struct stream *s,
+                   bool comparable, const uint64_t theirs[DIGEST_BUCKETS], struct out *out)
+{
+    uint64_t ours[DIGEST_BUCKETS];
+    struct json_writer w;
+    struct buf b;
+
+    sum_buckets(s, ours);
+    wire_open(&w, &b);
+    json_key(&w, "match");
+    if (!comparable) {
+        g->counts.digests_later++;
+        json_add_null(&w);
+    } else if (memcmp(ours, theirs, sizeof(ours)) == 0) {
+        g->counts.digests_matched++;
+        json_add_bool(&w, true);
+    } else {
+        g->counts.digests_differed++;
+        json_add_bool(&w, false);
+        put_have(&w, s, theirs, ours);
+    }
+    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+}
+
+void digest_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, DIGEST_BYTES_MAX, out_arena(out), &body, out);
+    uint64_t theirs[DIGEST_BUCKETS], epoch = 0, high = 0;
+    struct err err;
+
+    if (s == NULL)
+        return;
+    if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("high", &high)) < 0 ||
+        read_buckets(body, theirs, &err) < 0) {
+        wire_bad_request(g, r, &err, out);
+    } else {
+        bool comparable = s->at.live_to == 0 && ((s->at.epoch == epoch && s->at.cursor == high) ||
+                                                 (s->at.epoch < epoch && high == 0));
+
+        answer(g, r, s, comparable, theirs, out);
+    }
+}

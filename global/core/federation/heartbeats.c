@@ -1,0 +1,182 @@
+#include "global/core/federation/heartbeats.h"
+
+#include "global/core/node/node.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/request_codec.h"
+#include "global/core/sites/sites.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define HEARTBEAT_BYTES_MAX KIB(64)
+
+#define HEARD_MAX_MS MS_PER_H /* of another node, ago: longer is never */
+
+struct heartbeat {
+    uint64_t epoch, high, firing;
+    int64_t wall_ms, corrected_ms; /* 0: an edge of an earlier version */
+    bool settled;
+    struct str boot, holder, granter;
+    struct {
+        bool given;
+        struct str node, boot;
+        int64_t mono_ms;
+    } echo;
+    struct stream_peer peers[STREAM_PEERS_MAX];
+    size_t peers_n;
+};
+
+static int read_echo(const struct json_view *o, struct heartbeat *h, struct err *err)
+{
+    const struct json_view *echo = NULL;
+
+    if (JSON_GET(o, err, INTO_OBJECT("echo", &echo)) < 0)
+        return -EINVAL;
+    h->echo.given = echo != NULL;
+    h->echo.mono_ms = -1;
+    h->echo.node = h->echo.boot = STR_EMPTY;
+    if (echo == NULL)
+        return 0;
+    if (JSON_GET(echo, err, INTO("node", &h->echo.node), INTO("boot", &h->echo.boot),
+                 INTO("mono_ms", &h->echo.mono_ms)) < 0)
+        return -EINVAL;
+    return 0;
+}
+
+/* What is older than can be of use, or there are too many of, is left out. */
+static int read_peers(const struct json_view *o, struct now now, struct heartbeat *h,
+                      struct err *err)
+{
+    const struct json_view *peers = NULL;
+
+    if (JSON_GET(o, err, INTO_ARRAY("globals", &peers)) < 0)
+        return -EINVAL;
+    JSON_VIEW_EACH (peers, it) {
+        struct stream_peer *p = &h->peers[h->peers_n];
+        struct str name = STR_EMPTY;
+        int64_t heard = -1;
+
+        if (h->peers_n == STREAM_PEERS_MAX)
+            break;
+        if (!json_view_is(it, JSON_OBJECT))
+            return err_set(err, -EINVAL, "globals: not an array of objects");
+        if (JSON_GET(it, err, INTO("name", &name), INTO("heard_ms", &heard)) < 0)
+            return -EINVAL;
+        if (!identity_name_valid(name) || heard < 0 || heard > HEARD_MAX_MS)
+            continue;
+        memcpy(p->name, name.p, name.n);
+        p->name[name.n] = '\0';
+        p->heard_mono_ms = now.mono_ms - heard;
+        h->peers_n++;
+    }
+    return 0;
+}
+
+static int read_heartbeat(const struct json_view *o, struct now now, struct heartbeat *h,
+                          struct err *err)
+{
+    *h = (struct heartbeat){.boot = STR_EMPTY, .holder = STR_EMPTY, .granter = STR_EMPTY};
+    if (JSON_GET(o, err, INTO("epoch", &h->epoch), INTO("high", &h->high),
+                 INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
+                 INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
+                 INTO("boot", &h->boot), INTO("holder", &h->holder),
+                 INTO("granter", &h->granter)) < 0 ||
+        read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
+        return -EINVAL;
+    h->boot = wire_name(h->boot, STREAM_BOOT_MAX);
+    h->holder = identity_name_valid(h->holder) ? h->holder : STR_EMPTY;
+    h->granter = identity_name_valid(h->granter) ? h->granter : STR_EMPTY;
+    return 0;
+}
+
+/* An edge that has been restarted does not say whom it granted before, when its store has lost
+ * that: the term goes on all the same. */
+static void keep_former(const struct global *g, struct stream *s, const struct heartbeat *h)
+{
+    if (h->holder.n > 0 || s->holder[0] == '\0' || str_eq_c(h->boot, s->boot))
+        return;
+    memcpy(s->former_holder, s->holder, sizeof(s->former_holder));
+    s->former_until_mono_ms = g->now.mono_ms + DUTY_LEASE_MS;
+}
+
+static void take(const struct global *g, struct stream *s, const struct heartbeat *h)
+{
+    keep_former(g, s, h);
+    memset(s->boot, 0, sizeof(s->boot));
+    memcpy(s->boot, h->boot.p, h->boot.n);
+    memset(s->holder, 0, sizeof(s->holder));
+    memcpy(s->holder, h->holder.p, h->holder.n);
+    memset(s->granter, 0, sizeof(s->granter));
+    memcpy(s->granter, h->granter.p, h->granter.n);
+    if (s->holder[0] != '\0' && strcmp(s->holder, g->node) != 0)
+        memcpy(s->site->other_holder, s->holder, sizeof(s->holder));
+    clocks_heard(g, s, h->wall_ms, h->corrected_ms);
+    s->settled = h->settled;
+    s->said_epoch = h->epoch;
+    s->high = h->high;
+    s->firing = h->firing;
+    memcpy(s->peers, h->peers, sizeof(s->peers));
+    s->peers_n = h->peers_n;
+}
+
+static void put_streams(struct json_writer *w, const struct global *g, const struct stream *self)
+{
+    const struct stream *s;
+
+    json_key_array(w, "streams");
+    TAILQ_FOREACH (s, &self->site->streams, site_link) {
+        if (s == self || strcmp(s->group, self->group) != 0)
+            continue;
+        JSON_OBJECT(w, KV("node", s->node), KV("stream", s->uuid),
+                    kv_bool("live", stream_live(s) && s->last_heard_mono_ms >= 0),
+                    KV("holder", s->holder),
+                    kv_bool("grants", s->duty_until_mono_ms > g->now.mono_ms));
+    }
+    json_close_array(w);
+}
+
+static void answer(struct global *g, const struct engine_request *r, const struct stream *s,
+                   uint64_t epoch, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    wire_open(&w, &b);
+    json_key_object(&w, "token");
+    JSON_PUT(&w, KV("node", g->node), KV("boot", g->boot), KV("mono_ms", g->now.mono_ms));
+    json_close_object(&w);
+    json_put_i64(&w, "wall_ms", g->now.wall_ms - g->clocks.corrected_ms);
+    json_put_i64(&w, "corrected_ms", g->clocks.corrected_ms);
+    wire_put_position(&w, &s->stored);
+    JSON_PUT(&w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
+             KV("released", g->handed_over), KV("edges", (uint64_t)HASH_COUNT(g->streams.by_uuid)));
+    ingest_put_kinds(&w);
+    put_streams(&w, g, s);
+    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+}
+
+void heartbeat_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, HEARTBEAT_BYTES_MAX, out_arena(out), &body, out);
+    struct heartbeat h;
+    struct err err;
+
+    if (s == NULL)
+        return;
+    if (read_heartbeat(body, g->now, &h, &err) < 0) {
+        wire_bad_request(g, r, &err, out);
+    } else {
+        g->counts.heartbeats++;
+        /* A store with an older epoch is a copy: the answer's epoch tells it so. */
+        if (h.epoch >= s->at.epoch) {
+            take(g, s, &h);
+            if (h.echo.given && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
+                g->counts.grants++;
+            else if (h.echo.given && !g->stopping)
+                global_count_refusal(g, out, r, REFUSED_ECHO);
+            members_review_site(g, s->site, out);
+        }
+        answer(g, r, s, h.epoch, out);
+    }
+}

@@ -1,0 +1,506 @@
+#include "global/core/federation/ingest.h"
+
+#include "common/base/json/json_fields.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/member_row.h"
+#include "global/core/sites/request_codec.h"
+
+#include <assert.h>
+#include <errno.h>
+
+#define JOBS_MAX 16 /* their bodies stay in memory; beyond, a batch is taken at once */
+#define SLICE_ROWS 200
+#define SLICE_ROWS_MIN 50
+#define SLICE_QUICK_MS 20
+#define SLICE_SLOW_MS 100
+#define SLICE_WAIT_MS MS_PER_S /* for a disk that hangs */
+
+/* What edges send up. A new kind is a row here and a function that takes it (false: it was known
+ * already); an edge says it by spool_append; docs/formats/federation.md has what it means. */
+static const struct row_kind {
+    const char *name;
+    bool (*apply)(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
+                  struct out *out);
+} kinds[] = {
+    {"episode", member_apply},
+};
+
+struct batch_row {
+    const struct row_kind *kind;
+    uint64_t fp;
+    struct member_state state;
+    /* Its edge has a store that has lost rows: the version that said it first; 0: none. */
+    uint64_t was_epoch, was_seq;
+};
+
+/* A batch as it was read and checked; its texts lie in the job's arena. */
+struct batch {
+    uint64_t epoch, from, to;
+    bool live, start, settled;
+    struct batch_row *rows;
+    size_t rows_n;
+    uint64_t (*voids)[2];
+    size_t voids_n;
+    uint64_t unknown_seq; /* the first row of a kind that we do not know; 0: none */
+    struct member_row_limits limits;
+};
+
+/* ---- reading and checking ---- */
+
+static int read_frame(const struct json_view *o, struct batch *b, struct err *err)
+{
+    struct str lane = STR_EMPTY;
+
+    if (JSON_GET(o, err, INTO("epoch", &b->epoch), INTO("from", &b->from), INTO("to", &b->to),
+                 INTO("lane", &lane), INTO("start", &b->start), INTO("settled", &b->settled)) < 0)
+        return -EINVAL;
+    b->live = str_eq_c(lane, "live");
+    if (!b->live && !str_eq_c(lane, "backlog"))
+        return err_set(err, -EINVAL, "lane: neither live nor backlog");
+    if (b->epoch == 0 || b->epoch > INT64_MAX || b->from == 0 || b->from > b->to ||
+        b->to > INT64_MAX)
+        return err_set(err, -EINVAL, "epoch, from or to out of range");
+    return 0;
+}
+
+static const struct row_kind *find_kind(struct str name)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+        if (str_eq_c(name, kinds[i].name))
+            return &kinds[i];
+    }
+    return NULL;
+}
+
+void ingest_put_kinds(struct json_writer *w)
+{
+    json_key_array(w, "kinds");
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        json_add_str(w, str_from(kinds[i].name));
+    json_close_array(w);
+}
+
+static int read_row(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
+                    struct err *err)
+{
+    struct batch_row *row = &b->rows[b->rows_n];
+    struct str kind = STR_EMPTY, fp = STR_EMPTY;
+    uint64_t seq = 0;
+
+    if (!json_view_is(o, JSON_OBJECT))
+        return err_set(err, -EINVAL, "rows: not an array of objects");
+    if (JSON_GET(o, err, INTO("kind", &kind), INTO("seq", &seq)) < 0)
+        return -EINVAL;
+    row->kind = find_kind(kind);
+    if (row->kind == NULL) {
+        if (b->unknown_seq == 0)
+            b->unknown_seq = seq;
+        return 0;
+    }
+    if (JSON_GET(o, err, INTO("fp", &fp), INTO("was_epoch", &row->was_epoch),
+                 INTO("was_seq", &row->was_seq)) < 0 ||
+        member_row_read(o, site, a, &row->state, &b->limits, err) < 0)
+        return -EINVAL;
+    if (!str_to_hex_u64(fp, &row->fp))
+        return err_set(err, -EINVAL, "fp: not 16 hexadecimal digits");
+    row->state.epoch = b->epoch;
+    b->rows_n++;
+    return 0;
+}
+
+static int read_rows(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
+                     struct err *err)
+{
+    const struct json_view *rows = NULL;
+    size_t n;
+
+    if (JSON_GET(o, err, INTO_ARRAY("rows", &rows)) < 0)
+        return -EINVAL;
+    n = json_view_count(rows);
+    if (n > BATCH_ROWS_MAX)
+        return err_set(err, -EINVAL, "more than %d rows", BATCH_ROWS_MAX);
+    b->rows = ARENA_ARRAY(a, struct batch_row, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        if (read_row(&rows->v[i], site, a, b, err) < 0)
+            return -EINVAL;
+    }
+    return 0;
+}
+
+static int read_voids(const struct json_view *o, struct arena *a, struct batch *b, struct err *err)
+{
+    const struct json_view *voids = NULL;
+    size_t n;
+
+    if (JSON_GET(o, err, INTO_ARRAY("voids", &voids)) < 0)
+        return -EINVAL;
+    n = json_view_count(voids);
+    if (n > BATCH_VOIDS_MAX)
+        return err_set(err, -EINVAL, "more than %d voids", BATCH_VOIDS_MAX);
+    b->voids = arena_alloc_array(a, n + 1, sizeof(*b->voids));
+    for (size_t i = 0; i < n; i++) {
+        const struct json_view *v = &voids->v[i];
+
+        if (!json_view_is(v, JSON_ARRAY) || v->n != 2)
+            return err_set(err, -EINVAL, "voids: not pairs");
+        for (size_t j = 0; j < 2; j++) {
+            if (!json_view_u64(&v->v[j], &b->voids[i][j]) || b->voids[i][j] == 0)
+                return err_set(err, -EINVAL, "voids: not pairs of sequence numbers");
+        }
+    }
+    b->voids_n = n;
+    return 0;
+}
+
+/* Rows and voids, both rising, cover [from, to] exactly once. */
+static int check_cover(const struct batch *b, struct err *err)
+{
+    uint64_t next = b->from;
+    size_t r = 0, v = 0;
+
+    while (r < b->rows_n || v < b->voids_n) {
+        if (r < b->rows_n && b->rows[r].state.seq == next) {
+            next++;
+            r++;
+        } else if (v < b->voids_n && b->voids[v][0] == next && b->voids[v][1] >= next &&
+                   b->voids[v][1] <= b->to) {
+            next = b->voids[v++][1] + 1;
+        } else {
+            return err_set(err, -EINVAL, "rows and voids do not cover from..to: %lu", next);
+        }
+    }
+    return next == b->to + 1 ? 0 : err_set(err, -EINVAL, "rows and voids end before `to`");
+}
+
+static int read_batch(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
+                      struct err *err)
+{
+    if (read_frame(o, b, err) < 0 || read_rows(o, site, a, b, err) < 0 ||
+        read_voids(o, a, b, err) < 0)
+        return -EINVAL;
+    return b->unknown_seq == 0 ? check_cover(b, err) : 0;
+}
+
+/* ---- lanes ---- */
+
+/* Moves the position over the batch: on from the cursor, or on in the window that the live lane has
+ * taken ahead of it, or with a new window. False: rows between are missing, and it stays. */
+static bool advance(const struct batch *b, struct stream_position *at)
+{
+    if (b->from <= at->cursor + 1) {
+        at->cursor = b->to > at->cursor ? b->to : at->cursor;
+    } else if (b->live && at->live_to != 0 && at->live_from <= b->from &&
+               b->from <= at->live_to + 1) {
+        /* also a start that comes twice: it must not shrink the window */
+        at->live_to = b->to > at->live_to ? b->to : at->live_to;
+    } else if (b->live && b->start) {
+        at->live_from = b->from;
+        at->live_to = b->to;
+    } else {
+        return false;
+    }
+    if (at->live_to != 0 && at->cursor + 1 >= at->live_from) { /* the lanes have met */
+        at->cursor = at->live_to > at->cursor ? at->live_to : at->cursor;
+        at->live_from = at->live_to = 0;
+    }
+    return true;
+}
+
+/* Already taken in, by position; register versions catch the rest. */
+static bool seen(const struct stream_position *at, uint64_t seq)
+{
+    if (seq <= at->cursor)
+        return true;
+    return at->live_to != 0 && at->live_from <= seq && seq <= at->live_to;
+}
+
+/* ---- applying ---- */
+
+static void note_duplicate(struct global *g, const struct stream *s, const struct batch_row *row,
+                           struct str cause, struct out *out)
+{
+    g->counts.rows_duplicate++;
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUPLICATE,
+                                         .cause = cause,
+                                         .site = str_from(s->site->name),
+                                         .stream = str_from(s->uuid),
+                                         .fp = row->fp,
+                                         .epoch = row->state.epoch,
+                                         .seq = row->state.seq});
+}
+
+/* Only what fires is refused: an end may be what makes room, or stand before those that do, and
+ * ended alerts are forgotten as soon as the table fills. */
+static bool room_for(const struct global *g, const struct stream *s, const struct batch *b)
+{
+    size_t most = g->limits.members_max, fresh = 0, firing = 0;
+
+    if (g->members.n + b->rows_n <= most)
+        return true;
+    if (g->members.n > 2 * most + BATCH_ROWS_MAX) /* some ends are kept, against another edge */
+        most = 0;
+    for (size_t i = 0; i < b->rows_n; i++) {
+        const struct batch_row *row = &b->rows[i];
+
+        fresh += row->kind->apply == member_apply && (row->state.firing || most == 0) &&
+                 member_find(g, s, row->fp) == NULL;
+    }
+    for (const struct stream *it = g->streams.by_uuid; it != NULL && fresh > 0; it = it->hh.next)
+        firing += it->firing_n;
+    return firing + fresh <= most;
+}
+
+static void answer_position(struct global *g, const struct engine_request *r,
+                            const struct stream_position *at, struct out *out)
+{
+    struct engine_reply reply = {
+        .request_id = r->id, .status = 200, .content_type = "application/json"};
+    struct json_writer w;
+    struct buf b;
+
+    wire_open(&w, &b);
+    wire_put_position(&w, at);
+    ingest_put_kinds(&w);
+    reply.body = wire_close(&w, &b, out);
+    global_reply_stored(g, out, &reply);
+}
+
+static void refuse_position(struct global *g, const struct engine_request *r, enum refusal why,
+                            uint64_t epoch, uint64_t cursor, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    global_count_refusal(g, out, r, why);
+    wire_open(&w, &b);
+    JSON_PUT(&w, KV("error", refusal_name(why)), KV("epoch", epoch), KV("cursor", cursor));
+    out_reply_json(out, r->id, 409, wire_close(&w, &b, out));
+}
+
+static void refuse_unknown(struct global *g, const struct engine_request *r, uint64_t seq,
+                           struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    global_count_refusal(g, out, r, REFUSED_UNKNOWN_KIND);
+    wire_open(&w, &b);
+    JSON_PUT(&w, KV("error", STR("unknown_kind")), KV("seq", seq));
+    ingest_put_kinds(&w);
+    out_reply_json(out, r->id, 422, wire_close(&w, &b, out));
+}
+
+/* ---- slices ---- */
+
+/* A batch on its way in. What is left of it is a batch itself: `from` and the rows move on. */
+struct ingest_job {
+    TAILQ_ENTRY(ingest_job) link;
+    struct engine_request request; /* without its texts */
+    char stream[STREAM_UUID_MAX + 1];
+    struct arena *arena;
+    struct batch b;
+};
+
+static void job_free(struct ingest_job *j)
+{
+    arena_free(j->arena);
+    free(j);
+}
+
+/* The edge says from an old backup that the alert fires. It has told us of the end since, and
+ * forgotten that; or it has told another node, while we have an old backup, too. */
+static bool is_overruled(const struct global *g, struct stream *s, const struct batch_row *row,
+                         struct arena *a)
+{
+    const struct member *m;
+    struct member said = {.stream = s, .fp = row->fp, .s = row->state};
+
+    if (row->was_epoch == 0 || !row->state.firing)
+        return false;
+    m = member_find(g, s, row->fp);
+    if (m != NULL && m->s.firing)
+        return false;
+    if (m != NULL &&
+        (m->s.epoch != row->was_epoch ? m->s.epoch > row->was_epoch : m->s.seq > row->was_seq))
+        return true;
+    return row->kind->apply == member_apply && incident_ended_since(g, &said, a);
+}
+
+/* False: it was refused, and answered. */
+static bool take_slice(struct global *g, const struct engine_request *r, struct stream *s,
+                       const struct batch *b, struct out *out)
+{
+    struct stream_position before =
+        b->epoch == s->at.epoch ? s->at : (struct stream_position){.epoch = b->epoch};
+    struct stream_position at = before;
+
+    if (b->epoch < s->at.epoch) {
+        refuse_position(g, r, REFUSED_FENCED, s->at.epoch, 0, out);
+        return false;
+    }
+    if (!advance(b, &at)) {
+        refuse_position(g, r, REFUSED_NEED_BASE, b->epoch, at.cursor, out);
+        return false;
+    }
+    if (!room_for(g, s, b)) {
+        g->members.next_order++; /* who looks for room there looks again */
+        global_refuse(g, out, r, REFUSED_TOO_MANY_MEMBERS, 503, NULL);
+        return false;
+    }
+    s->settled = b->settled;
+    if (memcmp(&at, &s->at, sizeof(at)) != 0) {
+        s->at = at;
+        stream_changed(g, s, out);
+    }
+    for (size_t i = 0; i < b->rows_n; i++) {
+        const struct batch_row *row = &b->rows[i];
+        bool unseen = !seen(&before, row->state.seq);
+
+        if (unseen && is_overruled(g, s, row, out_arena(out)))
+            note_duplicate(g, s, row, STR("overruled"), out);
+        else if (unseen && row->kind->apply(g, s, row->fp, &row->state, out))
+            g->counts.rows_applied++;
+        else
+            note_duplicate(g, s, row, STR_EMPTY, out);
+    }
+    members_review_site(g, s->site, out);
+    return true;
+}
+
+/* The next rows of the batch, and the voids before and between them. True when it is over. */
+static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct out *out)
+{
+    struct stream *s = stream_find(g, str_from(j->stream));
+    struct batch *b = &j->b, slice = *b;
+
+    if (s == NULL) {
+        global_refuse(g, out, &j->request, REFUSED_TOO_MANY_STREAMS, 503, NULL);
+        return true;
+    }
+    if (rows < b->rows_n) {
+        slice.rows_n = rows;
+        slice.to = b->rows[rows].state.seq - 1;
+    }
+    if (!take_slice(g, &j->request, s, &slice, out))
+        return true;
+    b->rows += slice.rows_n;
+    b->rows_n -= slice.rows_n;
+    b->from = slice.to + 1;
+    b->start = false;
+    if (b->from <= b->to)
+        return false;
+    answer_position(g, &j->request, &s->at, out);
+    return true;
+}
+
+static bool is_stored(const struct global *g) /* the last slice, or nothing is */
+{
+    return g->failing || deferred_stored_txn(g->deferred) >= g->ingest.txn;
+}
+
+/* Many rows at once would hold up whatever else comes in, in this step and behind its transaction:
+ * the next ones wait until those before are stored. */
+int64_t ingest_run(struct global *g, struct out *out)
+{
+    struct ingest *t = &g->ingest;
+    struct ingest_job *j = TAILQ_FIRST(&t->jobs);
+    int64_t took_ms = g->now.mono_ms - t->put_mono_ms;
+
+    if (j == NULL)
+        return TIME_NEVER;
+    if (!is_stored(g) && took_ms < SLICE_WAIT_MS)
+        return t->put_mono_ms + SLICE_WAIT_MS;
+    if (took_ms < SLICE_QUICK_MS && t->rows < BATCH_ROWS_MAX)
+        t->rows *= 2;
+    else if (took_ms > SLICE_SLOW_MS && t->rows > SLICE_ROWS_MIN)
+        t->rows /= 2;
+    TAILQ_REMOVE(&t->jobs, j, link); /* each stream in its turn */
+    if (run_job(g, j, t->rows, out)) {
+        t->jobs_n--;
+        job_free(j);
+    } else {
+        TAILQ_INSERT_TAIL(&t->jobs, j, link);
+    }
+    t->txn = out_has_rows(out) ? out_txn(out) : 0; /* all of it may have been known */
+    t->put_mono_ms = g->now.mono_ms;
+    if (TAILQ_EMPTY(&t->jobs))
+        return TIME_NEVER;
+    return is_stored(g) ? g->now.mono_ms : t->put_mono_ms + SLICE_WAIT_MS;
+}
+
+/* What has been taken of it stays: the edge sends it again, or hears of it by a heartbeat. */
+void ingest_gone(struct global *g, uint64_t request_id)
+{
+    struct ingest_job *j;
+
+    TAILQ_FOREACH (j, &g->ingest.jobs, link) {
+        if (j->request.id != request_id)
+            continue;
+        TAILQ_REMOVE(&g->ingest.jobs, j, link);
+        g->ingest.jobs_n--;
+        job_free(j);
+        return;
+    }
+}
+
+void ingest_init(struct ingest *t)
+{
+    *t = (struct ingest){.rows = SLICE_ROWS};
+    TAILQ_INIT(&t->jobs);
+}
+
+void ingest_clear(struct global *g)
+{
+    struct ingest_job *j, *next;
+
+    TAILQ_FOREACH_SAFE (j, &g->ingest.jobs, link, next)
+        job_free(j);
+}
+
+/* ---- a request ---- */
+
+void ingest_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct json_view *body = NULL;
+    struct arena *a = arena_new(KIB(60));
+    struct stream *s = wire_request(g, r, BATCH_BYTES_MAX, a, &body, out);
+    struct ingest *t = &g->ingest;
+    struct ingest_job *j;
+    struct batch *b;
+    struct err err;
+
+    if (s == NULL) {
+        arena_free(a);
+        return;
+    }
+    j = xcalloc(1, sizeof(*j));
+    j->request =
+        (struct engine_request){.id = r->id, .who = r->who, .path = STR("/federation/v1/batches")};
+    memcpy(j->stream, s->uuid, sizeof(j->stream));
+    j->arena = a;
+    b = &j->b;
+    if (read_batch(body, str_from(s->site->name), j->arena, b, &err) < 0) {
+        wire_bad_request(g, r, &err, out);
+        job_free(j);
+        return;
+    }
+    if (b->unknown_seq != 0) { /* nothing is taken: the edge leaves that row out, and comes again */
+        refuse_unknown(g, r, b->unknown_seq, out);
+        job_free(j);
+        return;
+    }
+    for (size_t i = 0; i < b->rows_n; i++) /* an edge's clock may be another one */
+        b->rows[i].state.first_seen_wall_ms =
+            clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
+    g->counts.batches++;
+    g->counts.voids += b->voids_n;
+    g->counts.texts_cut += b->limits.cut;
+    g->counts.site_overwritten += b->limits.site_overwritten;
+    if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) { /* in slices: ingest_run */
+        TAILQ_INSERT_TAIL(&t->jobs, j, link);
+        t->jobs_n++;
+        return;
+    }
+    (void)run_job(g, j, b->rows_n, out);
+    job_free(j);
+}

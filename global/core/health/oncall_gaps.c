@@ -1,0 +1,334 @@
+#include "global/core/health/oncall_gaps.h"
+
+#include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "common/core/template/gotime.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+
+#define SETTLE_MS \
+    (2 * MS_PER_MIN) /* after a start, until other nodes have told their overrides \
+                      */
+#define BACK_MS \
+    (3 * MS_PER_DAY)             /* a gap that has begun is known by its beginning: long weekends \
+                                  */
+#define AHEAD_MS (50 * MS_PER_H) /* two days, one of them with 25 hours … */
+#define LOOK_AGAIN_MS MS_PER_H   /* … and until the next look */
+#define GAP_MS_MIN (5 * MS_PER_MIN) /* a schedule that ends at 23:59 alarms nobody */
+#define DAY_BEGINS_MS (10 * MS_PER_H)
+#define SHIFTS_AT_ONCE 50
+#define TEAMS_AT_ONCE 50
+#define INCIDENTS_AT_ONCE 50
+#define DAYS_MAX 1000 /* that are told; beyond, the log says it */
+
+/* A look goes through all schedules, then through all teams. */
+struct uncovered_look {
+    int64_t from_ms, until_ms;
+    size_t schedules_n, schedule;
+    int64_t at_ms;     /* in that schedule */
+    struct gaps *gaps; /* by schedule */
+    size_t team;       /* highest first */
+    int64_t again_ms;  /* what was found changes then */
+    size_t left_out;   /* found, and beyond DAYS_MAX */
+    struct {
+        struct found {
+            const struct team *team;
+            uint64_t schedules; /* a hash of them */
+            char day[11];
+            struct gap first;
+            size_t more;              /* gaps of that day */
+            const struct team *also;  /* has the same schedules; NULL: none */
+            size_t others;            /* beside that one */
+            const struct schedule *s; /* whose clock it goes by */
+        } * v;
+        size_t n, cap;
+    } found;
+};
+
+static void end_look(struct global *g)
+{
+    struct uncovered_look *l = g->uncovered.look;
+
+    if (l == NULL)
+        return;
+    for (size_t i = 0; i < l->schedules_n; i++)
+        VEC_CLEAR(&l->gaps[i]);
+    free(l->gaps);
+    VEC_CLEAR(&l->found);
+    free(l);
+    g->uncovered.look = NULL;
+}
+
+static void begin_look(struct global *g)
+{
+    struct uncovered_look *l = xcalloc(1, sizeof(*l));
+
+    l->from_ms = l->at_ms = g->now.wall_ms - BACK_MS;
+    l->until_ms = g->now.wall_ms + AHEAD_MS;
+    l->again_ms = g->now.wall_ms + LOOK_AGAIN_MS;
+    l->schedules_n = g->config->schedules_n;
+    l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
+    g->uncovered.look = l;
+}
+
+/* ---- schedules ---- */
+
+static void add_gap(struct gaps *gaps, int64_t from_ms, int64_t until_ms)
+{
+    if (gaps->n > 0 && gaps->v[gaps->n - 1].until_ms == from_ms)
+        gaps->v[gaps->n - 1].until_ms = until_ms;
+    else
+        *VEC_PUSH(gaps) = (struct gap){from_ms, until_ms};
+}
+
+static bool is_short(const struct gap *gap)
+{
+    return gap->until_ms - gap->from_ms < GAP_MS_MIN;
+}
+
+/* Some shifts of the present schedule. */
+static void look_at_schedule(struct global *g, struct uncovered_look *l, struct arena *a)
+{
+    const struct schedule *s = &g->config->schedules[l->schedule];
+    struct schedule_overrides overrides = overrides_of(g, s, a);
+    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct gaps *gaps = &l->gaps[l->schedule];
+
+    for (size_t n = 0; n < SHIFTS_AT_ONCE && l->at_ms < l->until_ms; n++) {
+        struct shift shift = schedule_at(s, overrides, l->at_ms, zones);
+        int64_t end_ms = min_i64(shift.until_wall_ms, l->until_ms);
+
+        if (shift.person == NULL)
+            add_gap(gaps, l->at_ms, end_ms);
+        else if (gaps->n > 0 && is_short(&gaps->v[gaps->n - 1]))
+            gaps->n--;
+        l->at_ms = end_ms;
+    }
+    if (l->at_ms < l->until_ms)
+        return;
+    l->at_ms = l->from_ms;
+    l->schedule++;
+}
+
+/* ---- teams ---- */
+
+static void day_text(char ret[11], int64_t local_ms)
+{
+    struct go_civil day = go_time_civil(go_time_from_ms(local_ms));
+
+    (void)snprintf(ret, 11, "%04d-%02d-%02d", (int)(day.year % 10000), day.month, day.day);
+}
+
+/* A night belongs to the day before. */
+static int64_t day_of(const struct schedule *s, int64_t wall_ms, struct interval_zones zones)
+{
+    int64_t local_ms = wall_ms + interval_offset_ms(s->time_zone, wall_ms, zones) - DAY_BEGINS_MS;
+
+    return local_ms - local_ms % MS_PER_DAY;
+}
+
+static struct found *find_found(struct uncovered_look *l, uint64_t schedules, const char *day)
+{
+    VEC_EACH (&l->found, struct found, f) {
+        if (f->schedules == schedules && strcmp(f->day, day) == 0)
+            return f;
+    }
+    return NULL;
+}
+
+static void add_found(struct uncovered_look *l, const struct found *new)
+{
+    struct found *f = find_found(l, new->schedules, new->day);
+
+    if (f == NULL && l->found.n >= DAYS_MAX)
+        l->left_out++;
+    else if (f == NULL)
+        *VEC_PUSH(&l->found) = *new;
+    else if (f->team == new->team)
+        f->more++;
+    else if (f->also == NULL)
+        f->also = new->team;
+    else
+        f->others += f->also != new->team;
+}
+
+static void look_at_team(struct global *g, struct uncovered_look *l, const struct team *t)
+{
+    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct reach r = {.wakes = true}; /* of no interest here */
+    struct found found = {.team = t};
+    struct gaps gaps;
+
+    reach_add_policy(&r, t);
+    gaps = reach_gaps(&r, g->config, l->gaps);
+    VEC_EACH (&r.schedules, const struct schedule *, s)
+        found.schedules += hash_mix(0, (uint64_t)(*s - g->config->schedules) + 1);
+    VEC_EACH (&gaps, const struct gap, gap) {
+        int64_t day_ms, told_ms;
+
+        if (is_short(gap) || gap->until_ms <= g->now.wall_ms)
+            continue;
+        found.s = r.schedules.v[0];
+        found.first = *gap;
+        day_ms = day_of(found.s, gap->from_ms, zones);
+        told_ms = zone_first_shown(found.s->time_zone, day_ms - MS_PER_DAY + DAY_BEGINS_MS, zones);
+        l->again_ms = min_i64(l->again_ms, told_ms > g->now.wall_ms ? told_ms : gap->until_ms);
+        day_text(found.day, day_ms);
+        if (told_ms <= g->now.wall_ms)
+            add_found(l, &found);
+    }
+    VEC_CLEAR(&gaps);
+    reach_clear(&r);
+}
+
+/* ---- incidents ---- */
+
+static struct str summary_of(const struct global *g, const struct uncovered_look *l,
+                             const struct found *f, struct arena *a)
+{
+    struct str zone = f->s->time_zone;
+    bool begun = f->first.from_ms <= g->now.wall_ms;
+    struct str from = begun ? STR("now")
+                            : arena_fmt(a, "from " STR_FMT,
+                                        STR_ARG(zone_words(a, zone, f->first.from_ms, &g->zones)));
+    struct str until = f->first.until_ms < l->until_ms
+                           ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
+                                       STR_ARG(zone_words(a, zone, f->first.until_ms, &g->zones)))
+                           : STR(" on");
+    struct str more =
+        f->more > 0 ? arena_fmt(a, ", and %zu times more that day", f->more) : STR_EMPTY;
+    struct str also = STR_EMPTY;
+
+    if (f->others > 0)
+        also = arena_fmt(a, "; the same holds for " STR_FMT " and %zu other teams",
+                         STR_ARG(f->also->name), f->others);
+    else if (f->also != NULL)
+        also = arena_fmt(a, "; the same holds for " STR_FMT, STR_ARG(f->also->name));
+    return arena_fmt(a,
+                     "nobody is on call for " STR_FMT " " STR_FMT STR_FMT STR_FMT
+                     ": somebody has to take over (schedule " STR_FMT ")" STR_FMT,
+                     STR_ARG(f->team->name), STR_ARG(from), STR_ARG(until), STR_ARG(more),
+                     STR_ARG(f->s->name), STR_ARG(also));
+}
+
+static bool is_found(const struct uncovered_look *l, const struct uncovered_day *d)
+{
+    VEC_EACH (&l->found, const struct found, f) {
+        if (str_eq_c(f->team->name, d->team) && strcmp(f->day, d->day) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_told(const struct uncovered *u, const struct found *f)
+{
+    VEC_EACH (&u->told, const struct uncovered_day, d) {
+        if (str_eq_c(f->team->name, d->team) && strcmp(f->day, d->day) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_told(struct uncovered *u, struct str team, struct str day)
+{
+    struct uncovered_day *d = VEC_PUSH(&u->told);
+
+    d->team = xstrndup(team.p, team.n);
+    (void)snprintf(d->day, sizeof(d->day), STR_FMT, STR_ARG(day));
+}
+
+/* False: there is more to tell. */
+static bool tell(struct global *g, const struct uncovered_look *l, struct out *out)
+{
+    struct uncovered *u = &g->uncovered;
+    size_t n = 0;
+
+    for (size_t i = u->told.n; i-- > 0;) {
+        struct uncovered_day *d = &u->told.v[i];
+
+        if (is_found(l, d))
+            continue;
+        if (n++ >= INCIDENTS_AT_ONCE)
+            return false;
+        incident_on_nobody(g, str_from(d->team), d->day, STR_EMPTY, out);
+        free(d->team);
+        VEC_REMOVE(&u->told, i);
+    }
+    VEC_EACH (&l->found, const struct found, f) {
+        if (is_told(u, f))
+            continue;
+        if (n++ >= INCIDENTS_AT_ONCE)
+            return false;
+        add_told(u, f->team->name, str_from(f->day));
+        incident_on_nobody(g, f->team->name, f->day, summary_of(g, l, f, out_arena(out)), out);
+    }
+    return true;
+}
+
+/* ---- life ---- */
+
+void uncovered_start(struct global *g)
+{
+    const struct incident *i;
+
+    g->uncovered.look_mono_ms = g->now.mono_ms + SETTLE_MS;
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        if (i->system != NULL && !i->system->over &&
+            str_eq(labels_get(i->system->labels, STR("alertname")), STR(NOBODY_ALERTNAME)))
+            add_told(&g->uncovered, labels_get(i->system->labels, STR("team")),
+                     labels_get(i->system->labels, STR("day")));
+    }
+}
+
+void uncovered_clear(struct global *g)
+{
+    end_look(g);
+    VEC_EACH (&g->uncovered.told, struct uncovered_day, d)
+        free(d->team);
+    VEC_CLEAR(&g->uncovered.told);
+}
+
+void uncovered_changed(struct global *g)
+{
+    end_look(g);
+    if (g->started)
+        g->uncovered.look_mono_ms = max_i64(g->now.mono_ms, g->started_mono_ms + SETTLE_MS);
+}
+
+int64_t uncovered_run(struct global *g, struct out *out)
+{
+    struct uncovered *u = &g->uncovered;
+    struct uncovered_look *l;
+
+    if (g->config->schedules_n == 0 && u->told.n == 0)
+        return TIME_NEVER;
+    if (g->now.mono_ms < u->look_mono_ms)
+        return u->look_mono_ms;
+    if (u->look == NULL)
+        begin_look(g);
+    l = u->look;
+    if (l->schedule < l->schedules_n) {
+        look_at_schedule(g, l, out_arena(out));
+        return g->now.mono_ms;
+    }
+    for (size_t n = 0; n < TEAMS_AT_ONCE && l->team < g->config->teams_n; n++)
+        look_at_team(g, l, g->config->deepest_first[g->config->teams_n - ++l->team]);
+    if (l->team < g->config->teams_n || !tell(g, l, out))
+        return g->now.mono_ms;
+    if (l->left_out > 0)
+        OUT_LOG(out, LOG_ERROR, "schedule",
+                "too many hours without anybody on call: not all are told", KV("told", l->found.n),
+                KV("left_out", l->left_out));
+    u->look_mono_ms = g->now.mono_ms + max_i64(MS_PER_S, l->again_ms - g->now.wall_ms);
+    end_look(g);
+    return u->look_mono_ms;
+}
+
+void uncovered_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_gauge(m, "tocsin_global_nobody_on_call",
+                  "Days, of all teams, with an hour for which nobody is on call; told a day ahead.",
+                  (int64_t)g->uncovered.told.n);
+}

@@ -1,0 +1,298 @@
+/* What becomes a system incident: a silent site or node, a wrong clock, a missing heartbeat, a full
+ * table, a certificate of this node that ends, or an hour for which nobody is on call. */
+#include "common/base/text/time_text.h"
+#include "global/core/api/api.h"
+#include "global/core/health/job_heartbeats.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/sites/sites.h"
+#include "global/core/standby/handback.h"
+
+#include <stdlib.h>
+
+struct system_alert *system_alert_new(struct labels labels, struct str summary)
+{
+    struct system_alert *s = xcalloc(1, sizeof(*s));
+
+    s->arena = arena_new(512);
+    s->labels = labels_copy(s->arena, labels);
+    s->summary = arena_str(s->arena, summary);
+    return s;
+}
+
+void system_alert_free(struct system_alert *s)
+{
+    if (s == NULL)
+        return;
+    arena_free(s->arena);
+    free(s);
+}
+
+bool system_alert_local(const struct system_alert *s)
+{
+    return labels_get(s->labels, STR("node")).n > 0;
+}
+
+const struct team *system_alert_team(const struct global_config *c, struct labels labels)
+{
+    bool nobody = str_eq(labels_get(labels, STR("alertname")), STR(NOBODY_ALERTNAME));
+    const struct team *t =
+        nobody ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
+
+    return t != NULL ? t : team_owner(c, labels);
+}
+
+/* ---- sites ---- */
+
+void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinSiteSilent")},
+                        {STR_INIT("severity"), STR_INIT("critical")},
+                        {STR_INIT("site"), str_from(site->name)}};
+    struct str open = silent ? standby_open_at(g, site, a) : STR_EMPTY;
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(a, "no edge of site %s has been heard by %s%s" STR_FMT, site->name,
+                             g->node, open.n > 0 ? "; open there: " : "", STR_ARG(open)),
+        .over = !silent};
+    struct incident *i = incident_system(
+        g, arena_fmt(a, "TocsinSiteSilent\xff%s", site->name), &alert, STR("site-silent"),
+        arena_fmt(a, "TocsinSiteSilent %s", site->name),
+        TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is back", out);
+
+    if (silent && i != NULL && !i->resolved)
+        (void)incident_add_site(i, str_from(site->name));
+}
+
+/* ---- global nodes ---- */
+
+static bool was_told(const struct global *g, struct str key)
+{
+    char hex[2 * SHA256_BYTES + 1];
+
+    sha256_hex(key.p, key.n, hex);
+    return dedup_find(g, (struct str){hex, DEDUP_KEY_N}) != NULL;
+}
+
+void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct str key = arena_fmt(a, "TocsinNodeSilent\xff" STR_FMT, STR_ARG(node));
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinNodeSilent")},
+                        {STR_INIT("global"), node}, /* `node` is who says it */
+                        {STR_INIT("severity"), STR_INIT("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(a, "neither %s nor any edge hears global node " STR_FMT, g->node,
+                             STR_ARG(node)),
+        .over = !silent};
+
+    if (silent || was_told(g, key))
+        (void)incident_system(g, key, &alert, STR("node-silent"),
+                              arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
+                              "the node is back, or not expected any more", out);
+}
+
+/* ---- clocks ---- */
+
+static struct str clock_summary(struct arena *a, struct str clock, int64_t ahead_ms)
+{
+    int64_t s = llabs(ahead_ms) / MS_PER_S;
+
+    return arena_fmt(a, "the clock of " STR_FMT " is %ld h %ld min %ld s %s", STR_ARG(clock),
+                     s / 3600, s / 60 % 60, s % 60, ahead_ms > 0 ? "ahead" : "behind");
+}
+
+void incident_on_clock(struct global *g, struct str site, struct str node, bool wrong,
+                       int64_t ahead_ms, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    bool ours = site.n == 0;
+    struct str clock =
+        ours ? node : arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(site), STR_ARG(node));
+    struct str key = arena_fmt(a, "TocsinClockWrong\xff" STR_FMT, STR_ARG(clock));
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinClockWrong")},
+                        {STR_INIT("clock"), clock},
+                        {ours ? STR("node") : STR("severity"), ours ? node : STR("warning")},
+                        {ours ? STR("severity") : STR("site"), ours ? STR("warning") : site}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)}, .summary = clock_summary(a, clock, ahead_ms), .over = !wrong};
+
+    if (!wrong && !was_told(g, key))
+        return; /* it was right all the time */
+    (void)incident_system(g, key, &alert, STR("clock-wrong"),
+                          arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
+                          "the clock is right", out);
+}
+
+/* ---- heartbeats ---- */
+
+static struct labels heartbeat_labels(const struct monitor *m, struct arena *a)
+{
+    size_t more = m->rule != NULL ? m->rule->labels.n : 0, n = 0;
+    struct label *v = ARENA_ARRAY(a, struct label, 3 + more);
+
+    v[n++] = (struct label){STR("alertname"), STR(MONITOR_ALERTNAME)};
+    v[n++] = (struct label){STR("name"), str_from(m->name)};
+    v[n++] = (struct label){STR("severity"), m->rule != NULL ? m->rule->severity : STR("critical")};
+    for (size_t i = 0; i < more; i++)
+        v[n++] = m->rule->labels.v[i];
+    return (struct labels){.v = v, .n = labels_sort(v, n)};
+}
+
+static struct str heartbeat_summary(const struct monitor *m, struct arena *a)
+{
+    struct buf every CLEARED = BUF_EMPTY;
+
+    duration_add(&every, m->every_ms);
+    return arena_fmt(a, "heartbeat %s has not come for " STR_FMT ": the job has not run, or failed",
+                     m->name, STR_ARG(buf_str(&every)));
+}
+
+void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct system_alert alert = {
+        .labels = heartbeat_labels(m, a), .summary = heartbeat_summary(m, a), .over = !m->missing};
+
+    (void)incident_system(g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert,
+                          STR("heartbeat-missing"), arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
+                          m->rule != NULL ? "the heartbeat is back" : "it is not expected any more",
+                          out);
+}
+
+/* ---- schedules ---- */
+
+void incident_on_nobody(struct global *g, struct str team, const char *day, struct str summary,
+                        struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT(NOBODY_ALERTNAME)},
+                        {STR_INIT("day"), str_from(day)},
+                        {STR_INIT("severity"), STR_INIT("warning")},
+                        {STR_INIT("team"), team}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)}, .summary = summary, .over = summary.n == 0};
+
+    (void)incident_system(
+        g, arena_fmt(a, NOBODY_ALERTNAME "\xff" STR_FMT "\xff%s", STR_ARG(team), day), &alert,
+        STR("nobody-on-call"), arena_fmt(a, NOBODY_ALERTNAME " " STR_FMT " %s", STR_ARG(team), day),
+        "somebody is on call then, or the hour has passed", out);
+}
+
+/* ---- room ---- */
+
+void incident_on_full(struct global *g, const char *what, bool full, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinTableFull")},
+                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("severity"), STR_INIT("critical")},
+                        {STR_INIT("what"), str_from(what)}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(a, "global node %s has no room for more %s: edges wait with theirs",
+                             g->node, what),
+        .over = !full};
+
+    (void)incident_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", g->node, what), &alert,
+                          STR("table-full"), arena_fmt(a, "TocsinTableFull %s %s", g->node, what),
+                          "nobody was refused for a while", out);
+}
+
+/* ---- certificates ---- */
+
+/* Each is an incident of its own, which ends when the next begins: whoever acknowledged the first
+ * one weeks ago is told again while there is time. Nearest last. */
+static const struct band {
+    struct str within, severity;
+    const char *key; /* of the first, none: versions that knew one incident for all gave it none */
+    int64_t ms;
+} bands[] = {
+    {STR_INIT("30d"), STR_INIT("warning"), "", 30 * MS_PER_DAY},
+    {STR_INIT("7d"), STR_INIT("critical"), "/7d", 7 * MS_PER_DAY},
+    {STR_INIT("1d"), STR_INIT("critical"), "/1d", MS_PER_DAY},
+};
+
+static const struct band *band_of(int64_t left_ms)
+{
+    for (size_t n = ARRAY_SIZE(bands); n > 0; n--) {
+        if (left_ms <= bands[n - 1].ms)
+            return &bands[n - 1];
+    }
+    return NULL;
+}
+
+/* The files are named by flags, which the core does not see. */
+static struct str certificate_summary(const struct global *g, const char *what, int64_t left_ms,
+                                      struct arena *a)
+{
+    struct str at =
+        left_ms == TIME_NEVER ? STR_EMPTY : time_rfc3339_ms(a, g->now.wall_ms + left_ms);
+
+    return arena_fmt(a,
+                     "the %s of global node %s (--federation.%s-file) %s at " STR_FMT " " STR_FMT
+                     " UTC: %s edges cannot connect",
+                     what, g->node, strcmp(what, "certificate") == 0 ? "cert" : what,
+                     left_ms <= 0 ? "has ended" : "ends", STR_ARG(str_sub(at, 0, 10)),
+                     STR_ARG(str_sub(at, 11, 16)),
+                     strcmp(what, "crl") == 0 ? "a week later" : "from then on");
+}
+
+static void on_band(struct global *g, const char *what, const struct band *band, int64_t left_ms,
+                    struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinCertificateExpiring")},
+                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("severity"), band->severity},
+                        {STR_INIT("what"), str_from(what)},
+                        {STR_INIT("within"), band->within}};
+    const struct band *now = band_of(left_ms);
+    struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},
+                                 .summary = certificate_summary(g, what, left_ms, a),
+                                 .over = now != band};
+
+    (void)incident_system(
+        g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", g->node, what, band->key),
+        &alert, STR("certificate-expiring"),
+        arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, g->node, what,
+                  STR_ARG(band->within)),
+        now == NULL ? "renewed" : "told anew, as it ends within another time", out);
+}
+
+static void on_certificate(struct global *g, const char *what, int64_t ends_wall_ms,
+                           struct out *out)
+{
+    int64_t left_ms = ends_wall_ms == TIME_NEVER ? TIME_NEVER : ends_wall_ms - g->now.wall_ms;
+
+    for (size_t n = 0; n < ARRAY_SIZE(bands); n++)
+        on_band(g, what, &bands[n], left_ms, out);
+}
+
+static void on_web_config(struct global *g, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinWebConfigRejected")},
+                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("severity"), STR_INIT("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = STR("The new --web.config.file has no logins, so the previous file and its "
+                       "users stay active. Keep at least one user, or restart the node to apply "
+                       "the change."),
+        .over = !g->health.authentication_removed};
+
+    (void)incident_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", g->node), &alert,
+                          STR("web-config-rejected"),
+                          arena_fmt(a, "TocsinWebConfigRejected %s", g->node),
+                          "the file was reloaded", out);
+}
+
+void incident_on_health(struct global *g, struct out *out)
+{
+    on_web_config(g, out);
+    on_certificate(g, "certificate", g->health.cert_ends_wall_ms, out);
+    on_certificate(g, "ca", g->health.ca_ends_wall_ms, out);
+    on_certificate(g, "crl", g->health.crl_ends_wall_ms, out);
+}

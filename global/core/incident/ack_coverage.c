@@ -1,0 +1,264 @@
+#include "global/core/incident/ack_coverage.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+
+/* ---- what is covered ---- */
+
+bool new_alerts_covers_all(const struct incident *i, const struct ack *a)
+{
+    return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
+}
+
+static bool is_known(const struct incident *i, const struct member *m)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked &&
+            (new_alerts_covers_all(i, a) ||
+             known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
+            return true;
+    }
+    return false;
+}
+
+static void count(struct global *g, struct incident *i, struct member *m)
+{
+    bool new_alerts =
+        !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
+
+    if (new_alerts == m->new_alerts)
+        return;
+    m->new_alerts = new_alerts;
+    if (new_alerts)
+        i->new_alerts.n++;
+    else
+        i->new_alerts.n--;
+    if (i->new_alerts.n == 0)
+        i->new_alerts.since_mono_ms = 0;
+    else if (i->new_alerts.since_mono_ms == 0)
+        i->new_alerts.since_mono_ms = g->now.mono_ms;
+}
+
+/* What one edge of a site has told, and an ack covers, is the same alert at the others. */
+static void cover_same(struct global *g, struct incident *i, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
+
+        if (same != NULL && same->incident == i && !same->covered) {
+            same->covered = true;
+            count(g, i, same);
+        }
+    }
+}
+
+static bool same_is_covered(const struct global *g, const struct incident *i,
+                            const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
+
+        if (same != NULL && same->incident == i && same->covered)
+            return true;
+    }
+    return false;
+}
+
+void new_alerts_join(struct global *g, struct incident *i, struct member *m)
+{
+    m->covered = is_known(i, m);
+    if (m->covered)
+        cover_same(g, i, m);
+    else
+        m->covered = same_is_covered(g, i, m);
+    count(g, i, m);
+}
+
+void new_alerts_leave(struct member *m)
+{
+    struct incident *i = m->incident;
+
+    m->covered = false;
+    if (!m->new_alerts)
+        return;
+    m->new_alerts = false;
+    if (--i->new_alerts.n == 0)
+        i->new_alerts.since_mono_ms = 0;
+}
+
+void new_alerts_note(struct global *g, struct member *m)
+{
+    count(g, m->incident, m);
+}
+
+void new_alerts_review(struct global *g, struct incident *i)
+{
+    bool acks = incident_has_ack(i);
+    struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link)
+        m->covered = acks && is_known(i, m);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->covered)
+            cover_same(g, i, m);
+        count(g, i, m);
+    }
+}
+
+void new_alerts_cover_paged(const struct incident *i, struct ack *a)
+{
+    a->bounded = i->system == NULL;
+    a->lap = i->at.lap;
+    known_add_all(&a->known, &i->notified_known);
+    if (a->known.n >= KNOWN_STREAMS_MAX)
+        a->bounded = false;
+}
+
+void new_alerts_cover(const struct incident *i, struct ack *a)
+{
+    incident_note_known(i, &a->known);
+    new_alerts_cover_paged(i, a);
+}
+
+void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
+                      uint64_t episode)
+{
+    struct incident *i = m->incident;
+    struct str uuid = str_from(heir->uuid);
+
+    if (i == NULL)
+        return;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+            known_add_row(&a->known, uuid, epoch, episode);
+    }
+    if (known_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+        known_add_row(&i->notified_known, uuid, epoch, episode);
+    incident_changed(g, i);
+}
+
+bool new_alerts_merge_ack(struct ack *a, const struct ack *said)
+{
+    bool new_alerts = said->lap > a->lap;
+
+    if (new_alerts)
+        a->lap = said->lap;
+    if (!said->bounded || (a->bounded && known_has_all(&a->known, &said->known)))
+        return new_alerts;
+    known_add_all(&a->known, &said->known);
+    a->bounded = true;
+    return true;
+}
+
+/* ---- when ---- */
+
+static int64_t apart_ms(unsigned rounds)
+{
+    int64_t ms = NEW_ALERTS_APART_MS;
+
+    for (unsigned n = 1; n < rounds && ms < NEW_ALERTS_APART_MS_MAX; n++)
+        ms *= 2;
+    return min_i64(ms, NEW_ALERTS_APART_MS_MAX);
+}
+
+/* What is worse than anything that was paged does not wait for the last lap's sake. */
+int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
+{
+    int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_GATHER_MS;
+
+    if (i->new_alerts.n == 0)
+        return TIME_NEVER;
+    if (i->new_alerts.rounds > 0 && incident_severity(g, i) <= i->severity_paged)
+        due = max_i64(due, i->new_alerts.mono_ms + apart_ms(i->new_alerts.rounds));
+    return due;
+}
+
+void new_alerts_begin(struct global *g, struct incident *i)
+{
+    i->new_alerts.rounds++;
+    i->new_alerts.wall_ms = g->now.wall_ms;
+    i->new_alerts.mono_ms = g->now.mono_ms;
+}
+
+void new_alerts_merge(const struct global *g, struct incident *i, uint64_t rounds, int64_t wall_ms)
+{
+    if (rounds <= i->new_alerts.rounds || rounds > UINT32_MAX)
+        return;
+    i->new_alerts.rounds = (unsigned)rounds;
+    i->new_alerts.wall_ms = wall_ms;
+    i->new_alerts.mono_ms =
+        g->now.mono_ms - clamp_i64(g->now.wall_ms - wall_ms, 0, apart_ms(i->new_alerts.rounds));
+}
+
+/* Every node has to find the same one. One that was taken back counts when no other is left: its
+ * user may be being paged. */
+static const struct ack *last_ack(const struct incident *i)
+{
+    const struct ack *last = NULL;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (last == NULL ||
+            (a->revoked != last->revoked ? last->revoked
+                                         : ack_cmp(a->at_wall_ms, str_from(a->id), last) > 0))
+            last = a;
+    }
+    return last;
+}
+
+const struct person *new_alerts_last_acker(const struct global *g, const struct incident *i)
+{
+    const struct ack *last = last_ack(i);
+
+    return last != NULL ? global_config_find_user(g->config, str_from(last->user)) : NULL;
+}
+
+/* On call at that time, by any of the schedules. */
+static bool was_on_call(const struct global *g, const struct reach *by, const struct person *p,
+                        int64_t wall_ms, struct arena *a)
+{
+    struct interval_zones zones = zones_of_templates(&g->zones);
+
+    VEC_EACH (&by->schedules, const struct schedule *, s) {
+        if (schedule_at(*s, overrides_of(g, *s, a), wall_ms, zones).person == p)
+            return true;
+    }
+    return false;
+}
+
+const struct person *new_alerts_acker(const struct global *g, const struct incident *i)
+{
+    const struct person *p = new_alerts_last_acker(g, i);
+    struct reach by = {0};
+    struct arena *a;
+    bool relieved;
+
+    if (p == NULL)
+        return NULL;
+    a = arena_new(0);
+    reach_add_policy(&by, i->team);
+    reach_add_policy(&by, g->config->root); /* which follows it */
+    relieved = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
+               !was_on_call(g, &by, p, g->now.wall_ms, a);
+    reach_clear(&by);
+    arena_free(a);
+    return relieved ? NULL : p;
+}
+
+size_t new_alerts_count(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+    size_t n = 0;
+
+    if (i->new_alerts.n == 0)
+        return 0;
+    TAILQ_FOREACH (m, &i->members, incident_link)
+        n += m->new_alerts && !member_repeats(g, m, i);
+    return n;
+}

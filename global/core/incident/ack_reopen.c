@@ -1,0 +1,58 @@
+#include "global/core/incident/ack_reopen.h"
+
+#include "common/base/vec.h"
+
+/* It was given when the alert fired as it does now. */
+static bool is_since(const struct ack *a, const struct member *m)
+{
+    return a->bounded && known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
+}
+
+void ack_again_reopened(struct incident *i, const struct member *m)
+{
+    VEC_EACH (&i->acks, struct ack, a)
+        a->outlived = !is_since(a, m);
+}
+
+static bool was_over(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+    bool fires = false;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (member_ended_elsewhere(g, m) != NULL)
+            continue;
+        if (incident_pause_ms(g, i, m) <= 0)
+            return false;
+        fires = true;
+    }
+    return fires;
+}
+
+static bool is_since_any(const struct incident *i, const struct ack *a)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (is_since(a, m))
+            return true;
+    }
+    return false;
+}
+
+void ack_again_review(struct global *g, struct incident *i)
+{
+    bool news = false;
+
+    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1) || !was_over(g, i))
+        return;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (a->revoked || a->outlived || is_since_any(i, a))
+            continue;
+        a->outlived = news = true;
+    }
+    if (!news)
+        return;
+    i->reopened_mono_ms = g->now.mono_ms;
+    incident_changed(g, i);
+}

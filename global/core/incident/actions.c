@@ -1,0 +1,361 @@
+#include "global/core/incident/actions.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics.h"
+#include "global/core/incident/incident.h"
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct deed, "id", id),
+    JSON_FIELD(struct deed, "what", what),
+    JSON_FIELD(struct deed, "by", by),
+    JSON_FIELD(struct deed, "at_ms", at_wall_ms),
+    JSON_FIELD(struct deed, "text", text, .optional = true),
+    JSON_FIELD(struct deed, "lap", at.lap, .optional = true),
+    JSON_FIELD(struct deed, "phase", at.phase, .optional = true),
+    JSON_FIELD(struct deed, "round", at.round, .optional = true),
+    JSON_FIELD(struct deed, "step", at.step, .optional = true),
+    JSON_FIELD(struct deed, "whom", whom, .optional = true),
+    JSON_FIELD(struct deed, "name", name, .optional = true),
+    JSON_FIELD(struct deed, "n", n, .optional = true),
+    JSON_FIELD(struct deed, "paged", paged, .optional = true),
+    JSON_FIELD(struct deed, "told", told, .optional = true),
+    JSON_FIELD(struct deed, "answered", answered, .optional = true),
+    JSON_FIELD(struct deed, "acks", acks, .optional = true),
+};
+
+static const struct {
+    const char *word;
+    int64_t repeats_ms; /* the same by the same user within is that one */
+} kinds[DEED_KINDS] = {
+    [DEED_NOTE] = {"note", 30 * MS_PER_S},
+    [DEED_ESCALATED] = {"escalated", 10 * MS_PER_S},
+    [DEED_RESPONDER] = {"responder", 30 * MS_PER_S},
+    [DEED_REASSIGNED] = {"reassigned", 10 * MS_PER_S},
+};
+
+const char *deed_word(enum deed_kind kind)
+{
+    return kinds[kind].word;
+}
+
+static enum deed_kind kind_of(const struct deed *d) /* DEED_KINDS: a later version's */
+{
+    enum deed_kind k = 0;
+
+    while (k < DEED_KINDS && strcmp(d->what, kinds[k].word) != 0)
+        k++;
+    return k;
+}
+
+const struct deed *deed_find(const struct incident *i, struct str id)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (str_eq_c(id, d->id))
+            return d;
+    }
+    return NULL;
+}
+
+static struct str name_of(const struct incident *i, struct arena *a)
+{
+    return arena_fmt(a, DEEDS_KEY "%s", i->id);
+}
+
+/* ---- the list ---- */
+
+static int compare(const struct deed *a, const struct deed *b)
+{
+    return a->at_wall_ms != b->at_wall_ms ? (a->at_wall_ms > b->at_wall_ms ? 1 : -1)
+                                          : strcmp(a->id, b->id);
+}
+
+/* Whoever is paged by a deed would be forgotten with it. */
+static size_t find_victim(const struct incident *i)
+{
+    for (size_t n = 0; n < i->deeds.n; n++) {
+        if (i->deeds.v[n].n == 0)
+            return n;
+    }
+    return 0;
+}
+
+/* False: it is there already, or there is no room for one so old. */
+static bool insert(struct incident *i, const struct deed *d)
+{
+    size_t at = i->deeds.n;
+
+    if (deed_find(i, str_from(d->id)) != NULL)
+        return false;
+    while (at > 0 && compare(&i->deeds.v[at - 1], d) > 0)
+        at--;
+    if (i->deeds.n >= DEEDS_MAX) {
+        size_t victim = find_victim(i);
+
+        if (at <= victim && d->n == 0)
+            return false;
+        VEC_REMOVE(&i->deeds, victim);
+        at -= victim < at;
+    }
+    (void)VEC_PUSH(&i->deeds);
+    memmove(&i->deeds.v[at + 1], &i->deeds.v[at], (i->deeds.n - 1 - at) * sizeof(*d));
+    i->deeds.v[at] = *d;
+    return true;
+}
+
+struct new_entry deed_entry(const struct deed *d, struct arena *a)
+{
+    struct str text = str_from(d->text);
+
+    if (d->name[0] != '\0')
+        text = arena_fmt(a, "%s %s%s%s", d->whom, d->name, text.n > 0 ? ": " : "", d->text);
+    return (struct new_entry){.at_wall_ms = d->at_wall_ms,
+                              .what = str_from(d->what),
+                              .who = str_from(d->by),
+                              .text = text,
+                              .id = str_from(d->id)};
+}
+
+static const struct deed *find_same(const struct global *g, const struct incident *i,
+                                    const struct deed *d)
+{
+    int64_t since_mono_ms = g->now.mono_ms - kinds[kind_of(d)].repeats_ms;
+
+    VEC_EACH (&i->deeds, const struct deed, other) {
+        if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
+            strcmp(other->text, d->text) == 0 && strcmp(other->whom, d->whom) == 0 &&
+            strcmp(other->name, d->name) == 0 && other->heard_mono_ms > since_mono_ms)
+            return other;
+    }
+    return NULL;
+}
+
+bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out)
+{
+    const struct deed *same = find_same(g, i, d);
+    struct new_entry said;
+    char hex[2 * SHA256_BYTES + 1];
+    struct str text;
+
+    if (same != NULL) {
+        *d = *same;
+        return false;
+    }
+    text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, g->node, g->boot,
+                     ++g->incidents->ack_count);
+    sha256_hex(text.p, text.n, hex);
+    memcpy(d->id, hex, sizeof(d->id) - 1);
+    d->at_wall_ms = g->now.wall_ms;
+    if (i->deeds.n > 0) /* whatever the clocks were */
+        d->at_wall_ms = max_i64(d->at_wall_ms, i->deeds.v[i->deeds.n - 1].at_wall_ms + 1);
+    d->heard_mono_ms = g->now.mono_ms;
+    (void)insert(i, d);
+    g->incidents->counts.deeds[kind_of(d)]++;
+    said = deed_entry(d, out_arena(out));
+    timeline_add(g, i, &said, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
+    OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
+            KV("what", d->what), KV("by", d->by));
+    incident_changed(g, i);
+    return true;
+}
+
+bool deed_is(const struct deed *d, enum deed_kind kind)
+{
+    return kind_of(d) == kind;
+}
+
+const struct deed *deeds_wish(const struct incident *i)
+{
+    const struct deed *wish = NULL;
+
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
+            d->at.step == i->at.step &&
+            (deed_is(d, DEED_ESCALATED) ||
+             (deed_is(d, DEED_REASSIGNED) && strcmp(d->whom, "user") == 0)))
+            wish = d;
+    }
+    return wish;
+}
+
+/* ---- the register ---- */
+
+/* Edges keep what is `resolved` no longer than they have to. */
+static void write_body(struct json_writer *w, const struct incident *i, size_t first)
+{
+    JSON_PUT(w, KV("state", i->resolved ? STR("resolved") : STR("open")));
+    if (i->resolved)
+        JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
+    json_key_array(w, "deeds");
+    for (size_t n = first; n < i->deeds.n; n++) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, fields, &i->deeds.v[n]);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void deeds_tell(struct global *g, const struct incident *i, struct out *out)
+{
+    bool fits = i->deeds.n == 0;
+
+    for (size_t first = 0; !fits; first++) { /* only texts full of quotes need so much */
+        struct json_writer w;
+        struct buf b;
+
+        buf_init(&b, MIRROR_BODY_MAX);
+        json_writer_init(&w, &b);
+        json_open_object(&w);
+        write_body(&w, i, first);
+        json_close_object(&w);
+        fits = !b.overflow;
+        if (fits)
+            mirror_touch(g, name_of(i, out_arena(out)), NULL, 0, buf_str(&b), out);
+        buf_clear(&b);
+    }
+}
+
+static bool note_paged(struct incident *i, const struct deed *said)
+{
+    VEC_EACH (&i->deeds, struct deed, d) {
+        if (strcmp(d->id, said->id) != 0 ||
+            (d->paged >= said->paged && d->told >= said->told && d->answered >= said->answered))
+            continue;
+        d->answered |= said->answered;
+        d->paged |= said->paged;
+        d->told |= said->told;
+        return true;
+    }
+    return false;
+}
+
+static bool merge(struct global *g, struct incident *i, struct json_object *list, bool shown)
+{
+    bool news = false;
+
+    JSON_EACH (list, it) {
+        struct deed d = {.at_wall_ms = 0};
+
+        if (!json_object_is_type(it.o, json_type_object) ||
+            JSON_GET_FIELDS(it.o, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
+            d.what[0] == '\0') {
+            g->incidents->counts.refused++;
+            continue;
+        }
+        d.heard_mono_ms = g->now.mono_ms;
+        if (shown) /* by the process before */
+            d.heard_mono_ms -= max_i64(0, g->now.wall_ms - d.at_wall_ms);
+        if (!insert(i, &d)) {
+            news |= note_paged(i, &d);
+            continue;
+        }
+        news = true;
+    }
+    return news;
+}
+
+static void take(struct global *g, struct incident *i, struct str body, bool shown)
+{
+    struct json_object *o = NULL, *list = NULL;
+
+    if (json_parse_object(body, &o, NULL) == 0 && json_get_array(o, "deeds", &list, NULL) == 0 &&
+        merge(g, i, list, shown) && !shown)
+        incident_changed(g, i);
+    json_object_put(o);
+}
+
+/* When its incident was resolved; 0: it is open. */
+static int64_t over_wall_ms(struct str body)
+{
+    struct json_object *o = NULL;
+    struct str state = STR_EMPTY;
+    int64_t at = 0;
+
+    if (json_parse_object(body, &o, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO("state", &state), INTO("resolved_at_ms", &at)) < 0 ||
+        !str_eq_c(state, "resolved"))
+        at = 0;
+    json_object_put(o);
+    return at;
+}
+
+/* Ours comes back when the store had lost it: it is said again, also for an incident that has not
+ * come back yet. */
+void deeds_take(struct global *g, struct str origin, struct str name, struct str body,
+                struct out *out)
+{
+    struct incident *i = incident_get(g, str_sub(name, strlen(DEEDS_KEY), name.n));
+    struct mirror *m = mirror_find(g, origin, name);
+    bool ours = str_eq_c(origin, g->node);
+    int64_t over = over_wall_ms(body);
+
+    if (m != NULL && !m->own)
+        m->over_wall_ms = over;
+    if (i != NULL)
+        take(g, i, body, false);
+    if (i != NULL && ours && g->started)
+        incident_changed(g, i);
+    else if (i == NULL && ours && m == NULL && over == 0 && g->started)
+        mirror_touch(g, name, NULL, 0, body, out);
+}
+
+void deeds_join(struct global *g, struct incident *i, struct out *out)
+{
+    struct str name = name_of(i, out_arena(out));
+    const struct mirror *m = mirror_find(g, str_from(g->node), name);
+
+    if (m != NULL)
+        take(g, i, m->body, false);
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        m = mirror_find(g, g->config->nodes[n].name, name);
+        if (m != NULL && !m->own)
+            take(g, i, m->body, false);
+    }
+}
+
+void deeds_start(struct global *g)
+{
+    struct mirror *m;
+
+    TAILQ_FOREACH (m, &g->mirrors.own, link) {
+        struct incident *i =
+            str_starts(m->incident, STR(DEEDS_KEY))
+                ? incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n))
+                : NULL;
+
+        if (i != NULL)
+            take(g, i, m->body, true);
+    }
+}
+
+void deeds_forget(struct global *g, const struct incident *i, struct out *out)
+{
+    if (i->deeds.n > 0)
+        mirror_forget(g, name_of(i, out_arena(out)), out);
+}
+
+void deeds_purge(struct global *g, struct out *out)
+{
+    struct mirror *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &g->mirrors.own, link, next) {
+        if (!str_starts(m->incident, STR(DEEDS_KEY)))
+            continue;
+        if (incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n)) != NULL)
+            m->over_wall_ms = 0;
+        else if (m->over_wall_ms == 0)
+            m->over_wall_ms = g->now.wall_ms;
+        else if (g->now.wall_ms - m->over_wall_ms > g->config->retention_ms)
+            mirror_drop(g, m, out);
+    }
+}
+
+void deeds_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_family(m, "tocsin_global_acts_total", "counter",
+                   "What people did to incidents at this node, besides acks and resolves.");
+    for (enum deed_kind k = 0; k < DEED_KINDS; k++)
+        metrics_u64(m, "tocsin_global_acts_total",
+                    &(struct metric_label){"what", str_from(deed_word(k))}, 1,
+                    g->incidents->counts.deeds[k]);
+}

@@ -1,0 +1,109 @@
+/* What people do to an incident, besides acks and resolves: notes, as edges on standby take them,
+ * the next step at once, more people to be paged, another team or user. Any node takes such a deed
+ * and all have it. It never changes, but for `paged`, `told` and `answered`.
+ *
+ * A node tells all deeds of an incident that it knows in one register like the incident's position
+ * (mirrors.h), under the name "deeds/ID": it travels and is stored as those are. What two nodes say
+ * adds up. */
+#pragma once
+
+#include "common/base/str.h"
+#include "global/core/incident/timeline.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define DEEDS_KEY "deeds/"
+#define DEEDS_MAX 40       /* of an incident; then the oldest goes, but from timelines */
+#define DEED_TEXT_MAX 1000 /* as at an edge */
+#define DEED_ACK_N 16      /* of an ack's id */
+
+struct engine_request;
+struct global;
+struct incident;
+struct metrics;
+struct out;
+
+enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, DEED_KINDS };
+
+struct deed {
+    char id[17];
+    char what[16]; /* deed_word of its kind */
+    char by[129], text[DEED_TEXT_MAX + 1];
+    int64_t at_wall_ms;
+    int64_t heard_mono_ms; /* when this process did */
+    struct {
+        unsigned lap, phase, round;
+        int step;
+    } at; /* DEED_ESCALATED, DEED_REASSIGNED: they speak of what follows this step */
+
+    /* DEED_RESPONDER, DEED_REASSIGNED (responders.h) */
+    char whom[9]; /* user, schedule, team */
+    char name[129];
+    unsigned n;
+    bool paged;    /* the node that pages has made their marks */
+    bool told;     /* another one has, so that an older version hears of them */
+    bool answered; /* One of the requested people has acknowledged. */
+    char acks[64 * DEED_ACK_N + 1];
+};
+
+struct deeds { /* oldest first */
+    struct deed *v;
+    size_t n, cap;
+};
+
+const char *deed_word(enum deed_kind kind);
+const struct deed *deed_find(const struct incident *i, struct str id); /* NULL */
+
+/* Completes d, which has what, by and text, and has it in force. Whoever asks again soon adds
+ * nothing: *d is that one then, and it is false. */
+bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out);
+
+bool deed_is(const struct deed *d, enum deed_kind kind);
+/* As it stands in a timeline. */
+struct new_entry deed_entry(const struct deed *d, struct arena *a);
+
+/* What people want last about the step that follows the present one: at once, or, as they have
+ * given the incident to a user, later. NULL: nothing. */
+const struct deed *deeds_wish(const struct incident *i);
+
+/* The register, once the incident has changed. */
+void deeds_tell(struct global *g, const struct incident *i, struct out *out);
+/* A register of that name, from whatever node. */
+void deeds_take(struct global *g, struct str origin, struct str name, struct str body,
+                struct out *out);
+/* What was told of it before it existed here. */
+void deeds_join(struct global *g, struct incident *i, struct out *out);
+/* After a start: what this node has told itself. Before other nodes' registers. */
+void deeds_start(struct global *g);
+void deeds_forget(struct global *g, const struct incident *i, struct out *out);
+/* Own registers of incidents that have not come back for `retention`. */
+void deeds_purge(struct global *g, struct out *out);
+
+/* ---- deeds_api.c ---- */
+
+/* Requests whose deed is on its way to the disk and to the node that pages. */
+struct waiting_deeds {
+    struct waiting_deed *v;
+    size_t n, cap;
+};
+
+void deed_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                    struct out *out);
+void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out);
+void deed_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out);
+void deed_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
+                         struct out *out);
+
+/* Answers what can be answered; the next wake-up, mono. */
+int64_t waiting_deeds_step(struct global *g, struct out *out);
+void waiting_deeds_gone(struct global *g, uint64_t request_id);
+void waiting_deeds_clear(struct global *g);
+/* The deed is on this node's disk, and told: what another one asks. */
+bool deed_is_kept(const struct global *g, const struct incident *i, struct str id);
+/* Another node answers that. */
+void deed_on_kept(struct global *g, struct str incident, struct str id);
+
+void deeds_metrics(const struct global *g, struct metrics *m);

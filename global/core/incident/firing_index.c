@@ -1,0 +1,70 @@
+#include "global/core/incident/firing_index.h"
+
+#include "common/base/vec.h"
+
+/* Of the site among `firsts`, or where it would go. */
+static size_t place_of(const struct incident *i, const struct site *site)
+{
+    size_t low = 0, high = i->firsts.n;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (i->firsts.v[mid].site == site)
+            return mid;
+        if (strcmp(i->firsts.v[mid].site->name, site->name) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+static bool is_at(const struct incident *i, size_t at, const struct site *site)
+{
+    return at < i->firsts.n && i->firsts.v[at].site == site;
+}
+
+const struct member *holding_at(const struct incident *i, const struct site *site)
+{
+    size_t at = place_of(i, site);
+
+    return is_at(i, at, site) ? i->firsts.v[at].member : NULL;
+}
+
+const struct member *holding_next(const struct member *m)
+{
+    const struct member *next = TAILQ_NEXT(m, holding_link);
+
+    return next != NULL && next->stream->site == m->stream->site ? next : NULL;
+}
+
+static void add(struct incident *i, struct member *m, size_t at)
+{
+    if (!is_at(i, at, m->stream->site)) {
+        (void)VEC_PUSH(&i->firsts);
+        memmove(&i->firsts.v[at + 1], &i->firsts.v[at],
+                (i->firsts.n - 1 - at) * sizeof(i->firsts.v[0]));
+        i->firsts.v[at] = (struct first_holding){m->stream->site, m};
+    }
+    if (at + 1 < i->firsts.n)
+        TAILQ_INSERT_BEFORE(i->firsts.v[at + 1].member, m, holding_link);
+    else
+        TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
+}
+
+static void take_out(struct incident *i, struct member *m, size_t at)
+{
+    if (i->firsts.v[at].member == m && holding_next(m) != NULL)
+        i->firsts.v[at].member = TAILQ_NEXT(m, holding_link);
+    else if (i->firsts.v[at].member == m)
+        VEC_REMOVE(&i->firsts, at);
+    TAILQ_REMOVE(&i->holding, m, holding_link);
+}
+
+void holding_set(struct incident *i, struct member *m, bool held)
+{
+    if (held != m->held)
+        (held ? add : take_out)(i, m, place_of(i, m->stream->site));
+    m->held = held;
+}

@@ -1,0 +1,87 @@
+#include "global/core/incident/forced_alerts.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/model/standby_id.h"
+#include "global/core/incident/incident.h"
+
+static uint64_t name_of(const struct member *m)
+{
+    return standby_site_name_of(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
+}
+
+/* Returns t->n if the name is not in the list. */
+static size_t find(const struct forced_alerts *t, uint64_t name)
+{
+    size_t n = 0;
+
+    while (n < t->n && t->v[n] != name)
+        n++;
+    return n;
+}
+
+static void add(struct forced_alerts *t, uint64_t name)
+{
+    if (t->n < FORCED_ALERTS_MAX && find(t, name) == t->n)
+        *VEC_PUSH(t) = name;
+}
+
+void forced_alerts_note(struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link)
+        add(&i->forced_alerts, name_of(m));
+}
+
+void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other)
+{
+    VEC_EACH (other, const uint64_t, name)
+        add(t, *name);
+}
+
+/* With anti_entropy, the edge only reports that it does not know the alert. */
+void forced_alerts_note_end(struct incident *i, const struct member *m)
+{
+    size_t at = i->forced_alerts.n > 0 ? find(&i->forced_alerts, name_of(m)) : 0;
+
+    if (at < i->forced_alerts.n && !str_eq_c(m->s.reason, "anti_entropy"))
+        VEC_REMOVE(&i->forced_alerts, at);
+}
+
+/* A sender may reuse startsAt. An edge that has not lost data knows whether the alert fires again,
+ * so its numbering takes precedence. */
+bool forced_alerts_have(const struct incident *i, const struct member *m)
+{
+    const struct known *known = &i->notified_known;
+
+    if (!i->forced || find(&i->forced_alerts, name_of(m)) == i->forced_alerts.n)
+        return false;
+    if (m->incident == i && m->joined.epoch == m->s.epoch && m->joined.episode != m->s.episode)
+        return false;
+    return known_has(known, m->stream->uuid, m->s.epoch, m->s.episode) ||
+           !known_has(known, m->stream->uuid, m->s.epoch, 0);
+}
+
+void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)
+{
+    if (t->n == 0)
+        return;
+    json_key_array(w, "forced_alerts");
+    VEC_EACH (t, const uint64_t, name)
+        json_add_hex(w, *name);
+    json_close_array(w);
+}
+
+void forced_alerts_read(const struct json_view *o, struct forced_alerts *t)
+{
+    const struct json_view *list = NULL;
+    uint64_t name;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &list)) < 0)
+        return;
+    JSON_VIEW_EACH (list, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &name))
+            add(t, name);
+    }
+}

@@ -1,0 +1,42 @@
+#include "global/core/incident/throttle.h"
+
+#include "global/core/incident/incident.h"
+
+#define SITES_SQUARED_A_MS 25 /* 100 sites: 0.4 s; 500: 10 s */
+
+bool pace_applies(const struct incident *i)
+{
+    return i->sites.n >= PACE_SITES_MIN;
+}
+
+struct pace_turn pace_take_turn(struct global *g, struct incident *i)
+{
+    int64_t now = g->now.mono_ms, wait_ms = (int64_t)(i->sites.n * i->sites.n) / SITES_SQUARED_A_MS;
+    struct pace *p = &i->pace;
+    bool at_once = p->urgent || g->stopping || !pace_applies(i);
+    struct pace_turn turn = {.tell = at_once || now >= p->tell_mono_ms};
+
+    turn.review = turn.tell || now >= p->review_mono_ms;
+    p->urgent = false;
+    if (turn.review)
+        p->review_mono_ms = now + min_i64(wait_ms, PACE_REVIEW_MAX_MS);
+    if (turn.tell) {
+        p->tell_mono_ms = now + min_i64(wait_ms, PACE_TELL_MAX_MS);
+        heap_remove(&g->incidents->paced, &p->due);
+    } else {
+        heap_set(&g->incidents->paced, &p->due,
+                 turn.review ? p->tell_mono_ms : min_i64(p->review_mono_ms, p->tell_mono_ms));
+    }
+    return turn;
+}
+
+void pace_tick(struct global *g)
+{
+    struct heap *paced = &g->incidents->paced;
+    struct heap_node *n;
+
+    while ((n = heap_first(paced)) != NULL && (g->stopping || n->at_ms <= g->now.mono_ms)) {
+        heap_remove(paced, n);
+        incident_alerts_changed(g, CONTAINER_OF(n, struct incident, pace.due));
+    }
+}

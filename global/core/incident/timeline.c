@@ -1,0 +1,235 @@
+#include "global/core/incident/timeline.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/rows.h"
+#include "global/core/replication/mirrors.h"
+
+#define TEXTS 7
+#define ROOM 16 /* entries that go together */
+
+bool timeline_is_milestone(struct str what)
+{
+    static const char *const words[] = {"opened",   "reopened",   "acknowledged", "unacknowledged",
+                                        "resolved", "superseded", "note"};
+
+    for (size_t n = 0; n < ARRAY_SIZE(words); n++) {
+        if (str_eq_c(what, words[n]))
+            return true;
+    }
+    return false;
+}
+
+/* ---- texts ---- */
+
+static char *pack(const struct new_entry *e)
+{
+    struct str texts[TEXTS] = {
+        e->what, e->who, str_sub(e->text, 0, TIMELINE_TEXT_MAX), e->id, e->as, e->key, e->node};
+    size_t n = TEXTS;
+    char *ret, *to;
+
+    for (size_t i = 0; i < TEXTS; i++) {
+        texts[i].n = strnlen(texts[i].p != NULL ? texts[i].p : "", texts[i].n);
+        n += texts[i].n;
+    }
+    ret = to = xmalloc(n);
+    for (size_t i = 0; i < TEXTS; i++) {
+        if (texts[i].n > 0)
+            memcpy(to, texts[i].p, texts[i].n);
+        to[texts[i].n] = '\0';
+        to += texts[i].n + 1;
+    }
+    return ret;
+}
+
+struct new_entry timeline_read_entry(const struct timeline_entry *e)
+{
+    struct new_entry ret = {.at_wall_ms = e->at_wall_ms};
+    struct str *const texts[TEXTS] = {&ret.what, &ret.who, &ret.text, &ret.id,
+                                      &ret.as,   &ret.key, &ret.node};
+    const char *at = e->texts;
+
+    for (size_t i = 0; i < TEXTS; i++) {
+        *texts[i] = str_from(at);
+        at += texts[i]->n + 1;
+    }
+    return ret;
+}
+
+bool timeline_has(const struct incident *i, struct str id)
+{
+    VEC_EACH (&i->timeline, const struct timeline_entry, e) {
+        struct new_entry said = timeline_read_entry(e);
+
+        if (str_eq(said.id, id) || str_eq(said.key, id))
+            return true;
+    }
+    return false;
+}
+
+/* ---- rows ---- */
+
+static struct str row_key(struct arena *a, const struct incident *i, uint64_t n)
+{
+    return arena_fmt(a, "%s/%010lu", i->id, n);
+}
+
+static void put_row(const struct global *g, const struct incident *i,
+                    const struct timeline_entry *e, struct out *out)
+{
+    struct new_entry said = timeline_read_entry(e);
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV_TIME("at", e->at_wall_ms), KV("what", said.what));
+    if (said.who.n > 0)
+        json_put_str(&w, "who", said.who);
+    if (said.text.n > 0)
+        json_put_str(&w, "text", said.text);
+    if (said.id.n > 0)
+        json_put_str(&w, "id", said.id);
+    if (said.as.n > 0)
+        json_put_str(&w, "incident", said.as);
+    json_put_str(&w, "node", said.node.n > 0 ? said.node : str_from(g->node));
+    if (said.key.n > 0)
+        json_put_str(&w, "key", said.key);
+    if (e->order_ms != e->at_wall_ms)
+        json_put_i64(&w, "order_ms", e->order_ms);
+    out_put(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n), json_end(&w));
+    buf_clear(&b);
+}
+
+/* Room for one more at its place by order: mostly the end. */
+static struct timeline_entry *insert(struct timeline *t, const struct timeline_entry *e)
+{
+    size_t at = t->n;
+
+    (void)VEC_PUSH(t);
+    while (at > 0 && (t->v[at - 1].order_ms > e->order_ms ||
+                      (t->v[at - 1].order_ms == e->order_ms && t->v[at - 1].n > e->n)))
+        at--;
+    memmove(&t->v[at + 1], &t->v[at], (t->n - 1 - at) * sizeof(*e));
+    t->v[at] = *e;
+    t->order_ms = max_i64(t->order_ms, e->order_ms);
+    return &t->v[at];
+}
+
+static bool restore(const struct global *g, struct incident *i, const struct json_view *o,
+                    uint64_t n)
+{
+    struct timeline_entry e = {.n = n};
+    struct new_entry said = {.at_wall_ms = 0};
+    struct str at = STR_EMPTY;
+
+    if (JSON_GET(o, NULL, INTO("at", &at), INTO("what", &said.what), INTO("who", &said.who),
+                 INTO("text", &said.text), INTO("id", &said.id), INTO("incident", &said.as),
+                 INTO("key", &said.key), INTO("node", &said.node),
+                 INTO("order_ms", &e.order_ms)) < 0 ||
+        time_parse(at, &e.at_wall_ms, NULL) < 0 || said.what.n == 0)
+        return false;
+    if (e.order_ms == 0)
+        e.order_ms = e.at_wall_ms;
+    if (str_eq_c(said.node, g->node))
+        said.node = STR_EMPTY;
+    e.texts = pack(&said);
+    (void)insert(&i->timeline, &e);
+    if (i->timeline.next <= n)
+        i->timeline.next = n + 1;
+    return true;
+}
+
+bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row,
+                          struct arena *a)
+{
+    const struct json_view *o = NULL;
+    uint64_t n;
+
+    return str_to_u64(str_sub(row->key, INCIDENT_ID_N + 1, row->key.n), &n) &&
+           json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, i, o, n);
+}
+
+static void drop(struct incident *i, size_t at, struct out *out)
+{
+    struct timeline_entry *e = &i->timeline.v[at];
+
+    out_delete(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n));
+    free(e->texts);
+    VEC_REMOVE(&i->timeline, at);
+}
+
+void timeline_clear(struct timeline *t)
+{
+    VEC_EACH (t, struct timeline_entry, e)
+        free(e->texts);
+    VEC_CLEAR(t);
+}
+
+void timeline_forget(struct global *g, struct incident *i, struct out *out)
+{
+    VEC_EACH (&i->timeline, struct timeline_entry, e)
+        out_delete(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n));
+    mirror_forget(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
+}
+
+/* ---- writing ---- */
+
+/* The newer half stays whole; of the older one the first that is no milestone goes. Without one it
+ * is the oldest but for how it began. */
+static void drop_one(struct incident *i, struct out *out)
+{
+    size_t at = 0, half = i->timeline.n / 2;
+
+    while (at < half && timeline_is_milestone(timeline_read_entry(&i->timeline.v[at]).what))
+        at++;
+    drop(i, at < half ? at : i->timeline.n > 1, out);
+}
+
+/* Several at once, and then the other nodes are told: what they have of it is the same. */
+void timeline_make_room(struct incident *i, struct out *out)
+{
+    for (size_t n = 0; n < ROOM && i->timeline.n > 0; n++)
+        drop_one(i, out);
+    i->timeline.archived = 0;
+}
+
+void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,
+                  int64_t order_ms, struct out *out)
+{
+    struct timeline *t = &i->timeline;
+    struct timeline_entry e = {.n = t->next++, .order_ms = order_ms, .texts = pack(entry)};
+
+    e.at_wall_ms = entry->at_wall_ms != 0 ? entry->at_wall_ms : g->now.wall_ms;
+    if (t->n >= TIMELINE_MAX)
+        timeline_make_room(i, out);
+    put_row(g, i, insert(t, &e), out);
+    i->row_hash = 0; /* the history takes the incident's name from the row beside the entry's */
+    incident_changed(g, i);
+}
+
+void incident_add_entry_of(struct global *g, struct incident *i, struct out *out,
+                           const struct new_entry *entry)
+{
+    timeline_add(g, i, entry,
+                 entry->at_wall_ms != 0 ? min_i64(entry->at_wall_ms, g->now.wall_ms)
+                                        : max_i64(g->now.wall_ms, i->timeline.order_ms + 1),
+                 out);
+}
+
+void incident_add_entry(struct global *g, struct incident *i, struct out *out, const char *what,
+                        struct str who, struct str text)
+{
+    incident_add_entry_of(g, i, out,
+                          &(struct new_entry){.what = str_from(what), .who = who, .text = text});
+}
+
+void incident_add_entry_once(struct global *g, struct incident *i, struct out *out,
+                             const char *what, struct str who, struct str text, struct str key)
+{
+    incident_add_entry_of(
+        g, i, out,
+        &(struct new_entry){.what = str_from(what), .who = who, .text = text, .key = key});
+}

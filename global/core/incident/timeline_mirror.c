@@ -1,0 +1,288 @@
+/* What this node has written down of an incident, on its way to the others: the newest entries in
+ * the incident's mirror, which leaves then anyway, and all of a long timeline in a mirror of its
+ * own, now and then (docs/formats/federation.md). */
+#include "global/core/incident/timeline.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/recovery_buffer.h"
+#include "global/core/replication/mirrors.h"
+
+#include <assert.h>
+
+#define NEWEST 32
+#define ARCHIVE_EVERY (NEWEST / 2)
+#define FAR_MS (INT64_C(1) << 53)
+
+/* ---- entries ---- */
+
+/* [order, order - at, what, who, text, id, incident, key, node], without "" at the end. The order
+ * is that from the one before, and 0 is left out of the second: most say little, and leave in one
+ * packet with what nodes wait for. */
+static void add_entry(struct json_writer *w, const struct timeline_entry *e, int64_t last_ms)
+{
+    struct new_entry said = timeline_read_entry(e);
+    struct str texts[] = {said.what, said.who, said.text, said.id, said.as, said.key, said.node};
+    size_t n = ARRAY_SIZE(texts);
+
+    while (n > 0 && texts[n - 1].n == 0)
+        n--;
+    json_open_array(w);
+    json_add_i64(w, e->order_ms - last_ms);
+    if (e->at_wall_ms != e->order_ms)
+        json_add_i64(w, e->order_ms - e->at_wall_ms);
+    for (size_t i = 0; i < n; i++)
+        json_add_str(w, texts[i]);
+    json_close_array(w);
+}
+
+static void write_log(struct json_writer *w, const struct timeline *t, size_t first)
+{
+    json_put_u64(w, "entries", t->next);
+    json_key_array(w, "log");
+    for (size_t n = first; n < t->n; n++)
+        add_entry(w, &t->v[n], n > first ? t->v[n - 1].order_ms : 0);
+    json_close_array(w);
+}
+
+/* order_ms: of the one before. */
+static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told_entry *ret)
+{
+    struct new_entry *e = &ret->said;
+    struct str *const texts[] = {&e->what, &e->who, &e->text, &e->id, &e->as, &e->key, &e->node};
+    size_t numbers = 0, n = 0;
+
+    *ret = (struct told_entry){.order_ms = 0};
+    if (!json_view_is(o, JSON_ARRAY))
+        return false;
+    JSON_VIEW_EACH (o, it) {
+        int64_t v;
+
+        if (n == 0 && numbers < 2 && json_view_i64(it, &v)) {
+            v = clamp_i64(v, -FAR_MS, FAR_MS);
+            if (numbers++ == 0)
+                *order_ms = clamp_i64(*order_ms + v, -FAR_MS, FAR_MS);
+            else
+                e->at_wall_ms = -v;
+        } else if (json_view_is(it, JSON_STRING) && n < ARRAY_SIZE(texts)) {
+            *texts[n++] = it->text;
+        } else {
+            break; /* of a later version */
+        }
+    }
+    ret->order_ms = *order_ms;
+    e->at_wall_ms += *order_ms;
+    return numbers > 0 && e->what.n > 0;
+}
+
+/* ---- telling ---- */
+
+void timeline_write_mirrored(struct json_writer *w, const struct incident *i)
+{
+    if (i->timeline.n > 0)
+        write_log(w, &i->timeline, i->timeline.n > NEWEST ? i->timeline.n - NEWEST : 0);
+}
+
+static bool is_due(const struct incident *i)
+{
+    const struct timeline *t = &i->timeline;
+
+    if (t->n <= NEWEST && !t->cut)
+        return false;
+    return t->archived == 0 || t->next - t->archived >= ARCHIVE_EVERY || t->cut ||
+           t->archived_over != i->resolved;
+}
+
+/* Edges keep what is `resolved` no longer than they have to. */
+static bool write_all(struct buf *b, const struct incident *i)
+{
+    struct json_writer w;
+
+    buf_init(b, MIRROR_BODY_MAX);
+    json_writer_init(&w, b);
+    json_open_object(&w);
+    JSON_PUT(&w, KV("state", i->resolved ? STR("resolved") : STR("open")));
+    if (i->resolved)
+        JSON_PUT(&w, KV("resolved_at_ms", i->resolved_wall_ms));
+    write_log(&w, &i->timeline, 0);
+    json_close_object(&w);
+    return !b->overflow;
+}
+
+void timeline_tell(struct global *g, struct incident *i, struct out *out)
+{
+    struct timeline *t = &i->timeline;
+    struct buf b;
+
+    if (!is_due(i))
+        return;
+    while (!write_all(&b, i)) { /* of long texts there are fewer, here as elsewhere */
+        buf_clear(&b);
+        timeline_make_room(i, out);
+    }
+    mirror_touch(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), NULL, 0, buf_str(&b), out);
+    buf_clear(&b);
+    t->archived = t->next;
+    t->archived_over = i->resolved;
+}
+
+/* ---- hearing ---- */
+
+void timeline_read_mirrored(const struct json_view *o, struct incident *said)
+{
+    const struct json_view *log = NULL;
+    int64_t order_ms = 0;
+    struct told_entry e;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("log", &log)) < 0)
+        return;
+    JSON_VIEW_EACH (log, it) {
+        if (read_entry(it, &order_ms, &e))
+            said->timeline.order_ms = max_i64(said->timeline.order_ms, e.order_ms);
+    }
+}
+
+/* By the ms, for no two that a node has written of an incident are of the same. */
+static bool is_known(const struct timeline *t, const struct told_entry *e)
+{
+    VEC_EACH (t, const struct timeline_entry, own) {
+        struct new_entry said = timeline_read_entry(own);
+
+        if (own->order_ms == e->order_ms && str_eq(said.what, e->said.what) &&
+            str_eq(said.node, e->said.node))
+            return true;
+    }
+    return false;
+}
+
+/* What is in the log and not in the timeline; node: whose it is, "": this one's. */
+static void take_missing(struct global *g, struct incident *i, const struct json_view *log,
+                         struct str node, struct out *out)
+{
+    int64_t order_ms = 0;
+    struct told_entry e;
+
+    JSON_VIEW_EACH (log, it) {
+        if (!read_entry(it, &order_ms, &e))
+            continue;
+        if (e.said.node.n == 0)
+            e.said.node = node;
+        if (!is_known(&i->timeline, &e))
+            timeline_add(g, i, &e.said, e.order_ms, out);
+    }
+}
+
+void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
+                        struct out *out)
+{
+    const struct json_view *log = NULL;
+
+    if (JSON_GET(mirror, NULL, INTO_ARRAY("log", &log)) == 0)
+        take_missing(g, i, log, STR_EMPTY, out);
+}
+
+void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out)
+{
+    struct incident *i = incident_get(g, before->incident);
+    const struct json_view *was = NULL, *is = NULL, *log = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    uint64_t had = 0, has = 0;
+
+    if (i != NULL && json_view_parse_object(before->body, a, &was, NULL) == 0 &&
+        json_view_parse_object(now, a, &is, NULL) == 0 &&
+        JSON_GET(was, NULL, INTO("entries", &had), INTO_ARRAY("log", &log)) == 0 &&
+        JSON_GET(is, NULL, INTO("entries", &has)) == 0 && has < had)
+        take_missing(g, i, log, before->origin, out);
+}
+
+void timeline_take(struct global *g, struct str origin, struct str name, struct str body,
+                   struct out *out)
+{
+    struct incident *i = incident_get(g, str_sub(name, strlen(TIMELINE_KEY), name.n));
+    struct mirror *m = mirror_find(g, origin, name);
+    bool ours = str_eq_c(origin, g->node);
+    const struct json_view *o = NULL;
+    struct str state = STR_EMPTY;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    int64_t over = 0;
+
+    if (json_view_parse_object(body, a, &o, NULL) < 0)
+        return;
+    if (JSON_GET(o, NULL, INTO("state", &state), INTO("resolved_at_ms", &over)) < 0 ||
+        !str_eq_c(state, "resolved"))
+        over = 0;
+    if (m != NULL && !m->own)
+        m->over_wall_ms = over;
+    if (ours && i != NULL)
+        timeline_take_back(g, i, o, out);
+    else if (ours)
+        former_keep(g, name, body, (int64_t)body.n); /* it only grows */
+}
+
+/* ---- all together ---- */
+
+static bool is_told(const struct told_entries *all, size_t from, const struct told_entry *e)
+{
+    for (size_t n = from; n < all->n; n++) {
+        if (all->v[n].order_ms == e->order_ms && str_eq(all->v[n].said.what, e->said.what))
+            return true;
+    }
+    return false;
+}
+
+/* Returns how many entries the node has written. */
+static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
+                           struct told_entries *all)
+{
+    const struct json_view *o = NULL, *log = NULL;
+    uint64_t entries = 0;
+    int64_t order_ms = 0;
+    struct told_entry e;
+
+    if (m == NULL || json_view_parse_object(m->body, a, &o, NULL) < 0)
+        return 0;
+    if (JSON_GET(o, NULL, INTO("entries", &entries), INTO_ARRAY("log", &log)) < 0)
+        entries = 0;
+    JSON_VIEW_EACH (log, it) {
+        if (!read_entry(it, &order_ms, &e) || is_told(all, from, &e))
+            continue;
+        e.node = e.said.node.n > 0 ? e.said.node : m->origin;
+        e.said.node = STR_EMPTY;
+        *VEC_PUSH(all) = e;
+    }
+    return entries;
+}
+
+static void gather_node(const struct global *g, const struct incident *i, struct str node,
+                        struct arena *a, struct told_entries *all)
+{
+    size_t from = all->n;
+    uint64_t archived =
+        add_mirror(mirror_find(g, node, arena_fmt(a, TIMELINE_KEY "%s", i->id)), a, from, all);
+    uint64_t entries = add_mirror(mirror_find(g, node, incident_id(i)), a, from, all);
+
+    if (archived > entries)
+        entries = archived;
+    all->left_out += entries > all->n - from ? entries - (all->n - from) : 0;
+}
+
+void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
+                     struct told_entries *ret)
+{
+    const struct timeline *t = &i->timeline;
+
+    VEC_EACH (t, const struct timeline_entry, e) {
+        struct new_entry said = timeline_read_entry(e);
+
+        *VEC_PUSH(ret) =
+            (struct told_entry){.said = said,
+                                .order_ms = e->order_ms,
+                                .node = said.node.n > 0 ? said.node : str_from(g->node)};
+    }
+    ret->left_out = t->next > t->n ? t->next - t->n : 0;
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        if (!str_eq_c(g->config->nodes[n].name, g->node))
+            gather_node(g, i, g->config->nodes[n].name, a, ret);
+    }
+}

@@ -1,0 +1,69 @@
+#include "global/core/lifecycle/generations.h"
+
+#include "common/base/vec.h"
+#include "common/core/model/reopen.h"
+
+/* It closed at that time: does it go on when its alert fires now? */
+static bool reopens(const struct global *g, int64_t resolved_wall_ms, bool forced)
+{
+    int64_t age = g->now.wall_ms - resolved_wall_ms;
+
+    return !forced && age >= 0 && age < g->config->reopen_window_ms;
+}
+
+/* Past every closed one that we or another node know of, unless that closed a moment ago and would
+ * go on there; the one that another node has open, if it is ahead of us. */
+uint64_t generation_next(const struct global *g, const struct dedup *d)
+{
+    if (d->mirror_generation <= d->generation)
+        return d->generation + 1;
+    if (d->mirror_open || reopens(g, d->mirror_resolved_wall_ms, d->mirror_forced))
+        return d->mirror_generation;
+    return d->mirror_generation + 1;
+}
+
+bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a)
+{
+    const struct dedup *d = dedup_find(g, incident_key_of(g, m, a));
+
+    return d != NULL && d->mirror_generation > 0 && d->mirror_generation >= d->generation &&
+           !d->mirror_open && !d->mirror_forced &&
+           d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
+}
+
+/* With several sites, the other node may have resolved the incident without ever hearing this one.
+ */
+bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a)
+{
+    return m->incident != NULL && m->incident->sites.n == 1 && incident_ended_since(g, m, a);
+}
+
+bool generation_is_unused(const struct global *g, const struct incident *i)
+{
+    const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
+
+    return g->config->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
+           i->acks.n == 0 && i->owner.n == 0 && i->deeds.n == 0 && i->paged.n == 0 && !i->forced &&
+           i->known_as.n == 0 && /* a site's edges have told nobody, either */
+           !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
+}
+
+void generation_use_again(struct global *g, struct incident *i)
+{
+    VEC_EACH (&i->sites, char *, site)
+        free(*site);
+    i->sites.n = 0;
+    i->ended_site = NULL;
+    i->opened_wall_ms = g->now.wall_ms;
+    TAILQ_REMOVE(&g->incidents->list, i, list_link); /* which is by age */
+    TAILQ_INSERT_TAIL(&g->incidents->list, i, list_link);
+}
+
+void generation_note_pause(const struct global *g, struct incident *last, const struct member *m)
+{
+    if (incident_is_told(last, m))
+        last->resolved_mono_ms = g->now.mono_ms;
+    else
+        last->resolved_mono_ms =
+            min_i64(last->resolved_mono_ms, g->now.mono_ms - incident_pause_ms(g, last, m));
+}

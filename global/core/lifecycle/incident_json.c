@@ -1,0 +1,388 @@
+#include "global/core/lifecycle/incident_json.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/model/labels_json.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/targets.h"
+
+/* Runs of fields that both have, in their order. */
+#define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
+
+static const struct json_field whose[] = {
+    FIELD("dedup_key", dedup_key),
+    FIELD("generation", generation),
+    FIELD("team", team_name),
+    FIELD("owner", owner.n, .optional = true),
+    FIELD("owner_by", owner.by, .optional = true),
+    FIELD("owner_lap", owner.lap, .optional = true),
+    FIELD("owner_user", owner.user, .optional = true),
+};
+static const struct json_field forced[] = {
+    FIELD("forced", forced),
+    FIELD("forced_by", forced_by, .optional = true, .max = MIRROR_COMMENT_MAX),
+    FIELD("forced_comment", forced_comment, .optional = true, .max = MIRROR_COMMENT_MAX),
+};
+static const struct json_field lap[] = {
+    FIELD("lap", at.lap),
+    FIELD("first_round", at.first_round),
+};
+static const struct json_field new_alerts[] = {
+    FIELD("news", new_alerts.rounds),
+    FIELD("news_at_ms", new_alerts.wall_ms),
+};
+static const struct json_field restart[] = {
+    FIELD("restart_lap", restart.lap, .optional = true),
+    FIELD("restart_skip", restart.skip, .optional = true),
+};
+static const struct json_field position[] = {
+    FIELD("phase", at.phase),
+    FIELD("round", at.round),
+    FIELD("step", at.step),
+    FIELD("step_at_ms", step_wall_ms),
+    FIELD("in_vain", in_vain, .optional = true),
+    FIELD("last_silent_round", last_silent_round, .optional = true),
+    FIELD("to_acker", at.to_acker, .optional = true),
+};
+
+/* Only in the row. */
+static const struct json_field found_by[] = {
+    JSON_FIELD_HEX(struct incident, "owners", owner.under),
+    FIELD("linked", owner.linked),
+    FIELD("past", past, .optional = true),
+    FIELD("rule", rule_name),
+    FIELD("title", title),
+};
+static const struct json_field paged[] = {
+    FIELD("severity_paged", severity_paged),
+    FIELD("sites_paged", sites_paged),
+    FIELD("told", page_accepted),
+    FIELD("terminal", terminal, .optional = true),
+};
+
+/* An ack in the row; the others are sent some of it. */
+static const struct json_field ack_fields[] = {
+    JSON_FIELD(struct ack, "id", id),
+    JSON_FIELD(struct ack, "user", user, .max = ACK_USER_MAX),
+    JSON_FIELD(struct ack, "comment", comment, .optional = true, .max = MIRROR_COMMENT_MAX),
+    JSON_FIELD(struct ack, "at_ms", at_wall_ms),
+    JSON_FIELD(struct ack, "revoked", revoked),
+    JSON_FIELD(struct ack, "outlived", outlived, .optional = true),
+};
+static const struct json_field mark_fields[] = {
+    JSON_FIELD(struct mark, "target", target),
+    JSON_FIELD(struct mark, "reason", reason),
+    JSON_FIELD(struct mark, "done", done),
+    JSON_FIELD(struct mark, "due_at_ms", due_wall_ms, .optional = true),
+};
+/* Nodes that do not know `refused` are done with it, too. */
+static const struct json_field told_mark_fields[] = {
+    JSON_FIELD(struct mark, "refused", failed, .optional = true),
+    JSON_FIELD(struct mark, "unsure", unsure, .optional = true),
+};
+
+/* ---- writing ---- */
+
+static void put_sites(struct json_writer *w, const struct incident *i, bool all)
+{
+    json_key_array(w, "sites");
+    for (size_t n = 0; all && n < i->sites.n; n++)
+        json_add_str(w, str_from(i->sites.v[n]));
+    json_close_array(w);
+}
+
+void incident_write_names(struct json_writer *w, const struct incident *i)
+{
+    if (i->known_as.n == 0)
+        return;
+    json_key_array(w, "known_as");
+    VEC_EACH (&i->known_as, char *const, name)
+        json_add_str(w, str_from(*name));
+    json_close_array(w);
+}
+
+/* Then both are taken back together. */
+static bool is_within_another(const struct incident *i, const struct ack *a)
+{
+    VEC_EACH (&i->acks, const struct ack, b) {
+        if (b != a && !b->revoked && b->bounded && known_has_all(&b->known, &a->known) &&
+            (b > a || !known_has_all(&a->known, &b->known)))
+            return true;
+    }
+    return false;
+}
+
+/* What it covers. One that another ack covers as well is written with nothing. */
+static void put_covered(struct json_writer *w, const struct incident *i, const struct ack *a)
+{
+    static const struct known nothing;
+
+    if (a->bounded)
+        known_write(w, "known", a->revoked || is_within_another(i, a) ? &nothing : &a->known);
+    if (a->lap > 0)
+        JSON_PUT(w, KV("lap", a->lap));
+}
+
+void incident_write_row(struct json_writer *w, const struct incident *i)
+{
+    JSON_PUT(w, KV("v", 1));
+    JSON_PUT_FIELDS(w, whose, i);
+    JSON_PUT_FIELDS(w, found_by, i);
+    if (i->system != NULL) {
+        labels_put_json(w, "system", i->system->labels);
+        JSON_PUT(w, KV("system_summary", i->system->summary), KV("system_over", i->system->over));
+    }
+    put_sites(w, i, true);
+    incident_write_names(w, i);
+    JSON_PUT(w, KV("resolved", i->resolved));
+    JSON_PUT_FIELDS(w, forced, i);
+    forced_alerts_write(w, &i->forced_alerts);
+    JSON_PUT(w, KV("opened_ms", i->opened_wall_ms), KV("resolved_ms", i->resolved_wall_ms));
+    json_key_array(w, "acks");
+    VEC_EACH (&i->acks, const struct ack, a) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, ack_fields, a);
+        put_covered(w, i, a);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    JSON_PUT_FIELDS(w, lap, i);
+    JSON_PUT(w, KV("rounds", i->rounds));
+    JSON_PUT_FIELDS(w, position, i);
+    JSON_PUT_FIELDS(w, restart, i);
+    JSON_PUT(w, kv_bool("claimed_here", i->claim != CLAIM_OTHER));
+    json_key_array(w, "pages");
+    VEC_EACH (&i->marks, const struct mark, m) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, mark_fields, m);
+        JSON_PUT(w, KV("failed", m->failed));
+        json_close_object(w);
+    }
+    json_close_array(w);
+    notified_write(w, "told_to", &i->notified);
+    paged_write(w, &i->paged, false);
+    known_write(w, "told_known", &i->notified_known);
+    JSON_PUT_FIELDS(w, new_alerts, i);
+    JSON_PUT_FIELDS(w, paged, i);
+    deliveries_write(w, i, true);
+}
+
+static void tell_pages(struct json_writer *w, const struct incident *i)
+{
+    json_key_array(w, "pages");
+    VEC_EACH (&i->marks, const struct mark, m) {
+        struct mark sent = *m;
+
+        sent.done = m->done || m->failed;
+        sent.unsure = m->unsure && !m->done;
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, mark_fields, &sent);
+        JSON_PUT_FIELDS(w, told_mark_fields, &sent);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+static void tell_acks(struct json_writer *w, const struct incident *i, enum brevity brevity)
+{
+    json_key_array(w, "acks");
+    VEC_EACH (&i->acks, const struct ack, a) {
+        json_open_object(w);
+        JSON_PUT(w, KV("id", a->id), KV("user", a->user), KV("at_ms", a->at_wall_ms));
+        if (brevity < NO_SITES && a->comment != NULL)
+            JSON_PUT(w, KV("comment", a->comment));
+        if (brevity < NO_KNOWN)
+            put_covered(w, i, a);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_key_array(w, "revoked");
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (a->revoked)
+            json_add_str(w, str_from(a->id));
+    }
+    json_close_array(w);
+}
+
+void incident_write_mirrored(struct json_writer *w, const struct incident *i, enum brevity brevity)
+{
+    struct incident brief = *i;
+
+    if (brevity >= NO_SITES)
+        brief.forced_comment = NULL;
+    JSON_PUT_FIELDS(w, whose, i);
+    JSON_PUT(w, KV("opened_at_ms", i->opened_wall_ms), KV("state", incident_state(i)),
+             KV("resolved_at_ms", i->resolved ? i->resolved_wall_ms : 0));
+    put_sites(w, i, brevity < NO_SITES);
+    if (i->at.lap > 0) {
+        JSON_PUT_FIELDS(w, lap, i);
+        JSON_PUT_FIELDS(w, new_alerts, i);
+    }
+    if (i->rounds > i->at.round)
+        JSON_PUT(w, KV("rounds", i->rounds));
+    JSON_PUT_FIELDS(w, position, i);
+    JSON_PUT_FIELDS(w, restart, i);
+    if (brevity < NO_PAGES)
+        tell_pages(w, i);
+    if (brevity < NO_PAGED && (i->paged.n > 0 || i->forced_alerts.n > 0)) {
+        paged_write(w, &i->paged, true);
+        JSON_PUT(w, KV("title", i->title)); /* for whoever has only this to tell them the end */
+    }
+    JSON_PUT(w, KV("severity", i->severity_paged), KV("sites_paged", i->sites_paged));
+    if (brevity < NO_NOTIFIED) {
+        notified_write(w, "told_to", &i->notified);
+        known_write(w, "known", &i->notified_known);
+    }
+    tell_acks(w, i, brevity);
+    if (!i->resolved && i->mirrored_ack_timeout_ms > 0)
+        JSON_PUT(w, KV("ack_timeout_ms", i->mirrored_ack_timeout_ms));
+    JSON_PUT_FIELDS(w, forced, &brief);
+    if (brevity < NO_PAGES)
+        forced_alerts_write(w, &i->forced_alerts);
+    JSON_PUT(w, KV("told", i->page_accepted));
+    deliveries_write(w, i, brevity < NO_PAGES);
+    if (brevity < NO_TIMELINE)
+        timeline_write_mirrored(w, i);
+}
+
+/* ---- reading ---- */
+
+static bool read_system(const struct json_view *o, struct incident *i)
+{
+    struct system_alert s = {.summary = STR_EMPTY};
+    const struct json_view *labels = NULL;
+    struct arena *a;
+    bool ok;
+
+    if (JSON_GET(o, NULL, INTO_OBJECT("system", &labels), INTO("system_summary", &s.summary),
+                 INTO("system_over", &s.over)) < 0)
+        return false;
+    if (labels == NULL)
+        return true;
+    a = arena_new(0);
+    ok = labels_read_view(labels, a, &s.labels);
+    if (ok) {
+        i->system = system_alert_new(s.labels, s.summary);
+        i->system->over = s.over;
+    }
+    arena_free(a);
+    return ok;
+}
+
+/* False: one was not understood, and is passed over. */
+static bool read_acks(const struct json_view *list, struct incident *i)
+{
+    bool all = true;
+
+    JSON_VIEW_EACH (list, it) {
+        const struct json_view *known = NULL;
+        struct ack a = {.known = {0}};
+
+        if (JSON_GET_FIELDS(it, ack_fields, &a, NULL) < 0 ||
+            JSON_GET(it, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known)) < 0) {
+            ack_clear(&a);
+            all = false;
+            continue;
+        }
+        a.bounded = known != NULL;
+        known_read(known, &a.known);
+        *VEC_PUSH(&i->acks) = a;
+    }
+    return all;
+}
+
+static bool read_marks(const struct json_view *list, struct incident *i)
+{
+    bool all = true;
+
+    JSON_VIEW_EACH (list, it) {
+        struct mark m = {.target = NULL};
+
+        if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
+            JSON_GET_FIELDS(it, told_mark_fields, &m, NULL) == 0 &&
+            JSON_GET(it, NULL, INTO("failed", &m.failed)) == 0) {
+            *VEC_PUSH(&i->marks) = m;
+            continue;
+        }
+        free(m.target);
+        free(m.reason);
+        all = false;
+    }
+    return all;
+}
+
+/* What both have; of lists each element by itself. */
+static bool read_common(const struct json_view *o, const char *known_name, struct incident *i,
+                        bool *ret_all)
+{
+    const struct json_view *sites = NULL, *acks = NULL, *marks = NULL, *notified = NULL,
+                           *known = NULL, *were_paged = NULL;
+
+    if (JSON_GET_FIELDS(o, whose, i, NULL) < 0 || JSON_GET_FIELDS(o, forced, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, lap, i, NULL) < 0 || JSON_GET_FIELDS(o, new_alerts, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, position, i, NULL) < 0 || JSON_GET_FIELDS(o, restart, i, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO("rounds", &i->rounds), INTO_ARRAY("sites", &sites),
+                 INTO_ARRAY("acks", &acks), INTO_ARRAY("pages", &marks),
+                 INTO_ARRAY("paged", &were_paged), INTO_OBJECT("told_to", &notified),
+                 INTO_OBJECT(known_name, &known)) < 0 ||
+        i->at.phase > 1 || i->at.step < -1 || i->at.step >= POLICY_STEPS_MAX ||
+        i->at.first_round > i->at.round)
+        return false;
+    JSON_VIEW_EACH (sites, it) {
+        if (json_view_is(it, JSON_STRING))
+            (void)incident_add_site(i, it->text);
+    }
+    notified_read(notified, &i->notified);
+    paged_read(were_paged, &i->paged);
+    known_read(known, &i->notified_known);
+    forced_alerts_read(o, &i->forced_alerts);
+    *ret_all = read_acks(acks, i);
+    *ret_all = read_marks(marks, i) && *ret_all;
+    return true;
+}
+
+bool incident_read_row(const struct json_view *o, struct incident *i)
+{
+    const struct json_view *names = NULL;
+    bool claimed_here = false, all;
+
+    if (!read_common(o, "told_known", i, &all) || !all || !read_system(o, i) ||
+        JSON_GET_FIELDS(o, found_by, i, NULL) < 0 || JSON_GET_FIELDS(o, paged, i, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO("resolved", &i->resolved), INTO("opened_ms", &i->opened_wall_ms),
+                 INTO("resolved_ms", &i->resolved_wall_ms), INTO("claimed_here", &claimed_here),
+                 INTO_ARRAY("known_as", &names)) < 0)
+        return false;
+    JSON_VIEW_EACH (names, it) {
+        if (json_view_is(it, JSON_STRING))
+            *VEC_PUSH(&i->known_as) = xstrdup(it->text.p);
+    }
+    deliveries_read(o, i);
+    i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
+    return true;
+}
+
+bool incident_read_mirrored(const struct json_view *o, struct incident *said)
+{
+    const struct json_view *revoked = NULL;
+    struct str state = STR_EMPTY;
+    bool all;
+
+    said->at.step = -1;
+    if (!read_common(o, "known", said, &all) ||
+        JSON_GET(o, NULL, INTO("opened_at_ms", &said->opened_wall_ms), INTO("state", &state),
+                 INTO("resolved_at_ms", &said->resolved_wall_ms),
+                 INTO("severity", &said->severity_paged), INTO("sites_paged", &said->sites_paged),
+                 INTO("told", &said->page_accepted), INTO("title", &said->title),
+                 INTO_ARRAY("revoked", &revoked)) < 0)
+        return false;
+    timeline_read_mirrored(o, said);
+    deliveries_read(o, said);
+    said->resolved = str_eq_c(state, "resolved");
+    JSON_VIEW_EACH (revoked, it) {
+        struct ack *a = json_view_is(it, JSON_STRING) ? ack_find(said, it->text) : NULL;
+
+        if (a != NULL)
+            a->revoked = true;
+    }
+    return said->generation > 0 && strlen(said->dedup_key) == DEDUP_KEY_N;
+}

@@ -1,0 +1,420 @@
+/* An incident's position as it travels to the other nodes, and what they tell of it
+ * (docs/formats/federation.md). */
+#include "global/core/incident/incident.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/recovery.h"
+#include "global/core/lifecycle/recovery_buffer.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+#include "global/core/paging/unreachable_sites.h"
+#include "global/core/sites/paging_duty.h"
+
+#include <assert.h>
+
+/* ---- sending ---- */
+
+/* Every site that had a member: what ended there may have been forgotten. */
+static size_t mirror_sites(const struct global *g, const struct incident *i, struct arena *a,
+                           struct site ***ret)
+{
+    struct site **v = ARENA_ARRAY(a, struct site *, i->sites.n + 1);
+    size_t n = 0;
+
+    VEC_EACH (&i->sites, char *, name) {
+        struct site *s = site_find(g, str_from(*name));
+
+        if (s != NULL)
+            v[n++] = s;
+    }
+    *ret = v;
+    return n;
+}
+
+void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
+{
+    struct site **sites;
+    size_t n = mirror_sites(g, i, out_arena(out), &sites);
+    struct json_writer w;
+    struct buf b;
+    const struct mirror *sent = mirror_find(g, str_from(g->node), incident_id(i));
+    /* An edge that has received the mirror once must also learn that the incident is resolved. */
+    bool to_all =
+        i->system != NULL || (sent != NULL && sent->all_sites) || unreachable_needs_relay(g, i);
+    bool fits = false;
+
+    i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
+    /* Nothing to send yet: every node opens the incident by itself. */
+    if (i->at.step < 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0)
+        return;
+    if (i->system != NULL ? system_alert_local(i->system) : n == 0)
+        return;
+    for (enum brevity brevity = WHOLE; !fits && brevity < BREVITIES; brevity++) {
+        buf_init(&b, MIRROR_BODY_MAX);
+        json_writer_init(&w, &b);
+        json_open_object(&w);
+        incident_write_mirrored(&w, i, brevity);
+        json_close_object(&w);
+        fits = !b.overflow;
+        i->timeline.cut = fits && brevity > WHOLE;
+        if (fits)
+            mirror_touch(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
+        else
+            g->incidents->counts.mirrors_cut++;
+        buf_clear(&b);
+    }
+    assert(fits);
+}
+
+/* ---- hearing ---- */
+
+/* `said` is the incident as the other node reported it. False: no news. */
+static bool merge_ack(struct global *g, struct incident *i, const struct ack *said, struct out *out)
+{
+    struct str id = str_from(said->id), user = str_from(said->user);
+    struct ack *a = ack_find(i, id);
+
+    if (a != NULL)
+        return new_alerts_merge_ack(a, said);
+    a = ack_add(g, i, id, user, said->at_wall_ms);
+    if (a == NULL)
+        return false;
+    comment_set(&a->comment, str_from(said->comment));
+    (void)new_alerts_merge_ack(a, said);
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
+                                         .incident = incident_id(i),
+                                         .generation = i->generation,
+                                         .what = id,
+                                         .target = user,
+                                         .cause = STR("mirror")});
+    return true;
+}
+
+static bool merge_acks(struct global *g, struct incident *i, const struct incident *said,
+                       struct out *out)
+{
+    bool changed = false, was = incident_acked(i);
+
+    VEC_EACH (&said->acks, const struct ack, a)
+        changed |= merge_ack(g, i, a, out);
+    VEC_EACH (&said->acks, const struct ack, revoked) {
+        struct ack *a = revoked->revoked ? ack_find(i, str_from(revoked->id)) : NULL;
+
+        if (a != NULL && !a->revoked)
+            a->revoked = changed = true;
+    }
+    if (changed)
+        new_alerts_review(g, i);
+    if (!was && incident_acked(i))
+        pages_drop(g, i, "acked", out);
+    if (was && !incident_has_ack(i))
+        marks_cancel_pending(i);
+    if (said->restart.lap > i->restart.lap) {
+        i->restart = said->restart;
+        i->restart.mono_ms = g->now.mono_ms;
+        changed = true;
+    }
+    return changed;
+}
+
+static int compare(const struct position *a, const struct position *b)
+{
+    if (a->lap != b->lap)
+        return a->lap > b->lap ? 1 : -1;
+    if (a->phase != b->phase)
+        return a->phase > b->phase ? 1 : -1;
+    if (a->round != b->round)
+        return a->round > b->round ? 1 : -1;
+    if (a->to_acker != b->to_acker) /* claimed apart: the policy has begun */
+        return a->to_acker ? -1 : 1;
+    return a->step > b->step ? 1 : a->step < b->step ? -1 : 0;
+}
+
+/* With `responders_only`, the other node is at an earlier position. The pages of added responders
+ * belong to no position, and that node may be the only one that has them. */
+static bool merge_marks(struct incident *i, const struct incident *said, bool responders_only)
+{
+    bool changed = false;
+
+    VEC_EACH (&said->marks, const struct mark, theirs) {
+        struct mark *m;
+
+        if (theirs->target[0] == '\0' ||
+            (responders_only &&
+             (!is_responder_reason(theirs->reason) || responder_is_done(i, theirs->reason))))
+            continue;
+        if (responders_only)
+            changed |= mark_find(i, str_from(theirs->target), str_from(theirs->reason)) == NULL;
+        else
+            notified_add(&i->notified, str_from(theirs->target), theirs->done && !theirs->failed);
+        m = mark_add(i, str_from(theirs->target), theirs->reason, false);
+        if (m == NULL || m->done || m->failed)
+            continue;
+        m->unsure = m->unsure || theirs->unsure;
+        if (!m->own && m->due_wall_ms != theirs->due_wall_ms) {
+            m->due_wall_ms = theirs->due_wall_ms;
+            m->due_mono_ms = 0;
+        }
+        if (!theirs->done)
+            continue;
+        if (theirs->failed)
+            m->failed = true;
+        else
+            m->done = i->page_accepted = true;
+        changed = true;
+    }
+    return changed;
+}
+
+/* The owner goes before the position: steps of another team's policy cannot be compared. A later
+ * step ends the pages of the one before. It is claimed there, so what is left of its pages leaves
+ * from here only after OWED_WAIT_MS without word of them. */
+static bool merge_position(struct global *g, struct incident *i, const struct incident *said,
+                           struct out *out)
+{
+    int order;
+
+    incident_count_rounds(i, said->rounds);
+    if (said->at.lap > i->at.lap)
+        notified_clear(&i->notified);
+    if (said->at.lap >= i->at.lap) {
+        VEC_EACH (&said->notified, const struct notified_receiver, r)
+            notified_add(&i->notified, str_from(r->name), r->accepted);
+    }
+    if (said->owner.n > 0 && said->team_name[0] != '\0' && owner_merge(g, i, said, out)) {
+        i->at = said->at; /* whatever the last owner had come to */
+        i->at.step = -1;
+    }
+    if (said->owner.n < i->owner.n || (said->owner.n > 0 && said->owner.n == i->owner.n &&
+                                       strcmp(said->team_name, i->team_name) != 0))
+        return false; /* of an owner before this one, or of whom it was given to at the same time */
+    order = compare(&said->at, &i->at);
+    if (said->at.step < 0)
+        return false;
+    if (order < 0)
+        return merge_marks(i, said, true);
+    if (order > 0) {
+        if (responders_wait(i)) {
+            marks_leave_step(g, i, false);
+            pages_drop_done(g, i, out);
+        } else {
+            pages_drop(g, i, "superseded", out);
+            marks_clear(i);
+        }
+        i->claim = CLAIM_OTHER;
+        incident_adopt_step(g, i, said->at, said->step_wall_ms);
+        i->in_vain = said->in_vain;
+        i->last_silent_round = said->last_silent_round;
+    }
+    known_add_all(&i->notified_known, &said->notified_known);
+    new_alerts_merge(g, i, said->new_alerts.rounds, said->new_alerts.wall_ms);
+    if (said->severity_paged > i->severity_paged)
+        i->severity_paged = said->severity_paged;
+    if (said->sites_paged > i->sites_paged)
+        i->sites_paged = said->sites_paged;
+    return merge_marks(i, said, false) || order > 0;
+}
+
+/* What was not known there joined here what was over there. */
+static void merge_forced(struct global *g, struct incident *i, const struct incident *said,
+                         struct out *out)
+{
+    const struct known *known = said->notified_known.n > 0 ? &said->notified_known : NULL;
+
+    known_add_all(&i->notified_known, &said->notified_known);
+    forced_alerts_merge(&i->forced_alerts, &said->forced_alerts);
+    incident_force(g, i, said->forced_by != NULL ? str_from(said->forced_by) : STR("another node"),
+                   str_from(said->forced_comment), out);
+    if (known != NULL || said->resolved_wall_ms > 0) /* released nodes tell the time only */
+        incident_leave_forced(g, i, known, said->resolved_wall_ms, out);
+}
+
+/* Whatever two nodes did without hearing of each other, both come to the same: acks and sites add
+ * up, of two positions the later one holds, and what a person has resolved is over. */
+static void merge(struct global *g, struct incident *i, const struct incident *said,
+                  struct out *out)
+{
+    bool changed;
+
+    i->timeline.order_ms = max_i64(i->timeline.order_ms, said->timeline.order_ms);
+    changed = merge_acks(g, i, said, out);
+    changed = merge_position(g, i, said, out) || changed;
+    VEC_EACH (&said->sites, char *, site) { /* this node may not hear it: no page hides it */
+        if (identity_name_valid(str_from(*site)))
+            incident_affect_site(g, i, str_from(*site), out);
+    }
+    changed = paged_merge(i, &said->paged) || changed;
+    changed = deliveries_merge(i, said) || changed;
+    if (said->page_accepted && !i->page_accepted)
+        changed = i->page_accepted = true;
+    if (said->forced && !i->forced) {
+        merge_forced(g, i, said, out);
+        changed = true;
+    }
+    if (said->opened_wall_ms < i->opened_wall_ms &&
+        said->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) { /* else a clock was off */
+        i->opened_wall_ms = said->opened_wall_ms;
+        changed = true;
+    }
+    if (changed)
+        incident_changed(g, i);
+}
+
+/* What is long over elsewhere has the same name as what is open here only when this node has
+ * forgotten the generations in between (a purge, a lost store): its acks are not for this one. */
+static bool is_namesake(const struct incident *i, const struct incident *said)
+{
+    return !i->resolved && said->resolved && said->opened_wall_ms + MS_PER_DAY < i->opened_wall_ms;
+}
+
+/* Does it say more of the newest generation than what is known? What this node said before it lost
+ * its store is the oldest word: another node's stands against it, and of its own versions, which
+ * come in any order, the one that closes. What a node said that has not lived to see the end does
+ * not open again what another one closed. */
+static bool is_news(const struct global *g, const struct dedup *d, const struct incident *said,
+                    struct str origin)
+{
+    if (said->generation != d->mirror_generation)
+        return said->generation > d->mirror_generation;
+    if (str_eq_c(origin, g->node))
+        return d->mirror_own && said->resolved;
+    return said->resolved || d->mirror_open || d->mirror_own || global_peer_alive(g, origin);
+}
+
+static struct dedup *note_generation(struct global *g, const struct incident *said,
+                                     struct str origin)
+{
+    struct dedup *d = dedup_get(g, str_from(said->dedup_key));
+
+    if (is_news(g, d, said, origin)) {
+        d->mirror_generation = said->generation;
+        d->mirror_own = str_eq_c(origin, g->node);
+        d->mirror_open = !said->resolved;
+        d->mirror_forced = said->forced;
+        d->mirror_resolved_wall_ms = said->resolved_wall_ms;
+    }
+    return d;
+}
+
+/* When the node last did something about the incident, by its clock. */
+static int64_t last_deed(const struct incident *said)
+{
+    int64_t last = max_i64(said->opened_wall_ms, said->step_wall_ms);
+
+    VEC_EACH (&said->acks, const struct ack, a)
+        last = max_i64(last, a->at_wall_ms);
+    return last;
+}
+
+static bool fires_since(const struct incident *i, int64_t wall_ms)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->holds_open && m->s.first_seen_wall_ms <= wall_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Edges carry for ever what a node had open when it went, or when this one lost its store. Once all
+ * others may have forgotten that incident, its name can be that of a new one, unless something has
+ * been firing since. */
+static bool is_left_behind(const struct global *g, const struct incident *i,
+                           const struct incident *said, struct str origin)
+{
+    return !said->resolved && !global_peer_alive(g, origin) &&
+           g->now.wall_ms - last_deed(said) > g->config->retention_ms &&
+           (i == NULL || !fires_since(i, last_deed(said)));
+}
+
+static bool is_of(const struct incident *said, struct str incident)
+{
+    char id[INCIDENT_ID_N + 1];
+
+    incident_make_id(id, str_from(said->dedup_key), said->generation);
+    return str_eq_c(incident, id);
+}
+
+void incident_on_mirror(struct global *g, struct str origin, struct str incident, struct str body,
+                        struct out *out)
+{
+    struct incident *i = incident_get(g, incident), *said;
+    struct arena *a CLEARED_ARENA = arena_new(0); /* a step may hear of thousands */
+    const struct json_view *o = NULL;
+
+    if (str_eq_c(incident, GLOBAL_PEER_KEY)) {
+        global_peer_take(g, origin, body);
+        return;
+    }
+    if (str_starts(incident, STR(GLOBAL_SILENCE_KEY))) {
+        global_silences_take(g, origin, incident, body, out);
+        return;
+    }
+    if (str_starts(incident, STR(OVERRIDE_KEY))) {
+        overrides_take(g, origin, incident, body, out);
+        return;
+    }
+    if (str_starts(incident, STR(DEEDS_KEY))) {
+        deeds_take(g, origin, incident, body, out);
+        return;
+    }
+    if (str_starts(incident, STR(TIMELINE_KEY))) {
+        timeline_take(g, origin, incident, body, out);
+        return;
+    }
+    if (str_starts(incident, STR(PHONE_KEY))) {
+        phone_news_take(g, origin, body, out);
+        return;
+    }
+    g->crashed |= g->fresh && str_eq_c(origin, g->node); /* there was a store before */
+    said = xcalloc(1, sizeof(*said));
+    if (json_view_parse_object(body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
+        !is_of(said, incident)) {
+        g->incidents->counts.refused++;
+    } else if (!is_left_behind(g, i, said, origin)) {
+        struct mirror *m = mirror_find(g, origin, incident);
+        struct dedup *d = note_generation(g, said, origin);
+        struct incident *last = d->last;
+
+        if (m != NULL)
+            m->over_wall_ms = said->resolved ? said->resolved_wall_ms : 0;
+        if (i == NULL) {
+            incident_follow(g, d, out);
+            i = recover_ended(g, d, said, out);
+            if (i == NULL && str_eq_c(origin, g->node))
+                i = incident_get(g, incident); /* it was opened by that */
+            if (i == NULL && str_eq_c(origin, g->node)) {
+                recovered_note(g, incident, said, body);
+                former_keep(g, incident, body, last_deed(said));
+            }
+        }
+        if (i == NULL && said->resolved)
+            recover_later(g, said);
+        if (i != NULL && !is_namesake(i, said)) {
+            merge(g, i, said, out);
+            if (said->resolved && i->firsts.n == 1 && i->firsts.v[0].site->silent)
+                members_review_site(g, site_find(g, str_from(i->firsts.v[0].site->name)), out);
+            if (i->forced && last != NULL && last->generation < i->generation)
+                incident_take_forced(g, i, last, out);
+            if (str_eq_c(origin, g->node))
+                timeline_take_back(g, i, o, out);
+        }
+    }
+    incident_free(said);
+}
+
+void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out)
+{
+    former_tell(g, i, out);
+    for (struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
+         m = mirror_other_of_next(m))
+        incident_on_mirror(g, m->origin, m->incident, m->body, out);
+}

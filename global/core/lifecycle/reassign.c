@@ -1,0 +1,230 @@
+#include "global/core/lifecycle/reassign.h"
+
+#include "common/base/vec.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/paging_duty.h"
+
+#define LOOK_MS MS_PER_S /* whether the other nodes have the same configuration by now */
+
+static const struct team *common_team(const struct team *a, const struct team *b)
+{
+    while (a != b) {
+        if (a->depth >= b->depth)
+            a = a->parent;
+        else
+            b = b->parent;
+    }
+    return a;
+}
+
+const struct team *owner_wanted(const struct global *g, const struct incident *i)
+{
+    const struct team *present = global_config_find_team(g->config, str_from(i->team_name));
+    const struct team *all = NULL;
+    const struct member *m;
+
+    if (i->system != NULL)
+        return system_alert_team(g->config, i->system->labels);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        const struct team *t;
+
+        if (!member_holds_open(g, m))
+            continue;
+        t = team_owner(g->config, m->s.labels);
+        if (t == present)
+            return present;
+        all = all == NULL ? t : common_team(all, t);
+    }
+    return all;
+}
+
+/* ---- keys ---- */
+
+static bool may_reopen(const struct global *g, const struct incident *i)
+{
+    return !i->forced && g->now.mono_ms - i->resolved_mono_ms < g->config->reopen_window_ms;
+}
+
+void owner_link(struct global *g, struct incident *i, struct out *out)
+{
+    const struct team *owner;
+    struct member *m;
+
+    if (i->system != NULL || (i->resolved && !may_reopen(g, i)))
+        return;
+    owner = owner_wanted(g, i);
+    i->owner.linked = false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (i->resolved || team_owner(g->config, m->s.labels) == owner)
+            i->owner.linked |=
+                dedup_link(g, incident_key_of(g, m, out_arena(out)), str_from(i->dedup_key));
+    }
+}
+
+/* ---- the register ---- */
+
+static void set_owner(struct global *g, struct incident *i, uint64_t n, struct str team,
+                      struct str by, unsigned lap, struct out *out)
+{
+    if (!str_eq_c(team, i->team_name))
+        incident_add_entry_once(g, i, out, "owner", team,
+                                arena_fmt(out_arena(out), "%s before, by %s " STR_FMT, i->team_name,
+                                          lap > 0 ? "hand at" : "the configuration of",
+                                          STR_ARG(by)),
+                                arena_fmt(out_arena(out), "%lu/" STR_FMT, n, STR_ARG(by)));
+    free(i->team_name);
+    i->team_name = xstrndup(team.p, team.n);
+    i->owner.n = n;
+    (void)snprintf(i->owner.by, sizeof(i->owner.by), STR_FMT, STR_ARG(by));
+    i->owner.lap = lap;
+    i->owner.user[0] = '\0';
+    incident_bind(g, i);
+    incident_log(g, i, out, "owner");
+    incident_changed(g, i);
+}
+
+static bool is_given(const struct global *g, const struct incident *i)
+{
+    return i->owner.lap > 0 && global_config_find_team(g->config, str_from(i->team_name)) != NULL;
+}
+
+void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out)
+{
+    escalate_begin_lap(g, i, out);
+    set_owner(g, i, i->owner.n + 1, team, str_from(g->node), i->at.lap, out);
+}
+
+void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out)
+{
+    struct str team = arena_str(out_arena(out), str_from(i->team_name));
+
+    set_owner(g, i, i->owner.n + 1, team, str_from(g->node), i->owner.lap, out);
+    (void)snprintf(i->owner.user, sizeof(i->owner.user), STR_FMT, STR_ARG(user));
+}
+
+/* Did this target's user ask for the next step? An acknowledgement has already canceled its rules.
+ */
+static bool is_awake(const struct deed *wish, struct str target)
+{
+    size_t slash = str_find_char(target, '/');
+
+    return slash < target.n && str_eq_c(str_sub(target, 0, slash), wish->by);
+}
+
+/* Somebody has given it to a user: those whom the present step has called have heard so, and what
+ * their own rules would still send them later is not for them any more. What is due already stays:
+ * it has not reached them yet. Or somebody wants the next step: then nothing more is for those who
+ * have seen to it so far. The steps that follow name people anew. */
+static void end_other_rules(const struct global *g, struct incident *i)
+{
+    const struct deed *wish = deeds_wish(i);
+    size_t kept = 0;
+
+    if (wish == NULL)
+        return;
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (m->done || m->failed || is_responder_reason(m->reason) ||
+            (deed_is(wish, DEED_ESCALATED) ? !is_awake(wish, str_from(m->target))
+                                           : mark_due_mono(g, m) <= g->now.mono_ms)) {
+            i->marks.v[kept++] = *m;
+            continue;
+        }
+        free(m->target);
+        free(m->reason);
+    }
+    i->marks.n = kept;
+}
+
+void owner_review(struct global *g, struct incident *i, struct out *out)
+{
+    const struct team *owner;
+    struct str winner;
+
+    if (!i->resolved)
+        end_other_rules(g, i);
+    if (i->resolved || i->owner.under == g->config->owners ||
+        g->incidents->owners_agreed != g->config->owners ||
+        escalate_pager(g, i, &winner) != PAGER_SELF)
+        return;
+    owner = owner_wanted(g, i);
+    i->owner.under = g->config->owners;
+    if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_given(g, i))
+        return;
+    g->incidents->counts.owners_changed++;
+    set_owner(g, i, i->owner.n + 1, owner->name, str_from(g->node), 0, out);
+    if (targets_owe_new_owner(g, i))
+        escalate_begin_anew(g, i, out);
+}
+
+/* A node that has just started knows only after a while who lives. */
+static bool may_decide(const struct global *g)
+{
+    return g->config->nodes_n <= 1 ||
+           (g->now.mono_ms - g->started_mono_ms >= DUTY_LEASE_MS && global_peers_agree(g));
+}
+
+int64_t owners_step(struct global *g, struct out *out)
+{
+    struct incidents *t = g->incidents;
+    struct incident *i;
+
+    if (g->now.mono_ms < t->owners_look_mono_ms)
+        return t->owners_look_mono_ms;
+    if (!may_decide(g)) {
+        t->owners_look_mono_ms = g->now.mono_ms + LOOK_MS;
+        return t->owners_look_mono_ms;
+    }
+    t->owners_agreed = g->config->owners;
+    TAILQ_FOREACH (i, &t->list, list_link)
+        owner_review(g, i, out);
+    return TIME_NEVER;
+}
+
+bool owner_merge(struct global *g, struct incident *i, const struct incident *said, struct out *out)
+{
+    struct str team = str_from(said->team_name), by = str_from(said->owner.by);
+    bool same = str_eq_c(team, i->team_name) && strcmp(said->owner.user, i->owner.user) == 0;
+
+    if (said->owner.n < i->owner.n ||
+        (said->owner.n == i->owner.n && (same || str_cmp(by, str_from(i->owner.by)) <= 0)))
+        return false;
+    same = str_eq_c(team, i->team_name) && said->owner.user[0] != '\0';
+    set_owner(g, i, said->owner.n, team, by, said->owner.lap, out);
+    memcpy(i->owner.user, said->owner.user, sizeof(i->owner.user));
+    if (same)
+        return false;
+    escalate_begin_anew(g, i, out); /* what that node has come to follows */
+    return true;
+}
+
+/* ---- why ---- */
+
+struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a)
+{
+    const struct team *present = global_config_find_team(g->config, str_from(i->team_name));
+    const struct team *owner = owner_wanted(g, i);
+    struct str reason;
+    struct buf b;
+
+    if (is_given(g, i))
+        return STR("somebody has given it to them");
+    if (owner != NULL && owner != present)
+        return arena_fmt(a,
+                         "%s: its alerts are " STR_FMT
+                         "'s by this node's configuration, which not all global nodes have yet",
+                         present != NULL ? "was the owner" : "no such team any more",
+                         STR_ARG(owner->name));
+    if (present == NULL)
+        return STR("no such team any more");
+    if (present->owns.n == 0)
+        return STR("no team owns its alerts");
+    buf_init(&b, 0);
+    buf_add_str(&b, STR("owns "));
+    matchers_add_text(&b, &present->owns);
+    reason = arena_str(a, buf_str(&b));
+    buf_clear(&b);
+    return reason;
+}

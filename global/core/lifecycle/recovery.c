@@ -1,0 +1,193 @@
+#include "global/core/lifecycle/recovery.h"
+
+#include "common/base/json/json.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/notice.h"
+#include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/paging/followups.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/sites.h"
+
+#define OF_USE_MS MS_PER_H       /* after the end: then nobody is told of it any more */
+#define PAST_MS (10 * MS_PER_S)  /* after reopen_window: what edges still tell of it has come */
+#define LOOK_AFTER_MS MS_PER_MIN /* until edges have brought back what fires */
+#define LOOK_EVERY_MS MS_PER_MIN
+#define LOOK_LAST_MS MS_PER_DAY /* after the start */
+#define LOST_MAX 1000
+#define LOST_BYTES_MAX MIB(16)
+
+static struct incident *recover(struct global *g, struct dedup *d, const struct incident *said,
+                                int64_t resolved_wall_ms, struct out *out)
+{
+    struct incident *i = incident_new(g, d, said->generation);
+    const char *title = said->title != NULL && said->title[0] != '\0' ? said->title : "an incident";
+
+    i->team_name = xstrdup(said->team_name);
+    i->rule_name = xstrdup("");
+    i->title = xstrdup(title);
+    i->owner.n = said->owner.n;
+    memcpy(i->owner.by, said->owner.by, sizeof(i->owner.by));
+    i->opened_wall_ms = said->opened_wall_ms;
+    i->step_mono_ms = i->heard_mono_ms = g->now.mono_ms;
+    i->resolved = i->recovered = true;
+    i->resolved_wall_ms = resolved_wall_ms;
+    i->resolved_mono_ms = g->now.mono_ms - clamp_i64(g->now.wall_ms - resolved_wall_ms, 0,
+                                                     g->config->reopen_window_ms);
+    incident_bind(g, i);
+    incident_add_entry(g, i, out, "resolved", STR_EMPTY,
+                       STR("this node had lost it: told by what the others have kept"));
+    incident_log(g, i, out, "recovered");
+    incident_changed(g, i);
+    return i;
+}
+
+struct incident *recover_ended(struct global *g, struct dedup *d, const struct incident *said,
+                               struct out *out)
+{
+    bool is_recent =
+        g->now.wall_ms - said->resolved_wall_ms <= g->config->reopen_window_ms + OF_USE_MS;
+    bool may_still_fire = said->forced && said->forced_alerts.n > 0;
+
+    if (!said->resolved || d->generation >= said->generation ||
+        !(may_still_fire || (is_recent && paged_await_end(g, &said->paged))))
+        return NULL;
+    return recover(g, d, said, said->resolved_wall_ms, out);
+}
+
+static int64_t wait_ms(const struct global *g, int64_t over_wall_ms)
+{
+    return g->config->reopen_window_ms + PAST_MS - (g->now.wall_ms - over_wall_ms);
+}
+
+void recover_later(struct global *g, const struct incident *said)
+{
+    int64_t at = g->now.mono_ms + max_i64(wait_ms(g, said->resolved_wall_ms), MS_PER_S);
+
+    g->incidents->purge_mono_ms = min_i64(g->incidents->purge_mono_ms, at);
+}
+
+int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
+{
+    struct incident *said, *i;
+    const struct json_view *o = NULL;
+    struct dedup *d;
+
+    if (wait_ms(g, m->over_wall_ms) > 0)
+        return wait_ms(g, m->over_wall_ms);
+    m->past = true;
+    said = xcalloc(1, sizeof(*said));
+    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
+        incident_read_mirrored(o, said)) {
+        d = dedup_get(g, str_from(said->dedup_key));
+        if (d->generation < said->generation) {
+            i = recover(g, d, said, said->resolved_wall_ms, out);
+            i->past = true;
+            incident_on_mirror(g, m->origin, m->incident, m->body, out);
+        }
+    }
+    incident_free(said);
+    return 0;
+}
+
+/* ---- what ended while nobody looked ---- */
+
+/* An edge of the site speaks, and what it has is here. */
+static bool is_heard(const struct global *g, const char *name)
+{
+    const struct site *site = site_find(g, str_from(name));
+    const struct stream *s;
+    bool any = false;
+
+    if (site == NULL)
+        return false;
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!stream_live(s))
+            continue;
+        if (!s->settled || !stream_is_whole(s))
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+static bool are_heard(const struct global *g, const struct incident *said)
+{
+    VEC_EACH (&said->sites, char *, site) {
+        if (!is_heard(g, *site))
+            return false;
+    }
+    return said->sites.n > 0;
+}
+
+/* False: it is still to be looked at. */
+static bool look(struct global *g, const struct lost_incident *l, struct out *out)
+{
+    struct incident *said = xcalloc(1, sizeof(*said));
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    bool done = incident_get(g, str_from(l->id)) != NULL ||
+                json_view_parse_object(str_from(l->body), a, &o, NULL) < 0 ||
+                !incident_read_mirrored(o, said);
+
+    if (!done && are_heard(g, said)) {
+        struct dedup *d = dedup_get(g, str_from(said->dedup_key));
+
+        if (d->generation < said->generation)
+            (void)recover(g, d, said, g->now.wall_ms, out);
+        done = true;
+    }
+    if (incident_get(g, str_from(l->id)) != NULL) /* who was paged */
+        incident_on_mirror(g, str_from(g->node), str_from(l->id), str_from(l->body), out);
+    incident_free(said);
+    return done;
+}
+
+static void forget(struct global *g, size_t at)
+{
+    struct lost_incident *l = &g->incidents->lost.v[at];
+
+    g->incidents->lost.bytes -= strlen(l->body);
+    free(l->body);
+    VEC_REMOVE(&g->incidents->lost, at);
+}
+
+void recovered_note(struct global *g, struct str incident, const struct incident *said,
+                    struct str body)
+{
+    struct incidents *t = g->incidents;
+    struct lost_incident *l;
+
+    if (said->resolved || t->lost.n >= LOST_MAX || t->lost.bytes + body.n > LOST_BYTES_MAX ||
+        g->now.wall_ms - said->opened_wall_ms > g->config->retention_ms ||
+        !paged_await_end(g, &said->paged))
+        return;
+    l = VEC_PUSH(&t->lost);
+    (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));
+    l->body = xstrndup(body.p, body.n);
+    t->lost.bytes += body.n;
+    t->lost.look_mono_ms = max_i64(g->now.mono_ms, g->started_mono_ms) + LOOK_AFTER_MS;
+}
+
+int64_t recovered_step(struct global *g, struct out *out)
+{
+    struct incidents *t = g->incidents;
+
+    if (t->lost.n == 0)
+        return TIME_NEVER;
+    if (g->now.mono_ms < t->lost.look_mono_ms)
+        return t->lost.look_mono_ms;
+    for (size_t i = t->lost.n; i-- > 0;) {
+        if (look(g, &t->lost.v[i], out) || g->now.mono_ms - g->started_mono_ms > LOOK_LAST_MS)
+            forget(g, i);
+    }
+    t->lost.look_mono_ms = g->now.mono_ms + LOOK_EVERY_MS;
+    return t->lost.n > 0 ? t->lost.look_mono_ms : TIME_NEVER;
+}
+
+void recovered_clear(struct global *g)
+{
+    while (g->incidents->lost.n > 0)
+        forget(g, g->incidents->lost.n - 1);
+    VEC_CLEAR(&g->incidents->lost);
+}

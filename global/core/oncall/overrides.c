@@ -1,0 +1,342 @@
+#include "global/core/oncall/overrides.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/shift_changes.h"
+
+#define COMPONENT "schedule"
+/* After their end, while there is room: calendars begin with the last month (calendar.c). An event
+ * that an override has cut would else be whole again there, as programs have seen it before. */
+#define SHOWN_MS (62 * MS_PER_DAY)
+#define REPEATS_MS (30 * MS_PER_S) /* of who asks again, as no answer came */
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct override, "id", id),
+    JSON_FIELD(struct override, "schedule", schedule),
+    JSON_FIELD(struct override, "user", user),
+    JSON_FIELD(struct override, "instead_of", instead_of, .optional = true),
+    JSON_FIELD(struct override, "swap", swap, .optional = true),
+    JSON_FIELD(struct override, "starts_at_ms", starts_wall_ms),
+    JSON_FIELD(struct override, "ends_at_ms", ends_wall_ms),
+    JSON_FIELD(struct override, "by", by),
+    JSON_FIELD(struct override, "comment", comment, .optional = true),
+    JSON_FIELD(struct override, "made_at_ms", made_wall_ms),
+    JSON_FIELD(struct override, "n", n),
+    JSON_FIELD(struct override, "node", node),
+    JSON_FIELD(struct override, "cancelled", cancelled, .optional = true),
+};
+
+static struct override *find(const struct global *g, struct str id)
+{
+    VEC_EACH (&g->overrides, struct override, o) {
+        if (str_eq_c(id, o->id))
+            return o;
+    }
+    return NULL;
+}
+
+const struct override *override_find(const struct global *g, struct str id)
+{
+    return find(g, id);
+}
+
+/* ---- registers ---- */
+
+static struct str name_of(const struct override *o, struct arena *a)
+{
+    return arena_fmt(a, OVERRIDE_KEY "%s", o->id);
+}
+
+/* Edges keep what is `resolved` no longer than they have to. */
+static void tell(struct global *g, const struct override *o, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    JSON_PUT_FIELDS(&w, fields, o);
+    if (o->over)
+        JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", o->ends_wall_ms));
+    mirror_touch(g, name_of(o, out_arena(out)), NULL, 0, json_end(&w), out);
+    buf_clear(&b);
+}
+
+static bool read_override(struct str body, struct override *ret)
+{
+    struct json_object *o = NULL;
+    bool ok = json_parse_object(body, &o, NULL) == 0 && JSON_GET_FIELDS(o, fields, ret, NULL) == 0;
+
+    json_object_put(o);
+    return ok && ret->id[0] != '\0' && ret->schedule[0] != '\0' && ret->user[0] != '\0' &&
+           ret->starts_wall_ms < ret->ends_wall_ms;
+}
+
+static int compare(const struct override *a, const struct override *b)
+{
+    return a->n != b->n ? (a->n > b->n ? 1 : -1) : strcmp(a->node, b->node);
+}
+
+static struct override *insert(struct global *g, const struct override *o)
+{
+    struct overrides *t = &g->overrides;
+    size_t at = t->n;
+
+    (void)VEC_PUSH(t);
+    for (; at > 0 && compare(&t->v[at - 1], o) > 0; at--)
+        t->v[at] = t->v[at - 1];
+    t->v[at] = *o;
+    t->next_wall_ms = 0;
+    uncovered_changed(g);
+    shift_changes_recheck(g);
+    return &t->v[at];
+}
+
+/* For those that are kept in any case; overrides_step lets others go for them. */
+static bool has_room(const struct global *g)
+{
+    size_t n = 0;
+
+    if (g->overrides.n < OVERRIDES_MAX)
+        return true;
+    VEC_EACH (&g->overrides, const struct override, o)
+        n += o->ends_wall_ms + OVERRIDES_KEPT_MS > g->now.wall_ms;
+    return n < OVERRIDES_MAX;
+}
+
+/* Ours is said again when it has come back: the store had lost it. */
+void overrides_take(struct global *g, struct str origin, struct str name, struct str body,
+                    struct out *out)
+{
+    struct override said = {.n = 0}, *o;
+    struct mirror *m = mirror_find(g, origin, name);
+    bool ours = str_eq_c(origin, g->node);
+
+    if (!read_override(body, &said) || !str_eq(name_of(&said, out_arena(out)), name)) {
+        g->overrides.refused++;
+        return;
+    }
+    if (m != NULL && !m->own)
+        m->over_wall_ms = said.ends_wall_ms <= g->now.wall_ms ? said.ends_wall_ms : 0;
+    if (said.ends_wall_ms + SHOWN_MS <= g->now.wall_ms)
+        return;
+    o = find(g, str_from(said.id));
+    if (o == NULL && !has_room(g)) {
+        g->overrides.refused++;
+        return;
+    }
+    if (m != NULL && !m->own)
+        m->over_wall_ms = 0; /* it goes when the override does, not with old incidents */
+    if (o == NULL) {
+        o = insert(g, &said);
+    } else if (said.cancelled && !o->cancelled) {
+        o->cancelled = true;
+        uncovered_changed(g);
+        shift_changes_recheck(g);
+        ours |= mirror_find(g, str_from(g->node), name) != NULL;
+    }
+    if (ours && g->started)
+        tell(g, o, out);
+}
+
+/* ---- life ---- */
+
+void overrides_start(struct global *g, struct out *out)
+{
+    struct mirror *m, *next;
+
+    HASH_ITER (hh, g->mirrors.by_key, m, next) {
+        if (str_starts(m->incident, STR(OVERRIDE_KEY)))
+            overrides_take(g, m->origin, m->incident, m->body, out);
+    }
+}
+
+void overrides_clear(struct global *g)
+{
+    VEC_CLEAR(&g->overrides);
+}
+
+static void forget(struct global *g, size_t at, struct out *out)
+{
+    mirror_forget(g, name_of(&g->overrides.v[at], out_arena(out)), out);
+    VEC_REMOVE(&g->overrides, at);
+}
+
+static size_t first_to_end(const struct overrides *t)
+{
+    size_t ret = 0;
+
+    for (size_t i = 1; i < t->n; i++)
+        ret = t->v[i].ends_wall_ms < t->v[ret].ends_wall_ms ? i : ret;
+    return ret;
+}
+
+int64_t overrides_step(struct global *g, struct out *out)
+{
+    struct overrides *t = &g->overrides;
+    int64_t now = g->now.wall_ms;
+
+    while (t->n > OVERRIDES_MAX)
+        forget(g, first_to_end(t), out);
+    for (size_t i = t->next_wall_ms <= now ? t->n : 0; i-- > 0;) {
+        struct override *o = &t->v[i];
+
+        if (o->ends_wall_ms + SHOWN_MS <= now) {
+            forget(g, i, out);
+        } else if (o->ends_wall_ms <= now && !o->over) {
+            o->over = true;
+            if (mirror_find(g, str_from(g->node), name_of(o, out_arena(out))) != NULL)
+                tell(g, o, out);
+        }
+    }
+    if (t->next_wall_ms <= now) {
+        t->next_wall_ms = TIME_NEVER;
+        VEC_EACH (t, const struct override, o)
+            t->next_wall_ms =
+                min_i64(t->next_wall_ms, o->over ? o->ends_wall_ms + SHOWN_MS : o->ends_wall_ms);
+    }
+    return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : g->now.mono_ms + t->next_wall_ms - now;
+}
+
+void overrides_metrics(const struct global *g, struct metrics *m)
+{
+    int64_t in_force = 0;
+
+    VEC_EACH (&g->overrides, const struct override, o)
+        in_force += !o->cancelled && o->starts_wall_ms <= g->now.wall_ms && !o->over;
+    metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", in_force);
+    metrics_counter(m, "tocsin_global_overrides_refused_total",
+                    "Overrides of other nodes that were not understood, or found no room.",
+                    g->overrides.refused);
+}
+
+/* ---- making ---- */
+
+/* One that begins now begins later when it is asked for again. */
+static bool near(int64_t a, int64_t b)
+{
+    return max_i64(a, b) - min_i64(a, b) <= REPEATS_MS;
+}
+
+static bool says_the_same(const struct override *a, const struct override *b)
+{
+    return strcmp(a->schedule, b->schedule) == 0 && strcmp(a->user, b->user) == 0 &&
+           strcmp(a->instead_of, b->instead_of) == 0 && a->swap == b->swap &&
+           near(a->starts_wall_ms, b->starts_wall_ms) && near(a->ends_wall_ms, b->ends_wall_ms);
+}
+
+/* Nobody has put another one in its place since. */
+static bool is_last_word(const struct global *g, const struct override *o)
+{
+    for (const struct override *v = o + 1; v < g->overrides.v + g->overrides.n; v++) {
+        if (!v->cancelled && strcmp(v->schedule, o->schedule) == 0 &&
+            v->starts_wall_ms < o->ends_wall_ms && v->ends_wall_ms > o->starts_wall_ms)
+            return false;
+    }
+    return true;
+}
+
+const struct override *override_same(const struct global *g, const struct override *o)
+{
+    VEC_EACH (&g->overrides, const struct override, v) {
+        if (!v->cancelled && says_the_same(v, o) && is_last_word(g, v))
+            return v;
+    }
+    return NULL;
+}
+
+bool override_make(struct global *g, struct override *o, struct out *out)
+{
+    uint64_t n = 0, hash;
+
+    VEC_EACH (&g->overrides, const struct override, v)
+        n = v->n > n ? v->n : n;
+    if (!has_room(g))
+        return false;
+    o->n = n + 1;
+    memcpy(o->node, g->node, sizeof(o->node));
+    o->made_wall_ms = g->now.wall_ms;
+    hash = xxh64(o->node, strlen(o->node), hash_mix(o->n, (uint64_t)o->made_wall_ms));
+    (void)snprintf(o->id, sizeof(o->id), "%016llx", (unsigned long long)hash);
+    tell(g, insert(g, o), out);
+    OUT_LOG(out, LOG_INFO, COMPONENT, "override", KV("schedule", o->schedule), KV("user", o->user),
+            KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),
+            KV_TIME("until", o->ends_wall_ms), KV("by", o->by), KV("id", o->id));
+    return true;
+}
+
+void override_cancel(struct global *g, struct str id, struct out *out)
+{
+    struct override *o = find(g, id);
+
+    o->cancelled = true;
+    uncovered_changed(g);
+    shift_changes_recheck(g);
+    tell(g, o, out);
+    OUT_LOG(out, LOG_INFO, COMPONENT, "override taken back", KV("schedule", o->schedule),
+            KV("user", o->user), KV("id", o->id));
+}
+
+/* ---- who is on call ---- */
+
+struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
+                                          const struct schedule *s, struct arena *a)
+{
+    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, g->overrides.n);
+    size_t n = 0;
+
+    VEC_EACH (&g->overrides, const struct override, o) {
+        const struct person *person, *instead;
+
+        if (o->cancelled || !str_eq_c(s->name, o->schedule))
+            continue;
+        person = global_config_find_user(c, str_from(o->user));
+        instead = global_config_find_user(c, str_from(o->instead_of));
+        if (person == NULL || (instead == NULL && o->instead_of[0] != '\0'))
+            continue; /* whoever left is nobody's stand-in */
+        v[n++] = (struct schedule_override){.person = person,
+                                            .instead_of = instead,
+                                            .swap = o->swap,
+                                            .starts_wall_ms = o->starts_wall_ms,
+                                            .ends_wall_ms = o->ends_wall_ms};
+    }
+    return (struct schedule_overrides){.v = v, .n = n};
+}
+
+struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
+                                       struct arena *a)
+{
+    return overrides_under(g, g->config, s, a);
+}
+
+struct shift on_call(const struct global *g, const struct schedule *s)
+{
+    struct arena *a = arena_new(0);
+    struct shift ret =
+        schedule_at(s, overrides_of(g, s, a), g->now.wall_ms, zones_of_templates(&g->zones));
+
+    arena_free(a);
+    return ret;
+}
+
+/* By the names that it has: somebody has left, or a schedule is called otherwise now. */
+static bool is_void(const struct global *g, const struct override *o)
+{
+    return global_config_find_schedule(g->config, str_from(o->schedule)) == NULL ||
+           global_config_find_user(g->config, str_from(o->user)) == NULL ||
+           (o->instead_of[0] != '\0' &&
+            global_config_find_user(g->config, str_from(o->instead_of)) == NULL);
+}
+
+void overrides_log_void(const struct global *g, struct out *out)
+{
+    VEC_EACH (&g->overrides, const struct override, o) {
+        if (!o->cancelled && !o->over && is_void(g, o))
+            OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
+                    KV("schedule", o->schedule), KV("user", o->user),
+                    KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),
+                    KV_TIME("until", o->ends_wall_ms), KV("id", o->id));
+    }
+}

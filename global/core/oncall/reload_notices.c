@@ -1,0 +1,188 @@
+#include "global/core/oncall/reload_notices.h"
+
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/user_notices.h"
+
+/* The holder of a duty under one configuration: a schedule, a fixed person, or neither. */
+struct rota {
+    const struct schedule *schedule;
+    struct schedule_overrides overrides;
+    const struct person *person;
+};
+
+/* A schedule or a team's role, before and after the reload. */
+struct comparison {
+    struct global_config *old;
+    struct str duty; /* its name in messages */
+    struct rota before, after;
+};
+
+struct handover {
+    const struct person *from, *to; /* of the old and the new configuration; NULL for nobody */
+    int64_t starts_wall_ms;
+};
+
+static struct rota rota_of(const struct global *g, const struct global_config *c,
+                           const struct schedule *s, const struct person *person, struct arena *a)
+{
+    struct rota ret = {.schedule = s, .person = person};
+
+    if (s != NULL)
+        ret.overrides = overrides_under(g, c, s, a);
+    return ret;
+}
+
+static struct shift shift_at(const struct global *g, const struct rota *r, int64_t wall_ms)
+{
+    if (r->schedule == NULL)
+        return (struct shift){.person = r->person, .until_wall_ms = TIME_NEVER};
+    return schedule_at(r->schedule, r->overrides, wall_ms, zones_of_templates(&g->zones));
+}
+
+static struct str name_of(const struct person *p)
+{
+    return p != NULL ? p->user.name : STR("nobody");
+}
+
+/* Finds the first instant in [from, until) at which the two configurations name different people.
+ */
+static bool find_handover(const struct global *g, const struct comparison *c, int64_t from_wall_ms,
+                          int64_t until_wall_ms, struct handover *ret)
+{
+    for (int64_t at = from_wall_ms; at < until_wall_ms;) {
+        struct shift was = shift_at(g, &c->before, at), is = shift_at(g, &c->after, at);
+
+        if (!str_eq(name_of(was.person), name_of(is.person))) {
+            *ret = (struct handover){.from = was.person, .to = is.person, .starts_wall_ms = at};
+            return true;
+        }
+        at = min_i64(was.until_wall_ms, is.until_wall_ms);
+    }
+    return false;
+}
+
+static struct str start_words(const struct global *g, const struct comparison *c,
+                              const struct handover *h, const struct person *reader,
+                              struct arena *a)
+{
+    struct str zone = reader->user.time_zone;
+
+    if (h->starts_wall_ms <= g->now.wall_ms)
+        return STR("now");
+    if (zone.n == 0 && c->after.schedule != NULL)
+        zone = c->after.schedule->time_zone;
+    return zone_words(a, zone, h->starts_wall_ms, &g->zones);
+}
+
+/* A user whom the reload removed is notified with the contacts of the old configuration. */
+static void notify(struct global *g, const struct comparison *c, const struct handover *h,
+                   const struct person *reader, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    const struct person *current = global_config_find_user(g->config, reader->user.name);
+    struct reminder_text text = {
+        .about = c->duty,
+        .reason = REMINDER_ON_CALL,
+        .title = arena_fmt(a, "You are %son call: " STR_FMT ", from " STR_FMT,
+                           reader == h->to ? "" : "not ", STR_ARG(c->duty),
+                           STR_ARG(start_words(g, c, h, reader, a))),
+        .summary =
+            arena_fmt(a, "A configuration change put " STR_FMT " on call instead of " STR_FMT ".",
+                      STR_ARG(name_of(h->to)), STR_ARG(name_of(h->from))),
+        .config = current == NULL ? c->old : NULL};
+
+    reminder_tell(g, &text, current != NULL ? current : reader, out);
+}
+
+static void announce(struct global *g, const struct comparison *c, const struct handover *h,
+                     struct out *out)
+{
+    OUT_LOG(out, LOG_WARN, "schedule", "the new configuration puts somebody else on call",
+            KV("schedule", c->duty), KV("before", name_of(h->from)), KV("now", name_of(h->to)),
+            KV_TIME("from", h->starts_wall_ms));
+    if (!g->started || !reminder_is_ours(g, c->duty))
+        return;
+    if (h->from != NULL)
+        notify(g, c, h, h->from, out);
+    if (h->to != NULL)
+        notify(g, c, h, h->to, out);
+}
+
+static void compare_now(struct global *g, const struct comparison *c, struct out *out)
+{
+    struct handover h;
+
+    if (find_handover(g, c, g->now.wall_ms, g->now.wall_ms + 1, &h))
+        announce(g, c, &h, out);
+}
+
+static bool was_removed(const struct global *g, const struct person *p)
+{
+    return p != NULL && global_config_find_user(g->config, p->user.name) == NULL;
+}
+
+/* The person who arranged a substitute counts on it, so the loss of a future override is news, too.
+ */
+static void compare_overrides(struct global *g, const struct comparison *c, struct out *out)
+{
+    for (size_t i = 0; i < c->before.overrides.n; i++) {
+        const struct schedule_override *o = &c->before.overrides.v[i];
+        struct handover h;
+
+        if ((was_removed(g, o->person) || was_removed(g, o->instead_of)) &&
+            find_handover(g, c, max_i64(o->starts_wall_ms, g->now.wall_ms), o->ends_wall_ms, &h) &&
+            h.starts_wall_ms > g->now.wall_ms)
+            announce(g, c, &h, out);
+    }
+}
+
+static void compare_schedule(struct global *g, struct global_config *old, const struct schedule *s,
+                             struct arena *a, struct out *out)
+{
+    const struct schedule *before = global_config_find_schedule(old, s->name);
+    struct comparison c = {.old = old, .duty = s->name};
+
+    if (before == NULL)
+        return; /* a new schedule matters only through a role that uses it */
+    c.before = rota_of(g, old, before, NULL, a);
+    c.after = rota_of(g, g->config, s, NULL, a);
+    compare_now(g, &c, out);
+    compare_overrides(g, &c, out);
+}
+
+/* A role that keeps its schedule is covered by compare_schedule. */
+static void compare_role(struct global *g, struct global_config *old, const struct team *t,
+                         const struct team_role *role, struct arena *a, struct out *out)
+{
+    const struct team *team_before = global_config_find_team(old, t->name);
+    const struct team_role *before =
+        team_before != NULL ? team_role(team_before, role->role) : NULL;
+    struct comparison c = {.old = old};
+
+    if (before == NULL || (before->schedule != NULL && role->schedule != NULL &&
+                           str_eq(before->schedule->name, role->schedule->name)))
+        return;
+    c.duty =
+        arena_fmt(out_arena(out), STR_FMT " of " STR_FMT, STR_ARG(role->role), STR_ARG(t->name));
+    c.before = rota_of(g, old, before->schedule, before->person, a);
+    c.after = rota_of(g, g->config, role->schedule, role->person, a);
+    compare_now(g, &c, out);
+}
+
+void on_call_reloaded(struct global *g, struct global_config *old, struct out *out)
+{
+    const struct global_config *c = g->config;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    overrides_log_void(g, out);
+    for (size_t i = 0; old != NULL && i < c->schedules_n; i++) {
+        compare_schedule(g, old, &c->schedules[i], a, out);
+        arena_reset(a);
+    }
+    for (size_t i = 0; old != NULL && i < c->teams_n; i++) {
+        for (size_t k = 0; k < c->teams[i].roles_n; k++)
+            compare_role(g, old, &c->teams[i], &c->teams[i].roles[k], a, out);
+        arena_reset(a);
+    }
+}

@@ -1,0 +1,150 @@
+#include "global/core/oncall/shift_notices.h"
+
+#include "global/core/config/time_zones.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+#include "global/core/oncall/user_notices.h"
+
+#define OTHERS_MAX 32
+
+struct news {
+    const struct override *of;
+    struct str by;
+    bool back;
+};
+
+/* Whose shift it is, or is not any more, from then on. */
+struct change {
+    const struct person *person;
+    bool gains;
+    int64_t starts_wall_ms, ends_wall_ms;
+};
+
+/* By the reader's clock, or the schedule's. */
+static struct str when(const struct global *g, const struct news *n, const struct person *reader,
+                       int64_t starts_wall_ms, int64_t ends_wall_ms, struct arena *a)
+{
+    const struct schedule *s = global_config_find_schedule(g->config, str_from(n->of->schedule));
+    struct str zone = reader->user.time_zone;
+
+    if (zone.n == 0 && s != NULL)
+        zone = s->time_zone;
+    return arena_fmt(a, "from " STR_FMT " to " STR_FMT,
+                     STR_ARG(zone_words(a, zone, starts_wall_ms, &g->zones)),
+                     STR_ARG(zone_words(a, zone, ends_wall_ms, &g->zones)));
+}
+
+/* gains: the reader is the one who takes over. */
+static struct str title_of(const struct override *o, bool gains, bool back, struct arena *a)
+{
+    const char *other = gains ? o->instead_of : o->user;
+
+    if (o->swap)
+        return arena_fmt(a, "You %s with %s", back ? "do not swap shifts" : "swap shifts", other);
+    if (!gains)
+        return arena_fmt(
+            a, back ? "Your shifts are yours again, and not %s's" : "%s takes over your shifts",
+            other);
+    if (other[0] == '\0')
+        return back ? STR("You need not take over") : STR("You are on call");
+    return arena_fmt(a, back ? "You do not take over %s's shifts" : "You take over %s's shifts",
+                     other);
+}
+
+static void tell(struct global *g, const struct news *n, const struct change *c, struct str title,
+                 struct out *out)
+{
+    const struct override *o = n->of;
+    const char *comment = n->back ? "" : o->comment;
+    struct arena *a = out_arena(out);
+
+    if (str_eq(c->person->user.name, n->by))
+        return;
+    reminder_tell(g,
+                  &(struct reminder_text){
+                      .about = str_from(o->id),
+                      .reason = REMINDER_ON_CALL,
+                      .title = arena_fmt(
+                          a, STR_FMT ": %s, " STR_FMT, STR_ARG(title), o->schedule,
+                          STR_ARG(when(g, n, c->person, c->starts_wall_ms, c->ends_wall_ms, a))),
+                      .summary = arena_fmt(a, STR_FMT " has %s.%s%s", STR_ARG(n->by),
+                                           n->back ? "taken that back" : "arranged that",
+                                           comment[0] != '\0' ? " " : "", comment)},
+                  c->person, out);
+}
+
+static void tell_named(struct global *g, const struct news *n, const char *name, bool gains,
+                       struct out *out)
+{
+    const struct override *o = n->of;
+    struct change c = {.person = global_config_find_user(g->config, str_from(name)),
+                       .starts_wall_ms = o->starts_wall_ms,
+                       .ends_wall_ms = o->ends_wall_ms};
+
+    if (c.person != NULL)
+        tell(g, n, &c, title_of(o, gains, n->back, out_arena(out)), out);
+}
+
+/* ---- those whom it does not name ---- */
+
+static bool is_named(const struct override *o, const struct person *p)
+{
+    return str_eq_c(p->user.name, o->user) || str_eq_c(p->user.name, o->instead_of);
+}
+
+/* The first change is enough to look at the schedule. */
+static void note(const struct override *o, struct change v[OTHERS_MAX], size_t *n,
+                 const struct person *p, bool gains, int64_t from_ms, int64_t until_ms)
+{
+    if (p == NULL || is_named(o, p))
+        return;
+    for (size_t i = 0; i < *n; i++) {
+        if (v[i].person != p)
+            continue;
+        if (v[i].gains == gains && v[i].ends_wall_ms == from_ms)
+            v[i].ends_wall_ms = until_ms;
+        return;
+    }
+    if (*n < OTHERS_MAX)
+        v[(*n)++] = (struct change){p, gains, from_ms, until_ms};
+}
+
+static size_t find_others(const struct global *g, const struct override *o,
+                          struct schedule_overrides before, struct change v[OTHERS_MAX],
+                          struct arena *a)
+{
+    const struct schedule *s = global_config_find_schedule(g->config, str_from(o->schedule));
+    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct schedule_overrides after;
+    size_t n = 0;
+
+    if (s == NULL)
+        return 0;
+    after = overrides_of(g, s, a);
+    for (int64_t at = max_i64(o->starts_wall_ms, g->now.wall_ms); at < o->ends_wall_ms;) {
+        struct shift was = schedule_at(s, before, at, zones), is = schedule_at(s, after, at, zones);
+        int64_t until = min_i64(min_i64(was.until_wall_ms, is.until_wall_ms), o->ends_wall_ms);
+
+        if (was.person != is.person) {
+            note(o, v, &n, was.person, false, at, until);
+            note(o, v, &n, is.person, true, at, until);
+        }
+        at = until;
+    }
+    return n;
+}
+
+void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
+                  struct str by, bool back, struct out *out)
+{
+    struct news news = {.of = o, .by = by, .back = back};
+    struct change others[OTHERS_MAX];
+    size_t n = find_others(g, o, before, others, out_arena(out));
+
+    tell_named(g, &news, o->user, true, out);
+    if (o->instead_of[0] != '\0')
+        tell_named(g, &news, o->instead_of, false, out);
+    for (size_t i = 0; i < n; i++)
+        tell(g, &news, &others[i],
+             others[i].gains ? STR("You are on call") : STR("You are not on call"), out);
+}

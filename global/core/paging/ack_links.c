@@ -1,0 +1,79 @@
+#include "global/core/paging/ack_links.h"
+
+#include "common/core/model/ack_link_key.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+
+struct str link_base(const struct global *g)
+{
+    return g->config->web_url.n > 0 ? g->config->web_url : str_from(g->external_url);
+}
+
+struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
+                    struct arena *a)
+{
+    struct str key =
+        to != NULL ? act_link_key(a, g->config->secret, str_from(i->id), to->user.name, g->now)
+                   : STR_EMPTY;
+
+    return arena_fmt(a, STR_FMT "/#/incidents/%s%s" STR_FMT, STR_ARG(link_base(g)), i->id,
+                     key.n > 0 ? "?key=" : "", STR_ARG(key));
+}
+
+struct str link_key(const struct engine_request *r)
+{
+    struct str name = STR(ACT_LINK_QUERY);
+
+    return str_starts(r->query, name) ? str_sub(r->query, name.n, r->query.n) : STR_EMPTY;
+}
+
+struct str link_comment(const struct global *g, struct str comment, struct out *out)
+{
+    return g->by_link ? act_link_comment(out_arena(out), comment) : comment;
+}
+
+static void ask_to_wait(struct global *g, const struct engine_request *r, int64_t wait_ms,
+                        struct out *out)
+{
+    struct arena *a = out_arena(out);
+
+    global_count_refusal(g, out, r, REFUSED_LINK);
+    out_reply(out, &(struct engine_reply){
+                       .request_id = r->id,
+                       .status = 429,
+                       .content_type = "application/json",
+                       .headers = {{"Retry-After",
+                                    arena_fmt(a, "%lld", (long long)(wait_ms / MS_PER_S + 1))}},
+                       .body = STR("{\"error\":\"" ACT_LINK_SAYS_WAIT "\"}")});
+}
+
+bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
+                 struct engine_request *ret, struct out *out)
+{
+    int64_t wait_ms = link_tries_wait_ms(&g->link_tries, r->from, link_key(r), g->now);
+    struct str user = STR_EMPTY;
+    enum act_link is;
+
+    if (wait_ms > 0) {
+        ask_to_wait(g, r, wait_ms, out);
+        return false;
+    }
+    is = act_link_check(out_arena(out), g->config->secret, incident, link_key(r), g->now, &user);
+    link_tries_note(&g->link_tries, r->from, link_key(r), is != ACT_LINK_WRONG, g->now);
+    if (is == ACT_LINK_HOLDS && global_config_find_user(g->config, user) != NULL) {
+        *ret = *r;
+        ret->who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
+        g->by_link = true;
+        return true;
+    }
+    global_count_refusal(g, out, r, REFUSED_LINK);
+    if (is == ACT_LINK_WRONG)
+        out_reply_error(out, r->id, 403, ACT_LINK_SAYS_WRONG);
+    else if (is == ACT_LINK_OVER)
+        out_reply_error(out, r->id, 403, ACT_LINK_SAYS_OVER);
+    else
+        out_reply_error(out, r->id, 403,
+                        STR_FMT " is no user of this tier any more: the link has ended, log in",
+                        STR_ARG(user));
+    return false;
+}

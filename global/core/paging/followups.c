@@ -1,0 +1,762 @@
+#include "global/core/paging/followups.h"
+
+#include "common/base/json/json.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/notice.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/metrics/metrics.h"
+#include "common/core/model/reopen.h"
+#include "global/core/oncall/user_notices.h"
+#include "global/core/paging/open_service_pages.h"
+#include "global/core/paging/page_content.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/reopen_pages.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+
+#include <assert.h>
+
+#define COMPONENT "paged"
+#define FORMER_KEY_MS MS_PER_MIN /* how long a key that may have been revoked is retried */
+
+struct paged_message {
+    struct incident *incident;
+    struct paged *to;
+    enum notice_event event; /* what the attempt tells */
+    uint64_t pages_n;        /* paged.n when the message was last tried */
+    int64_t due_mono_ms;
+    int64_t first_mono_ms;        /* its first attempt */
+    const char *cause;            /* why it may have come before; "" */
+    bool to_current_key;          /* the page's former key has been dealt with (page_address.h) */
+    struct global_config *config; /* counted: the receiver's settings lie in it; NULL: not yet */
+    struct integration_env env;
+    struct integration_call call;
+    struct attempt attempt;
+    char *name; /* the attempt's entry */
+    struct heap_node next;
+};
+
+struct paged_state {
+    struct attempts attempts;
+    struct heap next;
+    struct rand rand;
+    const struct global_config *config; /* that receivers' answers are remembered of */
+    struct {
+        uint64_t told[NOTICE_REOPENED + 1], given_up, forgotten;
+    } counts;
+};
+
+struct paged_state *paged_state_new(uint64_t seed)
+{
+    struct paged_state *s = xcalloc(1, sizeof(*s));
+
+    heap_init(&s->next);
+    rand_seed(&s->rand, seed);
+    attempts_init(&s->attempts, COMPONENT, "incident", &s->rand);
+    return s;
+}
+
+void paged_state_free(struct paged_state *s)
+{
+    if (s == NULL)
+        return;
+    heap_clear(&s->next);
+    attempts_clear(&s->attempts);
+    free(s);
+}
+
+/* ---- the list ---- */
+
+static struct paged *new_paged(struct str target, struct str entry, struct str key)
+{
+    struct paged *p = xcalloc(1, sizeof(*p));
+
+    p->target = xstrndup(target.p, target.n);
+    p->entry = xstrndup(entry.p, entry.n);
+    (void)snprintf(p->key, sizeof(p->key), STR_FMT, STR_ARG(key));
+    return p;
+}
+
+static void free_paged(struct paged *p)
+{
+    assert(p->message == NULL);
+    free(p->target);
+    free(p->entry);
+    free(p->address);
+    free(p);
+}
+
+void paged_clear(struct paged_list *l)
+{
+    VEC_EACH (l, struct paged *, p)
+        free_paged(*p);
+    VEC_CLEAR(l);
+}
+
+static struct paged *find(const struct paged_list *l, const char *target, const char *entry,
+                          const char *key)
+{
+    VEC_EACH (l, struct paged *, it) {
+        struct paged *p = *it;
+
+        if (strcmp(p->target, target) == 0 && strcmp(p->entry, entry) == 0 &&
+            strcmp(p->key, key) == 0)
+            return p;
+    }
+    return NULL;
+}
+
+static void free_message(struct global *g, struct paged_message *m, struct out *out)
+{
+    struct paged_state *s = g->incidents->paged;
+
+    (void)attempt_stop(&s->attempts, &m->attempt, out);
+    heap_remove(&s->next, &m->next);
+    m->to->message = NULL;
+    if (m->config != NULL)
+        global_retire(g, m->config);
+    arena_free(m->call.arena);
+    free(m->name);
+    free(m);
+}
+
+void paged_drop(struct global *g, struct incident *i, struct out *out)
+{
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if ((*p)->message != NULL)
+            free_message(g, (*p)->message, out);
+    }
+}
+
+/* The first one that needs to hear nothing more, else the first. */
+static void make_room(struct global *g, struct incident *i, struct out *out)
+{
+    size_t at = 0;
+
+    while (at < i->paged.n && i->paged.v[at]->heard <= NOTICE_ACKNOWLEDGED)
+        at++;
+    if (at == i->paged.n) {
+        at = 0;
+        g->incidents->paged->counts.forgotten++;
+        OUT_LOG(out, LOG_WARN, COMPONENT, "too many were paged: one will not hear of the end",
+                KV("incident", incident_id(i)), KV("target", str_from(i->paged.v[0]->target)));
+    }
+    if (i->paged.v[at]->message != NULL)
+        free_message(g, i->paged.v[at]->message, out);
+    free_paged(i->paged.v[at]);
+    VEC_REMOVE(&i->paged, at);
+}
+
+static struct paged *add(struct global *g, struct incident *i, struct str target,
+                         const struct receiver_integration *to, struct str key, struct out *out)
+{
+    const char *name = arena_str(out_arena(out), target).p;
+    const char *entry = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
+    const char *kept = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
+    struct paged *p = find(&i->paged, name, entry, kept);
+
+    if (p == NULL) {
+        if (i->paged.n >= PAGED_MAX)
+            make_room(g, i, out);
+        p = new_paged(str_from(name), str_from(entry), str_from(kept));
+        *VEC_PUSH(&i->paged) = p;
+    }
+    (void)snprintf(p->by, sizeof(p->by), "%s", g->node);
+    p->n++;
+    p->owner = i->owner.n;
+    p->heard = NOTICE_PAGE;
+    incident_changed(g, i);
+    return p;
+}
+
+void paged_add(struct global *g, struct incident *i, struct str target,
+               const struct receiver_integration *to, struct str key, struct out *out)
+{
+    (void)add(g, i, target, to, key, out);
+}
+
+void paged_add_sent(struct global *g, const struct page *page, struct out *out)
+{
+    struct str key =
+        page->call.left_open ? page->call.notice->page->key : str_from(page->dedup_key);
+    struct paged *p = add(g, page->incident, str_from(page->target), page->attempt.to, key, out);
+
+    if (!page->call.left_open)
+        open_page_begin(g, page, p);
+}
+
+/* ---- row and mirror ---- */
+
+/* ["pager","webhook[0]","g1",pages,heard,owner,key,reopened_n,open_until_s,level,address,
+ * triggered_ms]. Zeros and empty strings at the end are left out, so that the mirror fits into one
+ * packet. */
+static void write_one(struct json_writer *w, const struct paged *p, bool for_mirror)
+{
+    bool address = for_mirror ? open_page_address_is_encrypted(p) : p->address != NULL;
+    bool from_address = address || p->triggered_wall_ms > 0;
+    bool from_open = p->open_until_s > 0 || from_address;
+    bool from_reopened = p->reopened_n > 0 || from_open;
+    bool from_key = p->key[0] != '\0' || from_reopened;
+    bool from_owner = p->owner > 0 || from_key;
+
+    json_open_array(w);
+    json_add_str(w, str_from(p->target));
+    json_add_str(w, str_from(p->entry));
+    json_add_str(w, str_from(p->by));
+    json_add_u64(w, p->n);
+    if (p->heard > 0 || from_owner)
+        json_add_u64(w, p->heard);
+    if (from_owner)
+        json_add_u64(w, p->owner);
+    if (from_key)
+        json_add_str(w, str_from(p->key));
+    if (from_reopened)
+        json_add_u64(w, p->reopened_n);
+    if (from_open) {
+        json_add_u64(w, p->open_until_s);
+        json_add_u64(w, p->level);
+    }
+    if (from_address)
+        json_add_str(w, address ? str_from(p->address) : STR_EMPTY);
+    if (p->triggered_wall_ms > 0)
+        json_add_u64(w, (uint64_t)p->triggered_wall_ms);
+    json_close_array(w);
+}
+
+void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mirror)
+{
+    if (l->n == 0)
+        return;
+    json_key_array(w, "paged");
+    VEC_EACH (l, struct paged *, p)
+        write_one(w, *p, for_mirror);
+    json_close_array(w);
+}
+
+static struct str text_at(const struct json_view *list, size_t i, size_t max)
+{
+    return i < list->n && list->v[i].kind == JSON_STRING ? str_sub(list->v[i].text, 0, max)
+                                                         : STR_EMPTY;
+}
+
+static uint64_t number_at(const struct json_view *list, size_t i)
+{
+    uint64_t v;
+
+    return i < list->n && json_view_u64(&list->v[i], &v) ? v : 0;
+}
+
+void paged_read(const struct json_view *list, struct paged_list *ret)
+{
+    JSON_VIEW_EACH (list, it) {
+        struct str target, entry, by, address;
+        struct paged *p;
+
+        if (ret->n >= PAGED_MAX || !json_view_is(it, JSON_ARRAY))
+            continue;
+        target = text_at(it, 0, SIZE_MAX);
+        entry = text_at(it, 1, SIZE_MAX);
+        by = text_at(it, 2, IDENTITY_NAME_MAX);
+        if (target.n == 0 || entry.n == 0 || number_at(it, 4) > NOTICE_RESOLVED)
+            continue;
+        p = new_paged(target, entry, text_at(it, 6, DEDUP_KEY_N));
+        memcpy(p->by, by.p, by.n);
+        p->n = number_at(it, 3);
+        p->heard = (unsigned)number_at(it, 4);
+        p->owner = number_at(it, 5);
+        p->reopened_n = number_at(it, 7);
+        p->open_until_s = number_at(it, 8) & INT64_MAX;
+        p->level = number_at(it, 9);
+        address = text_at(it, 10, (size_t)2 * PAGE_ADDRESS_MAX);
+        p->address = address.n > 0 ? xstrndup(address.p, address.n) : NULL;
+        p->triggered_wall_ms = (int64_t)(number_at(it, 11) & INT64_MAX);
+        *VEC_PUSH(ret) = p;
+    }
+}
+
+/* Of two words of one, that of more pages holds; of as many, that of more that was heard. */
+bool paged_merge(struct incident *i, const struct paged_list *said)
+{
+    bool news = false;
+
+    VEC_EACH (said, struct paged *, it) {
+        const struct paged *theirs = *it;
+        struct paged *p = find(&i->paged, theirs->target, theirs->entry, theirs->key);
+
+        if (p != NULL && theirs->reopened_n > p->reopened_n) {
+            p->reopened_n = theirs->reopened_n;
+            news = true;
+        }
+        if (p != NULL && theirs->triggered_wall_ms > p->triggered_wall_ms) {
+            p->triggered_wall_ms = theirs->triggered_wall_ms;
+            news = true;
+        }
+        if (p != NULL && (theirs->n < p->n || (theirs->n == p->n && theirs->heard <= p->heard)))
+            continue;
+        if (p == NULL) {
+            if (i->paged.n >= PAGED_MAX)
+                continue;
+            p = new_paged(str_from(theirs->target), str_from(theirs->entry), str_from(theirs->key));
+            p->reopened_n = theirs->reopened_n;
+            p->triggered_wall_ms = theirs->triggered_wall_ms;
+            *VEC_PUSH(&i->paged) = p;
+        }
+        memcpy(p->by, theirs->by, sizeof(p->by));
+        if (theirs->n > p->n) { /* a released node sends none of this */
+            p->open_until_s = theirs->open_until_s;
+            p->level = theirs->level;
+        }
+        if (theirs->address != NULL && (p->address == NULL || theirs->n > p->n)) {
+            free(p->address);
+            p->address = xstrdup(theirs->address);
+        }
+        p->n = theirs->n;
+        p->owner = theirs->owner;
+        p->heard = theirs->heard;
+        news = true;
+    }
+    return news;
+}
+
+/* ---- what is owed ---- */
+
+struct owed {
+    enum notice_event event; /* NOTICE_PAGE: nothing */
+    int64_t due_mono_ms;
+};
+
+bool paged_is_replaced(const struct incident *i, const struct paged *p)
+{
+    bool later = false;
+
+    VEC_EACH (&i->paged, struct paged *, it) {
+        const struct paged *q = *it;
+
+        if (later && strcmp(q->target, p->target) == 0 && strcmp(q->entry, p->entry) == 0)
+            return true;
+        later |= q == p;
+    }
+    return false;
+}
+
+static int64_t acked_mono_ms(const struct incident *i)
+{
+    int64_t last = 0;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked)
+            last = max_i64(last, a->at_mono_ms);
+    }
+    return last;
+}
+
+/* They know, unless a service keeps their page open. */
+static bool has_acked_last(const struct incident *i, const struct paged *p)
+{
+    size_t user_n = str_find_char(str_from(p->target), '/');
+    const struct ack *last = NULL;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && (last == NULL || a->at_mono_ms >= last->at_mono_ms))
+            last = a;
+    }
+    return last != NULL && p->key[0] == '\0' && user_n < strlen(p->target) &&
+           str_eq_c(str_sub(str_from(p->target), 0, user_n), last->user);
+}
+
+/* After a change of the owner. */
+static bool has_it_still(const struct global *g, const struct incident *i, const struct paged *p)
+{
+    struct str user = str_sub(str_from(p->target), 0, str_find_char(str_from(p->target), '/'));
+
+    return i->owner.user[0] != '\0' ? str_eq_c(user, i->owner.user)
+                                    : targets_name(g, i->team, str_from(p->target));
+}
+
+/* A recipient that gets no resolved notification keeps its page for as long as the incident can
+ * reopen. */
+static int64_t resolved_delay_ms(const struct global *g, const struct incident *i,
+                                 const struct paged *p)
+{
+    if (i->forced)
+        return 0;
+    return reopen_resolved_delay_ms(incident_is_flapping(i) || !paged_wants_resolved(g, p),
+                                    g->config->reopen_window_ms);
+}
+
+static struct owed owed(const struct global *g, const struct incident *i, const struct paged *p)
+{
+    if (i->past)
+        return (struct owed){NOTICE_PAGE, TIME_NEVER};
+    if (p->heard > NOTICE_ACKNOWLEDGED) {
+        int64_t due_mono_ms = firing_again_notice_mono(g, i, p);
+
+        if (due_mono_ms == TIME_NEVER || (i->owner.n > p->owner && !has_it_still(g, i, p)))
+            return (struct owed){NOTICE_PAGE, TIME_NEVER};
+        return (struct owed){NOTICE_REOPENED, due_mono_ms};
+    }
+    if (p->key[0] != '\0' && paged_is_replaced(i, p))
+        return (struct owed){NOTICE_REPLACED, 0};
+    if (i->owner.n > p->owner && !has_it_still(g, i, p))
+        return (struct owed){NOTICE_REASSIGNED, 0};
+    if (i->resolved)
+        return (struct owed){NOTICE_RESOLVED, i->resolved_mono_ms + resolved_delay_ms(g, i, p)};
+    if (incident_acked(i) && p->heard < NOTICE_ACKNOWLEDGED && !responder_is_called(i, p->target) &&
+        !has_acked_last(i, p))
+        return (struct owed){NOTICE_ACKNOWLEDGED, acked_mono_ms(i)};
+    return (struct owed){NOTICE_PAGE, TIME_NEVER};
+}
+
+static bool is_ours(const struct global *g, const struct paged *p)
+{
+    return strcmp(p->by, g->node) == 0;
+}
+
+static bool is_first_of_the_living(const struct global *g, const struct incident *i)
+{
+    uint64_t own = rendezvous_weight(str_from(g->node), incident_id(i));
+
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) &&
+            rendezvous_weight(name, incident_id(i)) > own)
+            return false;
+    }
+    return true;
+}
+
+/* Whether a site of the incident has given its paging duty to a node other than `node`. */
+static bool has_lost_duty(const struct global *g, const struct incident *i, struct str node)
+{
+    VEC_EACH (&i->sites, char *const, name) {
+        const struct site *site = site_find(g, str_from(*name));
+        struct str holder = site != NULL ? duty_holder(g, site) : STR_EMPTY;
+
+        if (holder.n > 0 && !str_eq(holder, node))
+            return true;
+    }
+    return false;
+}
+
+/* When it may leave from here. After a start others have time to say what was told meanwhile. */
+static int64_t turn_mono_ms(const struct global *g, const struct incident *i, const struct paged *p,
+                            int64_t due_mono_ms)
+{
+    struct str by = str_from(p->by);
+
+    if (g->config->nodes_n > 1 || i->recovered)
+        due_mono_ms = max_i64(due_mono_ms, g->started_mono_ms + DUTY_LEASE_MS);
+    if (is_ours(g, p))
+        return due_mono_ms;
+    if (global_peer_alive(g, by) || !is_first_of_the_living(g, i))
+        return max_i64(due_mono_ms, g->now.mono_ms) + PAGED_TAKEOVER_MS;
+    if (global_node_gone(g, by) || has_lost_duty(g, i, by))
+        return due_mono_ms + TAKEOVER_MS;
+    return due_mono_ms + PAGED_TAKEOVER_MS;
+}
+
+/* When to look at a message again. This node's turn comes sooner if the node that paged fails, and
+ * no event reports that. */
+static int64_t wake_mono_ms(const struct global *g, const struct paged_message *m)
+{
+    int64_t recheck_mono_ms = max_i64(m->due_mono_ms, g->now.mono_ms) + TAKEOVER_MS;
+
+    return min_i64(turn_mono_ms(g, m->incident, m->to, m->due_mono_ms), recheck_mono_ms);
+}
+
+/* The recipient's page is open again. A service has a new alert, which it still has to be told is
+ * acknowledged. `n` grows because `heard` goes down (see paged_merge). */
+static void note_reopened(const struct global *g, const struct incident *i, struct paged *p)
+{
+    (void)snprintf(p->by, sizeof(p->by), "%s", g->node);
+    p->reopened_n = p->n++;
+    p->heard = incident_acked(i) && p->key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
+    open_page_resume(g, i, p, 0);
+}
+
+static const char *cause_of(const struct global *g, const struct paged_message *m)
+{
+    if (!is_ours(g, m->to))
+        return "takeover";
+    return (g->crashed || m->incident->recovered) && m->due_mono_ms <= g->started_mono_ms
+               ? "restart"
+               : "";
+}
+
+static bool is_outdated(const struct paged_message *m, struct owed o)
+{
+    return o.event != m->event || (m->attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
+}
+
+/* A message that got no response may have arrived, so a service may have closed or opened its
+ * alert. */
+static void withdraw(struct global *g, struct paged_message *m, enum notice_event next,
+                     struct out *out)
+{
+    struct paged *p = m->to;
+
+    if (attempt_may_have_arrived(&m->attempt) && m->event == NOTICE_RESOLVED &&
+        !notice_event_closes(next)) {
+        p->heard = m->event;
+        incident_changed(g, m->incident);
+    } else if (attempt_may_have_arrived(&m->attempt) && m->event == NOTICE_REOPENED) {
+        note_reopened(g, m->incident, p);
+        incident_changed(g, m->incident);
+    }
+    free_message(g, m, out);
+}
+
+void paged_review(struct global *g, struct incident *i, struct out *out)
+{
+    if (!g->started)
+        return;
+    firing_again_review(g, i, out);
+    VEC_EACH (&i->paged, struct paged *, it) {
+        struct paged *p = *it;
+        struct owed o = owed(g, i, p);
+
+        if (p->message != NULL && p->message->attempt.send_id != 0)
+            continue; /* its answer decides */
+        if (p->message != NULL && is_outdated(p->message, o)) {
+            withdraw(g, p->message, o.event, out);
+            o = owed(g, i, p);
+        }
+        if (o.event == NOTICE_PAGE || p->message != NULL)
+            continue;
+        p->message = xcalloc(1, sizeof(*p->message));
+        *p->message = (struct paged_message){.incident = i,
+                                             .to = p,
+                                             .event = o.event,
+                                             .due_mono_ms = o.due_mono_ms,
+                                             .first_mono_ms = TIME_NEVER,
+                                             .attempt = {.call = &p->message->call,
+                                                         .env = &p->message->env,
+                                                         .about = incident_id(i),
+                                                         .answer_ms = PAGE_ANSWER_MS,
+                                                         .deadline_mono_ms = TIME_NEVER,
+                                                         .must_arrive = true,
+                                                         .repeats = true}};
+        p->message->cause = cause_of(g, p->message);
+        heap_set(&g->incidents->paged->next, &p->message->next,
+                 max_i64(g->now.mono_ms, wake_mono_ms(g, p->message)));
+    }
+}
+
+/* ---- telling it ---- */
+
+/* There is no more to be done about it, whatever came of it. */
+static void done(struct global *g, struct paged_message *m, struct out *out)
+{
+    struct incident *i = m->incident;
+
+    if (m->event == NOTICE_REOPENED)
+        note_reopened(g, i, m->to);
+    else if (m->to->key[0] == '\0' || m->to->n == m->pages_n) /* a repeat may have reopened it */
+        m->to->heard = m->event;
+    free_message(g, m, out);
+    incident_changed(g, i); /* what is owed next follows from that */
+}
+
+static void accepted(struct global *g, struct paged_message *m, struct out *out)
+{
+    struct str what = str_from(notice_event_name(m->event));
+
+    g->incidents->paged->counts.told[m->event]++;
+    OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
+            KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
+            KV("what", what), KV("possible_duplicate", m->cause));
+    if (m->event != NOTICE_REPLACED)
+        incident_add_entry(g, m->incident, out, "told", str_from(m->to->target),
+                           arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
+                                     m->cause[0] != '\0' ? ", perhaps before: " : "", m->cause));
+    done(g, m, out);
+}
+
+static void give_up(struct global *g, struct paged_message *m, struct str why, struct out *out)
+{
+    g->incidents->paged->counts.given_up++;
+    incident_add_entry(
+        g, m->incident, out, "not told", str_from(m->to->target),
+        arena_fmt(out_arena(out), "%s: " STR_FMT, notice_event_name(m->event), STR_ARG(why)));
+    done(g, m, out);
+}
+
+static bool is_former_key_done(const struct global *g, const struct paged_message *m,
+                               enum attempt_state state)
+{
+    return m->call.to_former_key && !m->to_current_key &&
+           (state == ATTEMPT_ACCEPTED || state == ATTEMPT_REFUSED ||
+            (state == ATTEMPT_FAILED && g->now.mono_ms - m->first_mono_ms > FORMER_KEY_MS));
+}
+
+static void go_on(struct global *g, struct paged_message *m, enum attempt_state state,
+                  struct out *out)
+{
+    struct paged_state *s = g->incidents->paged;
+
+    if (is_former_key_done(g, m, state)) {
+        m->to_current_key = true;
+        m->attempt.unsure |= state == ATTEMPT_ACCEPTED; /* for withdraw() */
+        heap_set(&s->next, &m->next, g->now.mono_ms);
+        paged_review(g, m->incident, out);
+    } else if (state == ATTEMPT_ACCEPTED) {
+        accepted(g, m, out);
+    } else if (state == ATTEMPT_REFUSED ||
+               (state == ATTEMPT_FAILED && g->now.mono_ms - m->first_mono_ms > PAGED_LAST_MS)) {
+        attempt_say_lost(&s->attempts, &m->attempt, "message to those who were paged given up",
+                         g->now, out);
+        give_up(g, m, str_from(m->attempt.error), out);
+    } else if (state == ATTEMPT_FAILED) {
+        if (m->attempt.unanswered)
+            m->cause = "ambiguous_send";
+        heap_set(&s->next, &m->next, m->attempt.again_mono_ms);
+        paged_review(g, m->incident, out); /* it may be outdated by now */
+    }
+}
+
+const struct receiver_integration *paged_integration(const struct global *g, const struct paged *p)
+{
+    const struct receiver *r = target_receiver(g->config, str_from(p->target), NULL);
+
+    for (size_t n = 0; r != NULL && n < r->n; n++) {
+        char entry[64];
+
+        (void)snprintf(entry, sizeof(entry), "%s[%zu]", r->v[n].integration->name, r->v[n].index);
+        if (strcmp(entry, p->entry) == 0)
+            return &r->v[n];
+    }
+    return NULL;
+}
+
+bool paged_wants_resolved(const struct global *g, const struct paged *p)
+{
+    const struct receiver_integration *to = paged_integration(g, p);
+
+    return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
+}
+
+bool paged_await_end(const struct global *g, const struct paged_list *l)
+{
+    VEC_EACH (l, struct paged *, p) {
+        if ((*p)->heard <= NOTICE_ACKNOWLEDGED && paged_wants_resolved(g, *p))
+            return true;
+    }
+    return false;
+}
+
+static void send_message(struct global *g, struct paged_message *m, struct out *out)
+{
+    struct paged_state *s = g->incidents->paged;
+
+    m->first_mono_ms = min_i64(m->first_mono_ms, g->now.mono_ms);
+    if (m->call.arena == NULL)
+        m->call.arena = arena_new(0);
+    arena_reset(m->call.arena);
+    m->env = (struct integration_env){.templates = m->config->templates,
+                                      .zones = g->zones,
+                                      .host = str_from(g->host),
+                                      .aws = g->aws};
+    m->call.env = &m->env;
+    m->call.config = m->attempt.to->config;
+    m->call.notice =
+        paged_notice(g, m->incident, m->to, m->event, m->cause, m->to_current_key, m->call.arena);
+    go_on(g, m, attempt_begin(&s->attempts, &m->attempt, g->now, out), out);
+}
+
+static void bind(struct global *g, struct paged_message *m, const struct receiver_integration *to,
+                 struct str name)
+{
+    if (m->config != NULL)
+        global_retire(g, m->config);
+    m->config = global_config_ref(g->config);
+    free(m->name);
+    m->name = xstrdup(name.p);
+    m->attempt.entry = str_from(m->name);
+    m->attempt.to = to;
+}
+
+static void try_send(struct global *g, struct paged_message *m, struct out *out)
+{
+    struct paged_state *s = g->incidents->paged;
+    int64_t at = turn_mono_ms(g, m->incident, m->to, m->due_mono_ms);
+    const struct receiver_integration *to = paged_integration(g, m->to);
+
+    m->pages_n = m->to->n;
+    /* firing_again_may_notify comes first, because a page does not wait for this node's turn. */
+    if (g->stopping ||
+        (m->event == NOTICE_REOPENED && !firing_again_may_notify(g, m->incident, m->to, out)) ||
+        at > g->now.mono_ms) {
+        (void)attempt_stop(&s->attempts, &m->attempt, out);
+        heap_set(&s->next, &m->next, max_i64(wake_mono_ms(g, m), g->now.mono_ms + MS_PER_S));
+    } else if (to == NULL) {
+        give_up(g, m, STR("the receiver is gone"), out);
+    } else if (!notice_is_wanted(to, m->event)) {
+        done(g, m, out);
+    } else {
+        if (m->config != g->config)
+            bind(g, m, to, arena_fmt(out_arena(out), "%s/%s", m->to->target, m->to->entry));
+        if (attempt_ask(&s->attempts, &m->attempt, g->now))
+            send_message(g, m, out);
+    }
+}
+
+int64_t paged_next_ms(const struct global *g)
+{
+    const struct paged_state *s = g->incidents->paged;
+
+    return min_i64(heap_next_ms(&s->next), attempts_next_ms(&s->attempts));
+}
+
+void paged_tick(struct global *g, struct out *out)
+{
+    struct paged_state *s = g->incidents->paged;
+    struct heap_node *n;
+    struct attempt *a;
+
+    if (s->config != g->config || s->attempts.files != g->files) {
+        slots_forget(&s->attempts.slots);
+        s->config = g->config;
+        s->attempts.files = g->files;
+    }
+    attempts_tick(&s->attempts, g->now, out);
+    while ((n = heap_first(&s->next)) != NULL && n->at_ms <= g->now.mono_ms) {
+        heap_remove(&s->next, n);
+        try_send(g, CONTAINER_OF(n, struct paged_message, next), out);
+    }
+    while ((a = attempts_next(&s->attempts, g->now)) != NULL)
+        try_send(g, CONTAINER_OF(a, struct paged_message, attempt), out);
+}
+
+void paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+{
+    struct attempt *a;
+    enum attempt_state state =
+        attempts_delivered(&g->incidents->paged->attempts, d, &a, g->now, out);
+
+    if (state != ATTEMPT_UNKNOWN)
+        go_on(g, CONTAINER_OF(a, struct paged_message, attempt), state, out);
+    else
+        reminders_on_delivered(g, d, out);
+}
+
+void paged_metrics(const struct global *g, struct metrics *m)
+{
+    static const struct paged_state none;
+    const struct paged_state *s = g->incidents != NULL ? g->incidents->paged : &none;
+
+    metrics_family(m, "tocsin_global_paged_told_total", "counter",
+                   "Messages that those who were paged have got since, by what has become of it.");
+    for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
+        metrics_u64(m, "tocsin_global_paged_told_total",
+                    &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
+                    s->counts.told[e]);
+    metrics_counter(m, "tocsin_global_paged_not_told_total",
+                    "Such messages that were refused, or that nobody took within an hour.",
+                    s->counts.given_up);
+    metrics_counter(m, "tocsin_global_paged_forgotten_total",
+                    "Pages of an incident beyond the number that it remembers.",
+                    s->counts.forgotten);
+}

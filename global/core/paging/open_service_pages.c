@@ -1,0 +1,114 @@
+#include "global/core/paging/open_service_pages.h"
+
+#include "common/base/aead.h"
+#include "common/base/vec.h"
+#include "global/core/paging/targets.h"
+
+#define PURPOSE STR("tocsin page address")
+/* The first character of paged.address. */
+#define ENCRYPTED 'e'
+#define PLAIN 'p'
+
+/* ---- the address ---- */
+
+static void set_address(const struct global *g, struct paged *p, struct str address)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    free(p->address);
+    p->address = NULL;
+    if (address.n == 0)
+        return;
+    buf_add_char(&b, ENCRYPTED);
+    if (g->config->secret.n == 0 || !seal_text(&b, g->config->secret, PURPOSE, address)) {
+        buf_reset(&b);
+        buf_add_char(&b, PLAIN);
+        buf_add_str(&b, address);
+    }
+    p->address = xstrndup(b.p, b.n);
+}
+
+bool open_page_address_is_encrypted(const struct paged *p)
+{
+    return p->address != NULL && p->address[0] == ENCRYPTED;
+}
+
+struct str open_page_address(const struct global *g, const struct paged *p, struct arena *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (p->address != NULL && p->address[0] == PLAIN)
+        return arena_str(a, str_from(p->address + 1));
+    if (open_page_address_is_encrypted(p) &&
+        unseal_text(&b, g->config->secret, PURPOSE, str_from(p->address + 1)))
+        return arena_str(a, buf_str(&b));
+    return STR_EMPTY;
+}
+
+/* ---- repeats ---- */
+
+/* Grows when the severity rises or the policy starts again, even if that pages another step. */
+static uint64_t level_of(const struct incident *i)
+{
+    return (uint64_t)i->at.lap + i->severity_paged;
+}
+
+static bool is_open(const struct global *g, const struct incident *i, const struct paged *p,
+                    const struct receiver_integration *to)
+{
+    int64_t left_s = (int64_t)p->open_until_s - g->now.wall_ms / MS_PER_S;
+
+    /* Too much time is left if a clock has stepped back or retrigger_after was lowered. */
+    return p->heard == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
+           left_s > 0 && left_s <= (to->retrigger_ms + MS_PER_MIN) / MS_PER_S;
+}
+
+/* A page that a person has requested has `by`. Whether an ended acknowledgement is news to the
+ * service is decided by paged.level. */
+static bool is_plain_repeat(const struct page *page, const struct notice_page *notice)
+{
+    return strstr(page->reason, REMINDER) != NULL || strcmp(page->reason, "ack_ended") == 0 ||
+           (strcmp(page->reason, "step") == 0 && notice->by.n == 0);
+}
+
+void open_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
+                        struct arena *a)
+{
+    const struct receiver_integration *to = page->attempt.to;
+    const struct paged *last = NULL;
+    struct str entry;
+
+    if (to == NULL || to->retrigger_ms == 0 || !is_plain_repeat(page, ret))
+        return;
+    entry = arena_fmt(a, "%s[%zu]", to->integration->name, to->index);
+    VEC_EACH (&page->incident->paged, struct paged *, p) {
+        if (strcmp((*p)->target, page->target) == 0 && str_eq_c(entry, (*p)->entry))
+            last = *p;
+    }
+    if (last == NULL || !is_open(g, page->incident, last, to))
+        return;
+    ret->repeats_open = true;
+    ret->key = arena_str(a, str_from(last->key));
+    ret->address = open_page_address(g, last, a);
+}
+
+static void open_for(const struct global *g, struct paged *p, int64_t ms, uint64_t level)
+{
+    p->open_until_s = ms > 0 ? (uint64_t)((g->now.wall_ms + ms) / MS_PER_S) : 0;
+    p->level = ms > 0 ? level : 0;
+}
+
+void open_page_begin(const struct global *g, const struct page *page, struct paged *p)
+{
+    set_address(g, p, page->call.address);
+    open_for(g, p, attempt_open_ms(&page->attempt), level_of(page->incident));
+}
+
+void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,
+                      unsigned laps_ahead)
+{
+    const struct receiver_integration *to = paged_integration(g, p);
+
+    open_for(g, p, to != NULL && p->key[0] != '\0' ? to->retrigger_ms : 0,
+             level_of(i) + laps_ahead);
+}

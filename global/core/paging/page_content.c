@@ -1,0 +1,306 @@
+#include "global/core/paging/page_content.h"
+
+#include "common/base/hash.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/notice.h"
+#include "common/core/model/reopen.h"
+#include "global/core/paging/ack_links.h"
+#include "global/core/paging/open_service_pages.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+#define PAGE_ALERTS_MAX 30 /* in one message; the rest is counted */
+
+/* Another edge of the site has told the same: it fires there, or has ended at both and comes
+ * first. */
+static bool is_told(const struct global *g, const struct incident *i, const struct member *m)
+{
+    bool firing = member_holds_open(g, m), before = true;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *other = s != m->stream ? member_find(g, s, m->fp) : NULL;
+
+        before = before && s != m->stream;
+        if (other != NULL && other->incident == i &&
+            (firing == member_holds_open(g, other) ? before : !firing))
+            return true;
+    }
+    return false;
+}
+
+/* Of the members either those that no ack covers, or the others. */
+static size_t add_alerts(const struct global *g, const struct incident *i, bool over,
+                         bool new_alerts, struct arena *a, struct notice_alert *v, size_t n,
+                         size_t *ret_truncated)
+{
+    struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        bool firing = member_holds_open(g, m);
+
+        if (m->new_alerts != new_alerts || (!firing && !over) || is_told(g, i, m))
+            continue;
+        if (n == PAGE_ALERTS_MAX) {
+            (*ret_truncated)++;
+            continue;
+        }
+        v[n++] = (struct notice_alert){.labels = labels_copy(a, m->s.labels),
+                                       .annotations = labels_copy(a, m->s.annotations),
+                                       .starts_wall_ms = m->s.starts_wall_ms,
+                                       .ends_wall_ms = firing ? WALL_ABSENT : m->s.ends_wall_ms,
+                                       .resolved = !firing,
+                                       .generator_url = arena_str(a, m->s.generator_url),
+                                       .fp = m->fp};
+    }
+    return n;
+}
+
+/* Everything that is said is copied: members change while a page is under way. over: what has ended
+ * is told, too. Whoever has acknowledged is paged for what is new, and reads that first. */
+static size_t notice_alerts(const struct global *g, const struct incident *i, bool over,
+                            struct arena *a, struct notice_alert **ret, size_t *ret_truncated)
+{
+    size_t n = 0;
+
+    *ret_truncated = 0;
+    *ret = ARENA_ARRAY(a, struct notice_alert, PAGE_ALERTS_MAX);
+    if (i->new_alerts.n > 0)
+        n = add_alerts(g, i, over, true, a, *ret, n, ret_truncated);
+    return add_alerts(g, i, over, false, a, *ret, n, ret_truncated);
+}
+
+/* A system incident has no member: it is shown as the alert it stands for. */
+static size_t system_notice(const struct incident *i, struct arena *a, struct notice_alert **ret)
+{
+    struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
+    struct label *s = ARENA_ARRAY(a, struct label, 1);
+
+    s[0] = (struct label){STR("summary"), arena_str(a, i->system->summary)};
+    v[0] = (struct notice_alert){.labels = labels_copy(a, i->system->labels),
+                                 .annotations = {s, 1},
+                                 .starts_wall_ms = i->opened_wall_ms,
+                                 .ends_wall_ms = i->resolved ? i->resolved_wall_ms : WALL_ABSENT,
+                                 .resolved = i->resolved,
+                                 .fp = labels_fingerprint(i->system->labels)};
+    *ret = v;
+    return 1;
+}
+
+/* All its alerts are forgotten, as with a site that was retired. Receivers count on one. */
+static size_t forgotten_notice(const struct incident *i, const struct notice_page *page,
+                               struct arena *a, struct notice_alert **ret)
+{
+    struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
+    struct label *l = ARENA_ARRAY(a, struct label, 2);
+
+    l[0] = (struct label){STR("alertname"), page->title};
+    l[1] = (struct label){STR("severity"), page->severity};
+    v[0] = (struct notice_alert){.labels = {l, 2},
+                                 .starts_wall_ms = i->opened_wall_ms,
+                                 .ends_wall_ms = i->resolved ? i->resolved_wall_ms : WALL_ABSENT,
+                                 .resolved = i->resolved,
+                                 .fp = labels_fingerprint((struct labels){l, 2})};
+    *ret = v;
+    return 1;
+}
+
+/* What does not hang on who is paged, and why. */
+static struct notice_page *about(const struct global *g, const struct incident *i, struct arena *a)
+{
+    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    struct notice_page *ret = ARENA_NEW(a, struct notice_page);
+    unsigned severity = i->resolved ? SEVERITY_NONE : incident_severity(g, i);
+
+    for (size_t k = 0; k < i->sites.n; k++)
+        sites[k] = arena_str(a, str_from(i->sites.v[k]));
+    *ret = (struct notice_page){
+        .incident = arena_str(a, incident_id(i)),
+        .title = arena_str(a, str_from(i->title)),
+        .opened_wall_ms = i->opened_wall_ms,
+        .ended_wall_ms = i->resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
+        .generation = i->generation,
+        .affected_sites = sites,
+        .affected_sites_n = i->sites.n,
+        .team = arena_str(a, str_from(i->team_name)),
+        .severity =
+            str_from(severity_name(severity != SEVERITY_NONE ? severity : i->severity_paged)),
+        .ack_url = arena_fmt(a, "%s/api/v1/incidents/%s/ack", g->external_url, i->id)};
+    return ret;
+}
+
+/* Its times are shown by the clock of whoever reads them. */
+static void set_clock(const struct global *g, const struct person *to, struct notice_page *page,
+                      struct arena *a)
+{
+    struct str zone =
+        to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : g->config->time_zone;
+    struct str name = STR_EMPTY;
+    int offset_s = 0;
+
+    if (zone.n == 0 || str_eq_c(zone, "UTC") || g->zones.at == NULL ||
+        !g->zones.at(zone, page->opened_wall_ms / MS_PER_S, &offset_s, &name, g->zones.arg))
+        return;
+    page->clock_offset_s = offset_s;
+    page->clock = arena_str(a, name);
+}
+
+static const struct notice *notice_of(const struct global *g, const struct incident *i,
+                                      struct notice_page *page, struct arena *a)
+{
+    struct label *group = ARENA_ARRAY(a, struct label, 1);
+    struct notice *n = ARENA_NEW(a, struct notice);
+    bool over = page->event == NOTICE_RESOLVED;
+    struct notice_alert *alerts;
+    const struct person *person;
+    const struct receiver *to = target_receiver(g->config, page->target, &person);
+
+    page->url = link_url(g, i, person, a);
+    page->stores_keys = g->config->secret.n > 0;
+    set_clock(g, person, page, a);
+    *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
+                         .user = person != NULL ? &person->user : NULL,
+                         .external_url = str_from(g->external_url),
+                         .reason = page->reason,
+                         .resolved = notice_event_closes(page->event),
+                         .page = page};
+    n->alerts_n = i->system != NULL ? system_notice(i, a, &alerts)
+                                    : notice_alerts(g, i, over, a, &alerts, &n->truncated_alerts);
+    if (n->alerts_n == 0)
+        n->alerts_n = forgotten_notice(i, page, a, &alerts);
+    n->alerts = alerts;
+    group[0] = (struct label){STR("alertname"), arena_str(a, str_from(i->title))};
+    n->group_labels = (struct labels){group, 1};
+    n->group_key = arena_fmt(a, "%s/%lu", i->dedup_key, i->generation);
+    n->common_labels = notice_common_labels(alerts, n->alerts_n, a);
+    n->common_annotations = notice_common_annotations(alerts, n->alerts_n, a);
+    return n;
+}
+
+/* Whoever has been given the incident is no helper. */
+static struct str reason_said(const struct page *p, struct arena *a)
+{
+    VEC_EACH (&p->incident->deeds, const struct deed, d) {
+        struct str called = arena_fmt(a, "responder:%u", d->n);
+
+        if (deed_is(d, DEED_REASSIGNED) && str_starts(str_from(p->reason), called) &&
+            strspn(p->reason + called.n, "0123456789") == 0) /* a reminder says more */
+            return arena_fmt(a, "given:%u%s", d->n, p->reason + called.n);
+    }
+    return str_from(p->reason);
+}
+
+static bool follows(const struct position *at, const struct deed *d)
+{
+    if (at->lap != d->at.lap)
+        return false;
+    if (at->phase == d->at.phase && at->round == d->at.round)
+        return at->step == d->at.step + 1;
+    return at->step == 0 &&
+           (at->phase == d->at.phase ? at->round == d->at.round + 1 : at->phase == d->at.phase + 1);
+}
+
+static bool is_cause(const struct page *p, const struct deed *d)
+{
+    if (strcmp(p->reason, "owner") == 0)
+        return deed_is(d, DEED_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
+    return strcmp(p->reason, "step") == 0 && deed_is(d, DEED_ESCALATED) && follows(&p->at, d);
+}
+
+/* Somebody has asked for this step, or given it to this team, and said why. */
+static void escalation_say(const struct page *p, struct notice_page *page, struct arena *a)
+{
+    VEC_EACH (&p->incident->deeds, const struct deed, d) {
+        if (!is_cause(p, d))
+            continue;
+        page->by = arena_str(a, str_from(d->by));
+        page->comment = arena_str(a, str_from(d->text));
+    }
+}
+
+const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a)
+{
+    struct notice_page *page = about(g, p->incident, a);
+
+    page->generation = p->generation;
+    page->phase = p->at.phase;
+    page->round = p->at.round;
+    page->first_round = p->at.first_round;
+    page->step = (unsigned)p->at.step;
+    page->target = str_from(p->target);
+    page->reason = reason_said(p, a);
+    page->dedup_key = str_from(p->dedup_key);
+    page->possible_duplicate = str_from(p->cause);
+    escalation_say(p, page, a);
+    responder_say(p->incident, p->reason, page, a);
+    open_page_continue(g, p, page, a);
+    return notice_of(g, p->incident, page, a);
+}
+
+/* Who has seen to it, if anybody in particular, and what they said. */
+static void add_author(const struct incident *i, struct notice_page *page, struct arena *a)
+{
+    const char *by = NULL, *comment = NULL;
+
+    if (page->event == NOTICE_RESOLVED) {
+        by = i->forced_by;
+        comment = i->forced_comment;
+    }
+    VEC_EACH (&i->acks, const struct ack, ack) {
+        if (page->event == NOTICE_ACKNOWLEDGED && !ack->revoked) {
+            by = ack->user;
+            comment = ack->comment;
+        }
+        if (page->event == NOTICE_REOPENED && !ack->revoked && incident_acked(i))
+            by = ack->user;
+    }
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (page->event == NOTICE_REASSIGNED && deed_is(d, DEED_REASSIGNED)) {
+            by = d->by;
+            comment = d->text;
+        }
+    }
+    page->by = arena_str(a, str_from(by));
+    page->comment = arena_str(a, str_from(comment));
+}
+
+/* An end that comes late, as its receiver was away, would else deny what fires by now. */
+static bool fires_again(const struct global *g, const struct incident *i)
+{
+    const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
+
+    return d != NULL && d->last != NULL && d->last != i && !d->last->resolved;
+}
+
+const struct notice *paged_notice(const struct global *g, const struct incident *i,
+                                  const struct paged *to, enum notice_event event,
+                                  const char *cause, bool to_current_key, struct arena *a)
+{
+    struct notice_page *page = about(g, i, a);
+    struct str tuple =
+        arena_fmt(a, "%s|%s|%s|%s|%lu|%u", i->id, to->target, to->entry, to->key, to->n, event);
+    char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
+
+    sha256_hex(tuple.p, tuple.n, hex);
+    page->event = event;
+    if (event == NOTICE_REASSIGNED && i->owner.user[0] != '\0')
+        page->team = arena_str(a, str_from(i->owner.user));
+    add_author(i, page, a);
+    page->phase = i->at.phase;
+    page->round = i->at.round;
+    page->first_round = i->at.first_round;
+    page->step = (unsigned)max_i64(0, i->at.step);
+    page->target = arena_str(a, str_from(to->target));
+    page->reason = str_from(notice_event_name(event));
+    if (event == NOTICE_RESOLVED && fires_again(g, i))
+        page->reason = STR("fires_again");
+    else if (event == NOTICE_REOPENED)
+        page->reason = STR(REASON_FIRING_AGAIN);
+    page->dedup_key = (struct str){hex, DEDUP_KEY_N};
+    page->key = arena_str(a, str_from(to->key));
+    page->address = open_page_address(g, to, a);
+    page->to_current_key = to_current_key;
+    page->possible_duplicate = str_from(cause);
+    return notice_of(g, i, page, a);
+}

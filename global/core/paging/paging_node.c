@@ -1,0 +1,284 @@
+#include "global/core/paging/paging_node.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/firing_index.h"
+#include "global/core/paging/unreachable_sites.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+
+struct choice {
+    struct str incident;
+    struct str winner;
+    uint64_t weight;
+};
+
+static void consider(struct choice *c, struct str node)
+{
+    uint64_t w = rendezvous_weight(node, c->incident);
+
+    if (c->winner.n == 0 || w > c->weight || (w == c->weight && str_cmp(node, c->winner) > 0)) {
+        c->winner = node;
+        c->weight = w;
+    }
+}
+
+static bool counts(const struct global *g, const struct member *m)
+{
+    return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
+}
+
+static bool site_counts(const struct global *g, const struct first_holding *first)
+{
+    for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+        if (counts(g, m))
+            return true;
+    }
+    return false;
+}
+
+/* Its own word: it has duty there, so it hears the site. */
+static bool hears_site(const struct global *g, struct str node, struct str site)
+{
+    const struct global_peer *f = NULL;
+
+    while ((f = global_peer_on_duty(g, site, f)) != NULL) {
+        if (str_eq(global_peer_name(f), node))
+            return true;
+    }
+    return false;
+}
+
+/* An incident of the global tier's own: any node that is up, unless it is about a site that is
+ * silent to this one only; the others are those that live edges hear. */
+static void consider_alive(const struct global *g, const struct incident *i, struct choice *c)
+{
+    struct labels l = i->system->labels;
+    bool is_silent = str_eq_c(labels_get(l, STR("alertname")), "TocsinSiteSilent");
+    struct str site = is_silent ? labels_get(l, STR("site")) : STR_EMPTY;
+
+    consider(c, str_from(g->node));
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) && !hears_site(g, name, site))
+            consider(c, name);
+    }
+}
+
+/* Those who have the incident open, too, for a site that only they hear. */
+static void consider_unheard(const struct global *g, const struct incident *i, struct choice *c)
+{
+    VEC_EACH (&i->sites, char *, name) {
+        const struct global_peer *f = NULL;
+
+        if (global_peers_share_site(g, str_from(*name)))
+            continue;
+        while ((f = global_peer_on_duty(g, str_from(*name), f)) != NULL) {
+            const struct mirror *m = mirror_find(g, global_peer_name(f), incident_id(i));
+
+            if (m != NULL && m->over_wall_ms == 0)
+                consider(c, global_peer_name(f));
+        }
+    }
+}
+
+/* Each node answers this for itself, from what it hears: to agree with the others first would hold
+ * up the page for as long as one of them does not answer. Those who hear the same choose the same
+ * one. Where they do not, two may page, and say so (pager_may_be_duplicated), but never none. */
+enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner)
+{
+    struct choice c = {.incident = incident_id(i)};
+    bool self = false;
+
+    if (i->system != NULL) {
+        self = !g->stopping;
+        if (system_alert_local(i->system))
+            consider(&c, str_from(g->node));
+        else
+            consider_alive(g, i, &c);
+    }
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        const struct stream *s;
+
+        if (!site_counts(g, first))
+            continue;
+        if (!self && duty_until(g, first->site) > g->now.mono_ms) {
+            self = true;
+            consider(&c, str_from(g->node));
+        }
+        TAILQ_FOREACH (s, &first->site->streams, site_link) {
+            struct str holder = duty_granted_by(g, s);
+
+            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, g->node))
+                consider(&c, holder);
+        }
+    }
+    if (self && i->system == NULL) {
+        consider_unheard(g, i, &c);
+    } else if (incident_is_unreachable(g, i)) {
+        c.winner = STR_EMPTY;
+        consider_unheard(g, i, &c);
+        self = c.winner.n == 0 && !g->stopping;
+        if (self)
+            c.winner = unreachable_pager(g, i);
+    }
+    *ret_winner = c.winner;
+    if (!self)
+        return PAGER_NONE;
+    return str_eq_c(c.winner, g->node) ? PAGER_SELF : PAGER_OTHER;
+}
+
+/* No edge's grant stands before an incident about a site, and an edge grants only a node that has
+ * receipted what the others decided. So a node that has just started gives the edges the same time
+ * to tell it: the incident may have been acknowledged, or be over, since it went down. */
+static bool may_have_heard(const struct global *g, const struct incident *i)
+{
+    return system_alert_local(i->system) || g->config->nodes_n <= 1 ||
+           g->now.mono_ms - g->started_mono_ms >= DUTY_LEASE_MS;
+}
+
+bool escalate_may_send(const struct global *g, const struct incident *i)
+{
+    if (i->system != NULL)
+        return !g->stopping && may_have_heard(g, i);
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (duty_until(g, first->site) > g->now.mono_ms + PAGE_TERM_MS && site_counts(g, first))
+            return true;
+    }
+    return !g->stopping && incident_is_unreachable(g, i);
+}
+
+/* May another node page it as well? What is about a site needs no grant, and of an incident with
+ * members of several sites each site may have granted another node. */
+static bool is_paged_by_others(const struct global *g, const struct incident *i)
+{
+    if (i->system != NULL)
+        return !system_alert_local(i->system);
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (duty_until(g, first->site) <= g->now.mono_ms)
+            return true;
+    }
+    return false;
+}
+
+/* A node that nobody hears may be cut off. It does not learn of the ack, and goes on. */
+static bool is_any_unheard(const struct global *g)
+{
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        if (!str_eq_c(name, g->node) && !global_peer_alive(g, name))
+            return true;
+    }
+    return false;
+}
+
+bool escalate_is_paged_apart(const struct global *g, const struct incident *i)
+{
+    return is_paged_by_others(g, i) && is_any_unheard(g);
+}
+
+/* Do the live edges of the stream's site say with one voice who pages? If some grant this node and
+ * others another one, or have not been heard for a lease's time, then both nodes may page. What an
+ * edge says that leaves granting to another one is only older news of that one. */
+static bool site_is_split(const struct global *g, const struct stream *of)
+{
+    bool here = false, elsewhere = false;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (strcmp(s->group, of->group) != 0 || !stream_live(s))
+            continue;
+        if (duty_for_stream(g, s))
+            here = true;
+        else if (g->now.mono_ms - s->last_heard_mono_ms >= DUTY_LEASE_MS ||
+                 (s->holder[0] != '\0' && strcmp(s->holder, g->node) != 0 &&
+                  !duty_left_to_another(s)))
+            elsewhere = true;
+    }
+    return here && elsewhere;
+}
+
+static bool is_split(const struct global *g, const struct incident *i)
+{
+    bool alone = true;
+
+    for (size_t n = 0; n < g->config->nodes_n && alone; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        alone = str_eq_c(name, g->node) || !global_peer_alive(g, name);
+    }
+    if (alone)
+        return false;
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        const struct stream *asked = NULL;
+
+        for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+            if (m->stream == asked || !counts(g, m))
+                continue;
+            asked = m->stream;
+            if (site_is_split(g, asked))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A site that this node does not hear may have the same alert, and another node duty there. Neither
+ * knows of the other before both have paged the first step: one of them says so. */
+static bool is_opened_apart(const struct global *g, const struct incident *i)
+{
+    uint64_t weight = rendezvous_weight(str_from(g->node), incident_id(i));
+    const struct global_peer *f = NULL;
+
+    if (i->at.step >= 0 || i->system != NULL || i->rule == NULL || i->rule->mode != RULE_MERGE ||
+        !i->rule->dedup)
+        return false;
+    while ((f = global_peer_apart(g, f)) != NULL) {
+        if (rendezvous_weight(global_peer_name(f), incident_id(i)) > weight)
+            return true;
+    }
+    return false;
+}
+
+/* An alert that has ended may have been paged by the node that had duty at its site then: that word
+ * is still on its way, or the node is gone and will say it late. */
+static bool is_paged_unheard(const struct global *g, const struct incident *i)
+{
+    bool any_gone = is_any_unheard(g);
+    const struct member *m;
+
+    if (i->at.step >= 0 || g->config->nodes_n <= 1)
+        return false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        const struct site *site = m->stream->site;
+
+        if (!member_holds_open(g, m) && !member_suppressed(m) &&
+            (any_gone || g->now.mono_ms - m->opened_mono_ms < DUTY_BLIND_MS) &&
+            (!site->duty || site->duty_since_mono_ms > m->opened_mono_ms))
+            return true;
+    }
+    return false;
+}
+
+/* May another node page this step as well, since neither hears of the other in time? Then the pages
+ * say that they may come twice (dc_split). Asked before the position moves: two of the reasons hold
+ * for a first step only. */
+bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
+{
+    return is_opened_apart(g, i) || is_paged_unheard(g, i) || is_split(g, i) ||
+           escalate_is_paged_apart(g, i);
+}
+
+/* Whether whoever had duty before may have taken a step that was due then. */
+bool pager_came_blind(const struct global *g, const struct incident *i, int64_t due_mono_ms)
+{
+    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->heard_mono_ms; /* it paged: it knew */
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (counts(g, m) && duty_came_blind(g, m->stream->site, due_mono_ms, known_mono_ms))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,215 @@
+#include "global/core/paging/phone_mirror.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "global/core/node/node.h"
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct undelivered, "incident", incident),
+    JSON_FIELD(struct undelivered, "target", target),
+    JSON_FIELD(struct undelivered, "reason", reason),
+    JSON_FIELD(struct undelivered, "page", page),
+    JSON_FIELD(struct undelivered, "why", why, .optional = true),
+    JSON_FIELD(struct undelivered, "rang", rang, .optional = true),
+    JSON_FIELD(struct undelivered, "busy", busy, .optional = true),
+};
+
+static bool is_known(const struct phone_known *t, uint64_t hash)
+{
+    for (size_t i = 0; i < PHONE_KNOWN_MAX && i < t->n; i++) {
+        if (t->v[i] == hash)
+            return true;
+    }
+    return false;
+}
+
+/* False: it was known. */
+static bool note(struct phone_known *t, uint64_t hash)
+{
+    if (is_known(t, hash))
+        return false;
+    t->v[t->n++ % PHONE_KNOWN_MAX] = hash;
+    return true;
+}
+
+static uint64_t hash_of(const char *page)
+{
+    return xxh64(page, strlen(page), 1);
+}
+
+/* ---- the register ---- */
+
+/* A node's name may be longer than that of a register. */
+static struct str name_of(const struct global *g, struct arena *a)
+{
+    return arena_fmt(a, PHONE_KEY "%016lx", xxh64(g->node, strlen(g->node), 0));
+}
+
+/* The newest of a ring, oldest first. */
+static size_t first_of(size_t n, size_t max)
+{
+    return n > max ? n - max : 0;
+}
+
+static void write_body(struct json_writer *w, const struct phone_news *t, size_t first_lost)
+{
+    json_open_object(w);
+    json_key_array(w, "used");
+    for (size_t i = first_of(t->used_n, PHONE_USED_MAX); i < t->used_n; i++)
+        json_add_hex(w, t->used[i % PHONE_USED_MAX]);
+    json_close_array(w);
+    json_key_array(w, "lost");
+    for (size_t i = first_lost; i < t->lost_n; i++) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, fields, &t->lost[i % PHONE_LOST_MAX]);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    opt_outs_write(w, &t->opt_outs);
+    json_close_object(w);
+}
+
+void phone_news_publish(struct global *g, struct out *out)
+{
+    const struct phone_news *t = &g->phone_news;
+    bool fits = false;
+
+    for (size_t first = first_of(t->lost_n, PHONE_LOST_MAX); !fits; first++) {
+        struct json_writer w;
+        struct buf b;
+
+        buf_init(&b, MIRROR_BODY_MAX);
+        json_writer_init(&w, &b);
+        write_body(&w, t, first);
+        fits = !b.overflow;
+        if (fits)
+            mirror_touch(g, name_of(g, out_arena(out)), NULL, 0, buf_str(&b), out);
+        buf_clear(&b);
+    }
+}
+
+static void add_used(struct phone_news *t, uint64_t hash)
+{
+    t->used[t->used_n++ % PHONE_USED_MAX] = hash;
+}
+
+static void add_lost(struct phone_news *t, const struct undelivered *u)
+{
+    t->lost[t->lost_n++ % PHONE_LOST_MAX] = *u;
+}
+
+/* ---- hearing ---- */
+
+static bool take_used(struct phone_news *t, struct json_object *list, bool ours)
+{
+    bool news = false;
+
+    JSON_EACH (list, it) {
+        uint64_t hash;
+
+        if (!json_object_is_type(it.o, json_type_string) ||
+            !str_to_hex_u64(json_str(it.o), &hash) || !note(&t->answers, hash))
+            continue;
+        if (ours)
+            add_used(t, hash);
+        news = true;
+    }
+    return news;
+}
+
+static void take_lost(struct global *g, struct json_object *list, bool ours, bool act,
+                      struct out *out)
+{
+    JSON_EACH (list, it) {
+        struct undelivered u = {.rang = false};
+
+        if (!json_object_is_type(it.o, json_type_object) ||
+            JSON_GET_FIELDS(it.o, fields, &u, NULL) < 0 ||
+            !note(&g->phone_news.pages, hash_of(u.page)))
+            continue;
+        if (ours)
+            add_lost(&g->phone_news, &u);
+        if (act)
+            undelivered_take(g, &u, out);
+    }
+}
+
+/* Returns true if this node's own mirror is outdated. */
+static bool take(struct global *g, struct str body, bool ours, bool act, struct out *out)
+{
+    struct json_object *o = NULL, *used = NULL, *lost = NULL, *opt_outs = NULL;
+    bool news = false;
+
+    if (json_parse_object(body, &o, NULL) == 0 &&
+        JSON_GET(o, NULL, INTO_ARRAY("used", &used), INTO_ARRAY("lost", &lost),
+                 INTO_ARRAY("opt_outs", &opt_outs)) == 0) {
+        news = take_used(&g->phone_news, used, ours) && ours;
+        news |= opt_outs_merge(&g->phone_news.opt_outs, opt_outs);
+        take_lost(g, lost, ours, act, out);
+    }
+    json_object_put(o);
+    return news;
+}
+
+/* What was known before has been acted upon: it is in the incidents' rows. */
+void phone_news_start(struct global *g, struct out *out)
+{
+    const struct mirror *own = mirror_find(g, str_from(g->node), name_of(g, out_arena(out)));
+
+    if (own != NULL)
+        (void)take(g, own->body, true, false, out);
+    for (const struct mirror *m = mirror_other_first(g); m != NULL; m = mirror_other_next(m)) {
+        if (str_starts(m->incident, STR(PHONE_KEY)))
+            (void)take(g, m->body, false, false, out);
+    }
+}
+
+/* Ours comes back when the store had lost it: it is said again. */
+void phone_news_take(struct global *g, struct str origin, struct str body, struct out *out)
+{
+    bool ours = str_eq_c(origin, g->node);
+
+    if (take(g, body, ours, true, out) && g->started)
+        phone_news_publish(g, out);
+}
+
+/* ---- saying ---- */
+
+/* One call has two hashes, because 1 must still acknowledge after another key was pressed. */
+enum { SEED_ANSWER = 0, SEED_OTHER_KEY = 2 };
+
+static bool use(struct global *g, uint64_t hash, struct out *out)
+{
+    if (!note(&g->phone_news.answers, hash))
+        return false;
+    add_used(&g->phone_news, hash);
+    phone_news_publish(g, out);
+    return true;
+}
+
+bool phone_use(struct global *g, struct str sid, struct out *out)
+{
+    return use(g, xxh64(sid.p, sid.n, SEED_ANSWER), out);
+}
+
+void phone_note_other_key(struct global *g, struct str sid, struct out *out)
+{
+    (void)use(g, xxh64(sid.p, sid.n, SEED_OTHER_KEY), out);
+}
+
+bool phone_key_was_pressed(const struct global *g, struct str sid)
+{
+    return is_known(&g->phone_news.answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
+           is_known(&g->phone_news.answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
+}
+
+bool phone_lose(struct global *g, const struct undelivered *u, struct out *out)
+{
+    if (!note(&g->phone_news.pages, hash_of(u->page)))
+        return false;
+    add_lost(&g->phone_news, u);
+    if (g->config->nodes_n > 1)
+        phone_news_publish(g, out);
+    undelivered_take(g, u, out);
+    return true;
+}

@@ -1,0 +1,123 @@
+#include "global/core/paging/reopen_pages.h"
+
+#include "common/base/vec.h"
+#include "common/core/model/reopen.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/targets.h"
+#include "global/core/sites/sites.h"
+
+/* How long the notice waits for the duty holder to page the current step instead. */
+#define PAGER_WAIT_MS (30 * MS_PER_S)
+
+/* A node that is catching up, or is partitioned from the site, may only have missed the resolve. */
+static bool is_known_to_fire(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->resolved)
+        return false;
+    if (i->system != NULL)
+        return !incident_suppressed(g, i);
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!member_suppressed(m) && stream_live(m->stream) && stream_is_whole(m->stream) &&
+            member_ended_elsewhere(g, m) == NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool believes_resolved(const struct global *g, const struct incident *i,
+                              const struct paged *p)
+{
+    return p->heard == NOTICE_RESOLVED && !paged_is_replaced(i, p) && paged_wants_resolved(g, p) &&
+           !pagerduty_was_resolved_there(i, str_from(p->key));
+}
+
+static bool is_handled(const struct paged *p)
+{
+    return p->reopened_n >= p->n;
+}
+
+/* Whether one of the first `marks_n` marks still owes the target a page that is due by then. */
+static bool is_page_owed(const struct incident *i, size_t marks_n, const char *target,
+                         int64_t by_mono_ms)
+{
+    for (size_t n = 0; n < marks_n; n++) {
+        const struct mark *m = &i->marks.v[n];
+
+        if (!m->done && !m->failed && m->due_mono_ms <= by_mono_ms &&
+            strcmp(m->target, target) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A target that is about to be paged anyway, for example by the next step, gets only that page. */
+static void page_step_again(struct global *g, struct incident *i, uint64_t serial, struct out *out)
+{
+    size_t before = i->marks.n;
+
+    targets_again(g, i, REASON_FIRING_AGAIN,
+                  arena_fmt(out_arena(out), REASON_FIRING_AGAIN ":%lu", serial).p);
+    for (size_t n = i->marks.n; n-- > before;) {
+        struct mark *m = &i->marks.v[n];
+
+        if (!is_page_owed(i, before, m->target, g->now.mono_ms))
+            continue;
+        free(m->target);
+        free(m->reason);
+        VEC_REMOVE(&i->marks, n);
+    }
+}
+
+void firing_again_review(struct global *g, struct incident *i, struct out *out)
+{
+    struct str winner;
+    uint64_t serial = 0; /* grows with every page, so that each reopening has its own reason */
+    bool needed = false;
+
+    if (i->resolved || i->at.step < 0)
+        return;
+    VEC_EACH (&i->paged, struct paged *, p) {
+        needed |= !is_handled(*p) && believes_resolved(g, i, *p);
+        serial += (*p)->n;
+    }
+    if (!needed || incident_acked(i) || !is_known_to_fire(g, i) ||
+        escalate_pager(g, i, &winner) != PAGER_SELF)
+        return;
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if (believes_resolved(g, i, *p))
+            (*p)->reopened_n = (*p)->n;
+    }
+    deliveries_outdate(i);
+    page_step_again(g, i, serial, out);
+    incident_changed(g, i);
+}
+
+int64_t firing_again_notice_mono(const struct global *g, const struct incident *i,
+                                 const struct paged *p)
+{
+    if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i))
+        return TIME_NEVER;
+    if (incident_acked(i))
+        return i->reopened_mono_ms;
+    if (is_page_owed(i, i->marks.n, p->target, TIME_NEVER))
+        return TIME_NEVER;
+    return is_handled(p) ? i->reopened_mono_ms : g->now.mono_ms + PAGER_WAIT_MS;
+}
+
+bool firing_again_may_notify(struct global *g, struct incident *i, const struct paged *p,
+                             struct out *out)
+{
+    firing_again_review(g, i, out);
+    return is_known_to_fire(g, i) && firing_again_notice_mono(g, i, p) != TIME_NEVER;
+}
+
+bool incident_is_flapping(const struct incident *i)
+{
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if ((*p)->reopened_n > 0)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,319 @@
+#include "global/core/paging/responders.h"
+
+#include "common/base/vec.h"
+#include "common/core/integrations/notice.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/targets.h"
+
+bool is_responder_reason(const char *reason)
+{
+    return strncmp(reason, RESPONDER_REASON, strlen(RESPONDER_REASON)) == 0;
+}
+
+static bool is_request(const struct deed *d)
+{
+    return d->n > 0;
+}
+
+/* ---- until when ---- */
+
+/* Ids of acks, or what they begin with, one after the other. */
+static bool has_known(const struct deed *d, const struct ack *a)
+{
+    for (const char *at = d->acks; strlen(at) >= DEED_ACK_N; at += DEED_ACK_N) {
+        if (strncmp(at, a->id, DEED_ACK_N) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_reason_of(const struct deed *d, const char *reason)
+{
+    char text[32];
+
+    (void)snprintf(text, sizeof(text), RESPONDER_REASON "%u", d->n);
+    return strncmp(reason, text, strlen(text)) == 0 && /* or a reminder of it */
+           (reason[strlen(text)] == '\0' || reason[strlen(text)] == ':');
+}
+
+/* By name, or as whoever is on call. */
+static bool calls(const struct incident *i, const struct deed *d, struct str user)
+{
+    if (strcmp(d->whom, "user") == 0)
+        return str_eq_c(user, d->name);
+    VEC_EACH (&i->marks, const struct mark, m) {
+        struct str target = str_from(m->target);
+
+        if (is_reason_of(d, m->reason) &&
+            str_eq(str_sub(target, 0, str_find_char(target, '/')), user))
+            return true;
+    }
+    return false;
+}
+
+/* By a deed of that kind. */
+static bool is_followed_by(const struct incident *i, int64_t at_wall_ms, enum deed_kind kind)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (d->at_wall_ms > at_wall_ms && deed_is(d, kind))
+            return true;
+    }
+    return false;
+}
+
+static bool is_in_schedule(const struct schedule *s, struct str user)
+{
+    for (size_t n = 0; n < s->layers_n; n++) {
+        for (size_t k = 0; k < s->layers[n].people_n; k++) {
+            if (str_eq(s->layers[n].people[k]->user.name, user))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Returns whether the user belongs to the requested team or schedule. */
+static bool belongs(const struct global_config *c, const struct deed *d, struct str user)
+{
+    const struct schedule *s = global_config_find_schedule(c, str_from(d->name));
+    const struct team *team = global_config_find_team(c, str_from(d->name));
+    struct reach reach = {0};
+    bool found = false;
+
+    if (strcmp(d->whom, "schedule") == 0)
+        return s != NULL && is_in_schedule(s, user);
+    if (strcmp(d->whom, "team") != 0 || team == NULL)
+        return false;
+    for (size_t n = 0; n < team->members.n; n++)
+        found |= str_eq(team->members.v[n], user);
+    reach_add_step(&reach, team, &team->policy->steps[0]);
+    VEC_EACH (&reach.schedules, const struct schedule *, it)
+        found |= is_in_schedule(*it, user);
+    reach_clear(&reach);
+    return found;
+}
+
+/* A person who was paged for the request can always answer it. Their colleagues can, too, unless
+ * they had already acknowledged, because then their acknowledgement brings no new help. Any
+ * acknowledgement answers a reassignment. */
+static bool answers(const struct global *g, const struct incident *i, const struct deed *d,
+                    const struct ack *a)
+{
+    if (has_known(d, a))
+        return false;
+    if (deed_is(d, DEED_REASSIGNED) || calls(i, d, str_from(a->user)))
+        return true;
+    VEC_EACH (&i->acks, const struct ack, b) {
+        if (has_known(d, b) && strcmp(a->user, b->user) == 0)
+            return false;
+    }
+    return belongs(g->config, d, str_from(a->user));
+}
+
+void responders_note_answers(struct global *g, struct incident *i)
+{
+    VEC_EACH (&i->deeds, struct deed, d) {
+        VEC_EACH (&i->acks, const struct ack, a) {
+            if (!is_request(d) || d->answered || a->revoked || !answers(g, i, d, a))
+                continue;
+            d->answered = true;
+            incident_changed(g, i);
+        }
+    }
+}
+
+void responders_forget_answer(struct global *g, struct incident *i, const struct ack *a)
+{
+    VEC_EACH (&i->deeds, struct deed, d)
+        d->answered = d->answered && !answers(g, i, d, a);
+}
+
+bool responder_request_waits(const struct incident *i, const struct deed *d)
+{
+    return is_request(d) && !d->answered && !i->resolved &&
+           !(deed_is(d, DEED_REASSIGNED) && is_followed_by(i, d->at_wall_ms, DEED_REASSIGNED));
+}
+
+const struct deed *responder_request(const struct incident *i, const char *reason)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (is_reason_of(d, reason) && responder_request_waits(i, d))
+            return d;
+    }
+    return NULL;
+}
+
+bool responder_waits(const struct incident *i, const char *reason)
+{
+    return is_responder_reason(reason) && responder_request(i, reason) != NULL;
+}
+
+bool responder_is_done(const struct incident *i, const char *reason)
+{
+    bool is_known = false;
+
+    VEC_EACH (&i->deeds, const struct deed, d)
+        is_known |= is_request(d) && is_reason_of(d, reason);
+    return is_known && !responder_waits(i, reason);
+}
+
+bool responders_wait(const struct incident *i)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (responder_request_waits(i, d))
+            return true;
+    }
+    return false;
+}
+
+bool responders_await(const struct incident *i, struct str user)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (responder_request_waits(i, d) && calls(i, d, user))
+            return true;
+    }
+    return false;
+}
+
+bool responder_is_called(const struct incident *i, const char *target)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (strcmp(m->target, target) == 0 && responder_waits(i, m->reason))
+            return true;
+    }
+    return false;
+}
+
+bool responder_failed(const struct incident *i, const struct deed *d)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (is_reason_of(d, m->reason) && !mark_reached_nobody(i, m))
+            return false;
+    }
+    return d->paged;
+}
+
+void responder_say(const struct incident *i, const char *reason, struct notice_page *page,
+                   struct arena *a)
+{
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (!is_request(d) || !is_reason_of(d, reason))
+            continue;
+        page->by = arena_str(a, str_from(d->by));
+        page->comment = arena_str(a, str_from(d->text));
+    }
+}
+
+/* ---- paging them ---- */
+
+/* A request's number identifies its pages. Two nodes can accept requests before they hear of each
+ * other's, so each node uses only its own share of the numbers. */
+static unsigned next_number(const struct global *g, unsigned last)
+{
+    unsigned rank = 0, nodes = g->config->nodes_n > 0 ? (unsigned)g->config->nodes_n : 1;
+
+    for (size_t n = 0; n < g->config->nodes_n; n++)
+        rank += str_cmp(g->config->nodes[n].name, str_from(g->node)) < 0;
+    return last + 1 + (rank + nodes - last % nodes) % nodes;
+}
+
+void responder_prepare(const struct global *g, const struct incident *i, struct deed *d)
+{
+    size_t at = 0;
+
+    VEC_EACH (&i->deeds, const struct deed, other) {
+        if (is_request(other) && other->n > d->n)
+            d->n = other->n;
+    }
+    d->n = next_number(g, d->n);
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (a->revoked || strlen(a->id) < DEED_ACK_N || at + DEED_ACK_N >= sizeof(d->acks))
+            continue;
+        memcpy(d->acks + at, a->id, DEED_ACK_N);
+        at += DEED_ACK_N;
+    }
+}
+
+static void call(struct global *g, struct incident *i, struct deed *d, bool own, struct out *out)
+{
+    const char *reason = arena_fmt(out_arena(out), RESPONDER_REASON "%u", d->n).p;
+
+    if (own)
+        d->paged = true;
+    else
+        d->told = true;
+    if (!targets_call(g, i, d->whom, str_from(d->name), reason, own)) {
+        incident_add_entry_once(
+            g, i, out, "nobody", STR_EMPTY,
+            arena_fmt(out_arena(out), "%s %s has nobody on call", d->whom, d->name),
+            str_from(d->id));
+        OUT_LOG(out, LOG_WARN, "escalate", "nobody is there who could respond",
+                KV("incident", incident_id(i)), KV("whom", d->whom), KV("name", d->name));
+    }
+    incident_changed(g, i);
+}
+
+void responders_review(struct global *g, struct incident *i, struct out *out)
+{
+    responders_note_answers(g, i);
+    reminders_thin(g, i);
+    for (size_t n = 0; n < i->deeds.n; n++) {
+        struct deed *d = &i->deeds.v[n];
+        int64_t late = d->heard_mono_ms + TAKEOVER_MS;
+        struct str winner;
+        bool own;
+
+        if (d->paged || !responder_request_waits(i, d))
+            continue;
+        own = escalate_pager(g, i, &winner) == PAGER_SELF;
+        if (!own && d->told)
+            continue; /* the node that pages decides by itself whether it has heard of that */
+        if (own || late <= g->now.mono_ms)
+            call(g, i, d, own, out);
+        else
+            g->incidents->responders_mono_ms = min_i64(responders_next_ms(g), late);
+    }
+}
+
+int64_t responders_next_ms(const struct global *g)
+{
+    int64_t at = g->incidents->responders_mono_ms;
+
+    return at == 0 ? TIME_NEVER : at;
+}
+
+void responders_review_later(struct global *g, struct incident *i)
+{
+    i->review_later = true;
+    g->incidents->responders_mono_ms = min_i64(responders_next_ms(g), g->now.mono_ms + TAKEOVER_MS);
+}
+
+/* Rare, so all incidents. */
+void responders_tick(struct global *g)
+{
+    struct incident *i;
+
+    if (responders_next_ms(g) > g->now.mono_ms)
+        return;
+    g->incidents->responders_mono_ms = 0;
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        if ((i->deeds.n > 0 || i->review_later) && !i->resolved)
+            incident_changed(g, i);
+        i->review_later = false;
+    }
+}
+
+/* ---- for people ---- */
+
+void responders_view(struct json_writer *w, const struct incident *i)
+{
+    json_key_array(w, "responders");
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (is_request(d))
+            JSON_OBJECT(w, KV("whom", d->whom), KV("name", d->name), KV("by", d->by),
+                        KV_TIME("at", d->at_wall_ms), KV("paged", d->paged),
+                        kv_bool("waits", responder_request_waits(i, d)));
+    }
+    json_close_array(w);
+}

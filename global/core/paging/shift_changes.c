@@ -1,0 +1,301 @@
+#include "global/core/paging/shift_changes.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/config/time_zones.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+/* A node that starts looks this far back for a shift change that it has missed. */
+#define LOOK_BACK_MS MS_PER_DAY
+/* The wall clock may step, so a wake-up is never planned further ahead than this. */
+#define RECHECK_MS MS_PER_H
+
+/* Users are kept by name, because the configuration may be replaced. "" means nobody. */
+struct shift_change {
+    char *schedule, *incoming, *outgoing;
+    int64_t wall_ms; /* 0 if no change is known */
+};
+
+struct shift_changes {
+    struct shift_change *v; /* in the order of the configuration's schedules */
+    size_t n;
+    int64_t latest_wall_ms;
+    int64_t checked_wall_ms, next_wall_ms; /* Nothing changes between these times. */
+};
+
+static void clear_changes(struct shift_changes *t)
+{
+    for (size_t n = 0; n < t->n; n++) {
+        free(t->v[n].schedule);
+        free(t->v[n].incoming);
+        free(t->v[n].outgoing);
+    }
+    free(t->v);
+}
+
+void shift_changes_free(struct shift_changes *t)
+{
+    if (t != NULL)
+        clear_changes(t);
+    free(t);
+}
+
+void shift_changes_recheck(struct global *g)
+{
+    if (g->incidents != NULL && g->incidents->shift_changes != NULL)
+        g->incidents->shift_changes->next_wall_ms = INT64_MIN;
+}
+
+/* ---- watching the schedules ---- */
+
+static struct shift_change *find(const struct global *g, const struct schedule *s)
+{
+    const struct shift_changes *t = g->incidents->shift_changes;
+    size_t first = (size_t)(s - g->config->schedules); /* It only moves in a reload. */
+
+    for (size_t n = 0; n < t->n; n++) {
+        struct shift_change *c = &t->v[(first + n) % t->n];
+
+        if (c->schedule != NULL && str_eq_c(s->name, c->schedule))
+            return c;
+    }
+    return NULL;
+}
+
+static void observe(struct shift_change *c, const struct person *on_call, int64_t wall_ms)
+{
+    struct str name = on_call != NULL ? on_call->user.name : STR("");
+
+    if (c->incoming != NULL && str_eq_c(name, c->incoming))
+        return;
+    free(c->outgoing);
+    c->wall_ms = c->incoming != NULL ? wall_ms : 0;
+    c->outgoing = c->incoming != NULL ? c->incoming : xstrdup("");
+    c->incoming = xstrndup(name.p, name.n);
+}
+
+/* Brings the schedule's entry up to date, and returns when its current shift ends. */
+static int64_t follow(const struct global *g, const struct schedule *s, struct shift_change *c)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct schedule_overrides overrides = overrides_of(g, s, a);
+    int64_t at = g->now.wall_ms - (c->incoming == NULL ? LOOK_BACK_MS : 0);
+
+    do {
+        struct shift shift = schedule_at(s, overrides, at, zones_of_templates(&g->zones));
+
+        observe(c, shift.person, at);
+        at = shift.until_wall_ms;
+    } while (at <= g->now.wall_ms);
+    return at;
+}
+
+/* Returns whether any schedule has changed hands. */
+static bool follow_all(const struct global *g, struct shift_changes *t)
+{
+    struct shift_changes updated = {.v = xcalloc(g->config->schedules_n + 1, sizeof(*t->v)),
+                                    .n = g->config->schedules_n,
+                                    .checked_wall_ms = g->now.wall_ms,
+                                    .next_wall_ms = g->now.wall_ms + RECHECK_MS};
+    bool changed = false;
+
+    for (size_t n = 0; n < updated.n; n++) {
+        const struct schedule *s = &g->config->schedules[n];
+        struct shift_change *old = find(g, s), *c = &updated.v[n];
+        const char *before;
+
+        if (old != NULL) {
+            *c = *old;
+            *old = (struct shift_change){0};
+        } else {
+            c->schedule = xstrndup(s->name.p, s->name.n);
+        }
+        before = c->incoming;
+        updated.next_wall_ms = min_i64(updated.next_wall_ms, follow(g, s, c));
+        updated.latest_wall_ms = max_i64(updated.latest_wall_ms, c->wall_ms);
+        changed |= c->incoming != before && c->wall_ms != 0;
+    }
+    clear_changes(t);
+    *t = updated;
+    return changed;
+}
+
+int64_t shift_changes_run(struct global *g)
+{
+    struct shift_changes *t = g->incidents->shift_changes;
+    bool is_start = t == NULL; /* A start reviews all open incidents anyway. */
+    struct incident *i;
+
+    if (is_start)
+        t = g->incidents->shift_changes = xcalloc(1, sizeof(*t));
+    if ((g->now.wall_ms >= t->next_wall_ms || g->now.wall_ms < t->checked_wall_ms) &&
+        follow_all(g, t) && !is_start) {
+        TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+            if (!i->resolved)
+                incident_changed(g, i);
+        }
+    }
+    return t->n == 0 ? TIME_NEVER : g->now.mono_ms + (t->next_wall_ms - g->now.wall_ms);
+}
+
+/* ---- one incident ---- */
+
+static struct str user_of(const char *target_text)
+{
+    struct str target = str_from(target_text);
+    size_t slash = str_find_char(target, '/');
+
+    return slash < target.n ? str_sub(target, 0, slash) : STR_EMPTY;
+}
+
+/* In this file, `request` is the added responder that pages belong to, or NULL for the policy. */
+static bool belongs_to(const struct incident *i, const struct mark *m, const struct deed *request)
+{
+    return request != NULL ? responder_request(i, m->reason) == request
+                           : !is_responder_reason(m->reason);
+}
+
+static bool is_still_named(const struct global *g, const struct incident *i, const struct mark *m,
+                           const struct deed *request)
+{
+    struct str target = str_from(m->target);
+
+    if (request != NULL)
+        return targets_call_names(g, request->whom, str_from(request->name), target);
+    return targets_name(g, i->team, target) ||
+           (i->at.phase > 0 && targets_name(g, g->config->root, target));
+}
+
+/* Another node's mirror can bring back the rules of a person from an earlier shift, so every user
+ * counts, not only the last one. The exception is a user who is paged for new alerts because they
+ * had acknowledged, since the policy need not name that user. */
+static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
+{
+    struct str user = user_of(m->target);
+
+    return user.n > 0 &&
+           (str_eq_c(user, c->outgoing) || !str_starts(str_from(m->reason), STR("new_alerts")));
+}
+
+static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
+                            const struct deed *request)
+{
+    for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
+        const struct mark *m = &i->marks.v[n];
+
+        if (m->done || m->failed || !may_be_outgoing(m, c) || !belongs_to(i, m, request) ||
+            is_still_named(g, i, m, request))
+            continue;
+        mark_remove(i, n);
+        incident_changed(g, i);
+    }
+}
+
+static void bind(struct global *g, struct incident *i, const struct person *p, const char *reason)
+{
+    size_t marks_n = i->marks.n;
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    if (who == PAGER_OTHER)
+        responders_review_later(g, i);
+    if (who != PAGER_SELF)
+        return;
+    targets_bind_person(g, i, p, reason);
+    if (i->marks.n > marks_n)
+        incident_changed(g, i);
+}
+
+static void page_incoming(struct global *g, struct incident *i, const struct shift_change *c,
+                          const struct deed *request)
+{
+    const struct person *p = global_config_find_user(g->config, str_from(c->incoming));
+    char reason[64] = "shift_change";
+
+    if (p == NULL)
+        return;
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (!str_eq_c(user_of(m->target), c->incoming) || !belongs_to(i, m, request))
+            continue;
+        /* The person was already paged in this step, so only canceled rules start again. That
+         * happens once, at the moment of the change. */
+        (void)snprintf(reason, sizeof(reason), "%s", m->reason);
+        if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER) == NULL &&
+            c->wall_ms == g->now.wall_ms)
+            bind(g, i, p, reason);
+        return;
+    }
+    /* The marks of the previous step are gone, so they cannot show that this was already done. */
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (request == NULL && c->wall_ms <= i->step_wall_ms &&
+            str_eq_c(user_of(r->name), c->incoming))
+            return;
+    }
+    if (request != NULL)
+        (void)snprintf(reason, sizeof(reason), RESPONDER_REASON "%u", request->n);
+    bind(g, i, p, reason);
+}
+
+/* Applies the changes of the schedules in `reach`, and clears it. */
+static void apply(struct global *g, struct incident *i, struct reach *reach,
+                  const struct deed *request, int64_t since_wall_ms)
+{
+    VEC_EACH (&reach->schedules, const struct schedule *, s) {
+        const struct shift_change *c = find(g, *s);
+
+        if (c == NULL)
+            continue;
+        cancel_outgoing(g, i, c, request);
+        if (c->wall_ms > since_wall_ms)
+            page_incoming(g, i, c, request);
+    }
+    reach_clear(reach);
+}
+
+static void apply_to_policy(struct global *g, struct incident *i, int64_t since_wall_ms)
+{
+    const struct team *team = escalate_team(g, i, i->at.phase);
+    struct reach reached = {0}, all = {0};
+
+    reach_add_policy(&all, team);
+    apply(g, i, &all, NULL, INT64_MAX); /* Rules may be left over from the previous round. */
+    if (i->at.to_acker)                 /* The policy has not started yet in this lap. */
+        return;
+    if (i->at.phase > 0)
+        reach_add_policy(&reached, i->team);
+    for (size_t n = 0; n <= (size_t)i->at.step && n < team->policy->steps_n; n++)
+        reach_add_step(&reached, team, &team->policy->steps[n]);
+    apply(g, i, &reached, NULL, since_wall_ms);
+}
+
+static void apply_to_request(struct global *g, struct incident *i, const struct deed *d)
+{
+    const struct schedule *s = global_config_find_schedule(g->config, str_from(d->name));
+    const struct team *team = global_config_find_team(g->config, str_from(d->name));
+    struct reach reach = {0};
+
+    if (strcmp(d->whom, "schedule") == 0 && s != NULL)
+        *VEC_PUSH(&reach.schedules) = s;
+    else if (strcmp(d->whom, "team") == 0 && team != NULL)
+        reach_add_step(&reach, team, &team->policy->steps[0]);
+    apply(g, i, &reach, d, d->at_wall_ms);
+}
+
+void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms)
+{
+    const struct shift_changes *t = g->incidents->shift_changes;
+
+    if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
+        return;
+    /* After a restart, a manual action or a step that found nobody, the next step is about to look
+     * up the schedules itself. */
+    if (!incident_acked(i) && !escalate_is_restarting(i) && deeds_wish(i) == NULL &&
+        i->in_vain == 0)
+        apply_to_policy(g, i, since_wall_ms);
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (d->paged && responder_request_waits(i, d))
+            apply_to_request(g, i, d);
+    }
+}

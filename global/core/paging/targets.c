@@ -1,0 +1,556 @@
+#include "global/core/paging/targets.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/responders.h"
+
+/* ---- one mark, one receiver ---- */
+
+void marks_clear(struct incident *i)
+{
+    VEC_EACH (&i->marks, struct mark, m) {
+        free(m->target);
+        free(m->reason);
+    }
+    i->marks.n = 0;
+}
+
+void mark_remove(struct incident *i, size_t n)
+{
+    free(i->marks.v[n].target);
+    free(i->marks.v[n].reason);
+    VEC_REMOVE(&i->marks, n);
+}
+
+void marks_cancel_pending(struct incident *i)
+{
+    for (size_t n = i->marks.n; n-- > 0;) {
+        const struct mark *m = &i->marks.v[n];
+
+        if (!m->done && !m->failed && !is_responder_reason(m->reason))
+            mark_remove(i, n);
+    }
+}
+
+struct mark *mark_find(struct incident *i, struct str target, struct str reason)
+{
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (str_eq_c(target, m->target) && str_eq_c(reason, m->reason))
+            return m;
+    }
+    return NULL;
+}
+
+struct mark *mark_add(struct incident *i, struct str target, const char *reason, bool own)
+{
+    struct mark *m = mark_find(i, target, str_from(reason));
+
+    if (m == NULL && i->marks.n < INCIDENT_MARKS_MAX) {
+        m = VEC_PUSH(&i->marks);
+        *m = (struct mark){.target = xstrndup(target.p, target.n), .reason = xstrdup(reason)};
+    }
+    if (m != NULL)
+        m->own |= own;
+    return m;
+}
+
+void notified_clear(struct notified *t)
+{
+    VEC_EACH (t, struct notified_receiver, r)
+        free(r->name);
+    VEC_CLEAR(t);
+}
+
+static const struct notified_receiver *notified_find(const struct notified *t, struct str receiver)
+{
+    VEC_EACH (t, const struct notified_receiver, r) {
+        if (str_eq_c(receiver, r->name))
+            return r;
+    }
+    return NULL;
+}
+
+void notified_add(struct notified *t, struct str receiver, bool accepted)
+{
+    VEC_EACH (t, struct notified_receiver, r) {
+        if (!str_eq_c(receiver, r->name))
+            continue;
+        r->accepted |= accepted;
+        return;
+    }
+    if (t->n < NOTIFIED_MAX)
+        *VEC_PUSH(t) = (struct notified_receiver){.name = xstrndup(receiver.p, receiver.n),
+                                                  .accepted = accepted};
+}
+
+void notified_write(struct json_writer *w, const char *key, const struct notified *t)
+{
+    if (t->n == 0)
+        return;
+    json_key_object(w, key);
+    VEC_EACH (t, const struct notified_receiver, r)
+        json_put_bool(w, r->name, r->accepted);
+    json_close_object(w);
+}
+
+void notified_read(const struct json_view *o, struct notified *t)
+{
+    JSON_VIEW_EACH (o, it) {
+        if (o->kind == JSON_OBJECT && it->kind == JSON_BOOL)
+            notified_add(t, it->key, it->truth);
+    }
+}
+
+/* ---- whom a step names ---- */
+
+#define REASON_MAX 64
+
+struct named_target {
+    struct str text; /* a receiver's name, or USER/RECEIVER */
+    const struct person *person;
+    int64_t after_ms;  /* for a person */
+    unsigned reminder; /* how many of their rules before this one name the same receiver */
+};
+
+struct named {
+    struct named_target *v;
+    size_t n, cap;
+    struct arena *texts; /* NULL: nobody but receivers */
+};
+
+static void named_clear(struct named *t)
+{
+    arena_free(t->texts);
+    VEC_CLEAR(t);
+}
+
+static unsigned reminder_of(const struct person *p, size_t rule)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < rule; i++)
+        n += p->rules[i].receiver == p->rules[rule].receiver;
+    return n;
+}
+
+/* A page is known by its reason: so that of a reminder is another one. */
+static const char *reason_of(const struct named_target *t, const char *reason, char ret[REASON_MAX])
+{
+    if (t->reminder == 0)
+        return reason;
+    (void)snprintf(ret, REASON_MAX, "%s" REMINDER "%u", reason, t->reminder);
+    return ret;
+}
+
+static void name_person(const struct person *p, struct named *ret)
+{
+    if (ret->texts == NULL)
+        ret->texts = arena_new(1024);
+    for (size_t i = 0; i < p->rules_n; i++)
+        *VEC_PUSH(ret) = (struct named_target){
+            .text = arena_fmt(ret->texts, STR_FMT "/" STR_FMT, STR_ARG(p->user.name),
+                              STR_ARG(p->rules[i].receiver->name)),
+            .person = p,
+            .after_ms = p->rules[i].after_ms,
+            .reminder = reminder_of(p, i)};
+}
+
+/* One of them is there. Nobody may be on call by a schedule. */
+static void name_holder(const struct global *g, const struct receiver *receiver,
+                        const struct person *person, const struct schedule *schedule,
+                        struct named *ret)
+{
+    if (schedule != NULL)
+        person = on_call(g, schedule).person;
+    if (receiver != NULL)
+        *VEC_PUSH(ret) = (struct named_target){.text = receiver->name};
+    else if (person != NULL)
+        name_person(person, ret);
+}
+
+static void name_targets(const struct global *g, const struct team *team,
+                         const struct policy_step *step, int depth, struct named *ret)
+{
+    for (size_t n = 0; n < step->targets_n; n++) {
+        const struct policy_target *t = &step->targets[n];
+        const struct team_role *role = t->kind == TARGET_ROLE ? team_role(team, t->role) : NULL;
+
+        /* Whom the parent's own policy would tell first. Policies may refer upwards again, so bound
+         * it. */
+        if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
+            name_targets(g, team->parent, &team->parent->policy->steps[0], depth + 1, ret);
+        else if (role != NULL)
+            name_holder(g, role->receiver, role->person, role->schedule, ret);
+        else
+            name_holder(g, t->receiver, t->person, t->schedule, ret);
+    }
+}
+
+const struct receiver *target_receiver(const struct global_config *c, struct str target,
+                                       const struct person **ret_person)
+{
+    const struct receiver *r = receivers_find(&c->receivers, target);
+    size_t slash = str_find_char(target, '/');
+    const struct person *p =
+        r == NULL ? global_config_find_user(c, str_sub(target, 0, slash)) : NULL;
+
+    if (ret_person != NULL)
+        *ret_person = p;
+    return p != NULL ? receivers_find(&c->receivers, str_sub(target, slash + 1, target.n)) : r;
+}
+
+static void name_at(const struct global *g, const struct incident *i, const struct position *at,
+                    struct named *ret)
+{
+    const struct team *team = escalate_team(g, i, at->phase);
+    const struct person *acker = at->to_acker ? new_alerts_last_acker(g, i) : NULL;
+    const struct policy *p = team->policy;
+    size_t step = (size_t)max_i64(0, at->step);
+
+    if (acker != NULL)
+        name_person(acker, ret);
+    if (at->to_acker)
+        return;
+    name_targets(g, team, &p->steps[step < p->steps_n ? step : p->steps_n - 1], 0, ret);
+}
+
+bool targets_name(const struct global *g, const struct team *team, struct str target)
+{
+    struct named named = {0};
+    bool any = false;
+
+    for (size_t step = 0; step < team->policy->steps_n; step++)
+        name_targets(g, team, &team->policy->steps[step], 0, &named);
+    VEC_EACH (&named, const struct named_target, t)
+        any |= str_eq(t->text, target);
+    named_clear(&named);
+    return any;
+}
+
+size_t targets_first_step_without(const struct global *g, const struct team *team, struct str user)
+{
+    for (size_t step = 0; user.n > 0 && step < team->policy->steps_n; step++) {
+        struct named named = {0};
+        bool names_others = false;
+
+        name_targets(g, team, &team->policy->steps[step], 0, &named);
+        VEC_EACH (&named, const struct named_target, t)
+            names_others |= t->person == NULL || !str_eq(t->person->user.name, user);
+        named_clear(&named);
+        if (names_others)
+            return step;
+    }
+    return 0;
+}
+
+/* ---- another owner ---- */
+
+static bool was_reached(const struct incident *i, const struct notified_receiver *r)
+{
+    return r->accepted && !deliveries_target_failed(i, str_from(r->name));
+}
+
+/* Is there somebody whom no step has named since the lap began, or who has not accepted a page? */
+static bool any_new(const struct global *g, const struct incident *i, const struct team *team,
+                    size_t step, bool accepted)
+{
+    struct named named = {0};
+    bool any = false;
+
+    name_targets(g, team, &team->policy->steps[step], 0, &named);
+    VEC_EACH (&named, const struct named_target, t) {
+        const struct notified_receiver *before = notified_find(&i->notified, t->text);
+
+        any |= t->after_ms == 0 && (before == NULL || (accepted && !was_reached(i, before)));
+    }
+    named_clear(&named);
+    return any;
+}
+
+bool targets_owe_new_owner(const struct global *g, const struct incident *i)
+{
+    const struct policy *p = i->team->policy;
+    bool whole = i->at.phase > 0 || i->at.round > i->at.first_round;
+    size_t taken = whole ? p->steps_n : (size_t)(i->at.step + 1);
+
+    for (size_t step = 0; step < taken && step < p->steps_n; step++) {
+        if (any_new(g, i, i->team, step, false))
+            return true;
+    }
+    /* Root's rounds have no end: as many of the owner's would leave it none. */
+    return i->at.step < 0 || (i->at.phase == 0 && i->team->parent != NULL &&
+                              i->at.round - i->at.first_round > p->repeat);
+}
+
+bool targets_handed_over(const struct incident *i, const struct position *at)
+{
+    return i->at.step < 0 && at->lap == i->at.lap && i->notified.n > 0;
+}
+
+size_t targets_first_step(const struct global *g, const struct incident *i, const struct team *team)
+{
+    size_t step = 0;
+
+    while (step + 1 < team->policy->steps_n && !any_new(g, i, team, step, true))
+        step++;
+    return step;
+}
+
+/* ---- the marks of a step ---- */
+
+/* A page that is owed still, to a person whom an earlier step has named, comes when it was to. */
+static struct mark *owe(const struct global *g, struct incident *i, const struct named_target *t,
+                        const char *step_reason)
+{
+    char text[REASON_MAX];
+    const char *reason = reason_of(t, step_reason, text);
+    struct mark *m = mark_find(i, t->text, str_from(reason));
+
+    if (m == NULL) {
+        m = mark_add(i, t->text, reason, true);
+        if (m != NULL && t->after_ms > 0) {
+            m->due_mono_ms = g->now.mono_ms + t->after_ms;
+            m->due_wall_ms = g->now.wall_ms + t->after_ms;
+        }
+    } else if (t->after_ms == 0) {
+        m->due_mono_ms = m->due_wall_ms = 0;
+    }
+    return m;
+}
+
+int64_t mark_due_mono(const struct global *g, struct mark *m)
+{
+    if (m->due_wall_ms != 0 && m->due_mono_ms == 0) /* another node's, or from before a restart */
+        m->due_mono_ms = g->now.mono_ms +
+                         max_i64(0, min_i64(m->due_wall_ms - g->now.wall_ms, USER_AFTER_MS_MAX));
+    return m->due_mono_ms;
+}
+
+static unsigned reminder_number(const char *reason)
+{
+    const char *at = strstr(reason, REMINDER);
+    uint64_t n = 0;
+
+    return at != NULL && str_to_u64(str_from(at + strlen(REMINDER)), &n) ? (unsigned)n : 0;
+}
+
+static bool is_due(const struct global *g, struct mark *m)
+{
+    return !m->failed && mark_due_mono(g, m) <= g->now.mono_ms;
+}
+
+/* Does b remind of the same as a, and later? */
+static bool comes_after(const struct mark *a, const struct mark *b)
+{
+    const char *end = strstr(a->reason, REMINDER);
+    size_t n = end != NULL ? (size_t)(end - a->reason) : strlen(a->reason);
+
+    return strcmp(a->target, b->target) == 0 && strncmp(a->reason, b->reason, n) == 0 &&
+           strncmp(b->reason + n, REMINDER, strlen(REMINDER)) == 0 &&
+           reminder_number(b->reason) > reminder_number(a->reason);
+}
+
+static bool is_overtaken(const struct global *g, struct incident *i, struct mark *m)
+{
+    if (m->done || !is_due(g, m))
+        return false;
+    VEC_EACH (&i->marks, struct mark, later) {
+        if (comes_after(m, later) && is_due(g, later))
+            return true;
+    }
+    return false;
+}
+
+/* One that is overtaken goes: done, it would tell other nodes that a page has been accepted. */
+void reminders_thin(const struct global *g, struct incident *i)
+{
+    for (size_t n = i->marks.n; n-- > 0;) {
+        struct mark *m = &i->marks.v[n];
+
+        for (size_t k = 0; k < i->marks.n && m->failed; k++) {
+            struct mark *later = &i->marks.v[k];
+
+            later->failed = later->failed || (!later->done && comes_after(m, later));
+        }
+        if (is_overtaken(g, i, m))
+            mark_remove(i, n);
+    }
+}
+
+void marks_leave_step(const struct global *g, struct incident *i, bool goes_on)
+{
+    size_t kept = 0;
+
+    VEC_EACH (&i->marks, struct mark, m) {
+        const struct person *p;
+
+        (void)target_receiver(g->config, str_from(m->target), &p);
+        if (responder_waits(i, m->reason) ||
+            (!m->done && !m->failed &&
+             (is_responder_reason(m->reason) || (goes_on && p != NULL)))) {
+            i->marks.v[kept++] = *m;
+            continue;
+        }
+        free(m->target);
+        free(m->reason);
+    }
+    i->marks.n = kept;
+}
+
+void targets_bind(const struct global *g, struct incident *i, const char *reason, bool handed_over)
+{
+    struct named named = {0};
+
+    name_at(g, i, &i->at, &named);
+    VEC_EACH (&named, const struct named_target, t) {
+        const struct notified_receiver *before =
+            handed_over ? notified_find(&i->notified, t->text) : NULL;
+        struct mark *m = owe(g, i, t, reason);
+
+        if (m != NULL && before != NULL) {
+            m->done = was_reached(i, before);
+            m->unsure = !m->done;
+        }
+        notified_add(&i->notified, t->text, false);
+    }
+    i->in_vain = named.n == 0 ? i->in_vain + 1 : 0;
+    named_clear(&named);
+}
+
+void targets_bind_person(const struct global *g, struct incident *i, const struct person *p,
+                         const char *reason)
+{
+    struct named named = {0};
+
+    name_person(p, &named);
+    VEC_EACH (&named, const struct named_target, t) {
+        (void)owe(g, i, t, reason);
+        notified_add(&i->notified, t->text, false);
+    }
+    named_clear(&named);
+}
+
+bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
+{
+    struct mark was = *mark_find(i, gone, reason); /* its texts stay where they are */
+    struct named named = {0};
+    bool any = false;
+
+    name_at(g, i, &i->at, &named);
+    VEC_EACH (&named, const struct named_target, t) {
+        struct mark *m = mark_find(i, t->text, reason) == NULL ? owe(g, i, t, was.reason) : NULL;
+
+        if (m == NULL)
+            continue;
+        m->unsure = was.unsure;
+        notified_add(&i->notified, t->text, false);
+        any = true;
+    }
+    named_clear(&named);
+    return any;
+}
+
+bool targets_exist(const struct global_config *c, const char *whom, struct str name)
+{
+    if (strcmp(whom, "user") == 0)
+        return global_config_find_user(c, name) != NULL;
+    if (strcmp(whom, "schedule") == 0)
+        return global_config_find_schedule(c, name) != NULL;
+    return strcmp(whom, "team") == 0 && global_config_find_team(c, name) != NULL;
+}
+
+static void name_called(const struct global *g, const char *whom, struct str name,
+                        struct named *ret)
+{
+    const struct global_config *c = g->config;
+
+    if (!targets_exist(c, whom, name)) /* by this node's configuration */
+        return;
+    if (strcmp(whom, "team") == 0) {
+        const struct team *team = global_config_find_team(c, name);
+
+        name_targets(g, team, &team->policy->steps[0], 0, ret);
+    } else {
+        name_holder(g, NULL, global_config_find_user(c, name),
+                    strcmp(whom, "schedule") == 0 ? global_config_find_schedule(c, name) : NULL,
+                    ret);
+    }
+}
+
+bool targets_call_names(const struct global *g, const char *whom, struct str name,
+                        struct str target)
+{
+    struct named named = {0};
+    bool any = false;
+
+    name_called(g, whom, name, &named);
+    VEC_EACH (&named, const struct named_target, t)
+        any |= str_eq(t->text, target);
+    named_clear(&named);
+    return any;
+}
+
+bool targets_call(const struct global *g, struct incident *i, const char *whom, struct str name,
+                  const char *reason, bool own)
+{
+    struct named named = {0};
+    bool any;
+
+    name_called(g, whom, name, &named);
+    any = named.n > 0;
+    VEC_EACH (&named, const struct named_target, t) {
+        char text[REASON_MAX];
+        struct mark *m;
+
+        if (reason == NULL || mark_find(i, t->text, str_from(reason_of(t, reason, text))) != NULL)
+            continue;
+        m = owe(g, i, t, reason);
+        if (m != NULL)
+            m->own = own;
+        notified_add(&i->notified, t->text, false);
+    }
+    named_clear(&named);
+    return any;
+}
+
+void targets_again(const struct global *g, struct incident *i, const char *reason,
+                   const char *reason_again)
+{
+    struct named named = {0};
+
+    name_at(g, i, &i->at, &named);
+    VEC_EACH (&named, const struct named_target, t) {
+        bool had_one = mark_find(i, t->text, str_from(reason)) != NULL;
+
+        if (t->after_ms == 0 && t->reminder == 0)
+            (void)mark_add(i, t->text, had_one ? reason_again : reason, true);
+    }
+    named_clear(&named);
+}
+
+/* ---- for people ---- */
+
+static bool is_same(const struct named_target *a, const struct named_target *b)
+{
+    return a->person != NULL ? a->person == b->person : str_eq(a->text, b->text);
+}
+
+void targets_put(struct json_writer *w, const char *key, const struct global *g,
+                 const struct incident *i, const struct position *at)
+{
+    struct named named = {0};
+
+    name_at(g, i, at, &named);
+    json_key_array(w, key);
+    VEC_EACH (&named, const struct named_target, t) {
+        const struct named_target *first = named.v;
+
+        while (!is_same(first, t))
+            first++;
+        if (first == t) /* whom two roles name is paged once */
+            json_add_str(w, t->person != NULL ? t->person->user.name : t->text);
+    }
+    json_close_array(w);
+    named_clear(&named);
+}

@@ -1,0 +1,187 @@
+#include "global/core/paging/unreachable_sites.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/firing_index.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+
+/* While a site is not heard, the other nodes' duty and liveness are checked this often. */
+#define RECHECK_MS (2 * MS_PER_S)
+
+/* ---- sites ---- */
+
+/* The streams' deadlines already allow for a restart or a pause of this node. */
+static int64_t silent_mono(const struct site *site)
+{
+    const struct stream *s;
+    int64_t at = INT64_MIN / 2;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (stream_live(s))
+            at = max_i64(at, s->silence.at_ms);
+    }
+    return at;
+}
+
+/* A node that has just started waits for a term, so that it learns of acknowledgements first. */
+static int64_t unheard_mono(const struct global *g, const struct site *site)
+{
+    int64_t earlier_ms = max_i64(0, silent_after_ms(g) - DUTY_LEASE_MS);
+
+    return max_i64(silent_mono(site) - earlier_ms, g->started_mono_ms + DUTY_LEASE_MS);
+}
+
+static bool is_live(const struct global *g, struct str node)
+{
+    return str_eq_c(node, g->node) || global_peer_alive(g, node);
+}
+
+static struct str first_live_node(const struct global *g)
+{
+    struct str first = str_from(g->node);
+
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        if (str_cmp(name, first) < 0 && is_live(g, name))
+            first = name;
+    }
+    return first;
+}
+
+static struct str last_holder(const struct site *site)
+{
+    const struct stream *s, *last = NULL;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (s->holder[0] != '\0' &&
+            (last == NULL || s->last_heard_mono_ms > last->last_heard_mono_ms))
+            last = s;
+    }
+    return last != NULL ? str_from(last->holder) : STR_EMPTY;
+}
+
+/* An empty `pager` means that the site is reachable. */
+static void set_pager(struct global *g, struct site *site, struct str pager, struct out *out)
+{
+    if (str_eq_c(pager, site->unreachable_pager))
+        return;
+    g->streams.unreachable_sites += pager.n > 0;
+    g->streams.unreachable_sites -= site->unreachable_pager[0] != '\0';
+    (void)snprintf(site->unreachable_pager, sizeof(site->unreachable_pager), STR_FMT,
+                   STR_ARG(pager));
+    if (pager.n > 0)
+        OUT_LOG(out, LOG_WARN, "sites", "no global node can reach the site", KV("site", site->name),
+                KV("paged_by", pager));
+    incident_on_duty_change(g, site, out);
+}
+
+static struct str choose_pager(const struct global *g, const struct site *site, struct str fallback)
+{
+    struct str holder = last_holder(site);
+
+    if (global_peer_on_duty(g, str_from(site->name), NULL) != NULL)
+        return STR("");
+    return holder.n > 0 && is_live(g, holder) ? holder : fallback;
+}
+
+int64_t unreachable_run(struct global *g, struct out *out)
+{
+    struct streams *t = &g->streams;
+    struct str fallback;
+
+    if (t->sites == NULL)
+        return TIME_NEVER;
+    if (g->now.mono_ms < t->unreachable_mono_ms)
+        return t->unreachable_mono_ms;
+    fallback = first_live_node(g);
+    t->unreachable_mono_ms = g->now.mono_ms + min_i64(DUTY_LEASE_MS, silent_after_ms(g));
+    for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
+        int64_t at = unheard_mono(g, site);
+
+        if (TAILQ_EMPTY(&site->streams)) { /* The site was retired. */
+            set_pager(g, site, STR(""), out);
+            continue;
+        }
+        if (at <= g->now.mono_ms) {
+            set_pager(g, site, choose_pager(g, site, fallback), out);
+            at = g->now.mono_ms + RECHECK_MS;
+        }
+        t->unreachable_mono_ms = min_i64(t->unreachable_mono_ms, at);
+    }
+    return t->unreachable_mono_ms;
+}
+
+/* Its edges may bring an acknowledgement, so nothing is sent until they grant paging duty. */
+void unreachable_on_heard(struct global *g, struct site *site, struct out *out)
+{
+    set_pager(g, site, STR(""), out);
+}
+
+/* ---- incidents ---- */
+
+static bool has_unsuppressed(const struct first_holding *first)
+{
+    for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+        if (!member_suppressed(m))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the first site with unsuppressed alerts if all such sites are unreachable, else NULL. */
+static const struct site *first_site(const struct global *g, const struct incident *i)
+{
+    const struct site *found = NULL;
+
+    if (g->streams.unreachable_sites == 0)
+        return NULL;
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (!has_unsuppressed(first))
+            continue;
+        if (first->site->unreachable_pager[0] == '\0')
+            return NULL;
+        found = found != NULL ? found : first->site;
+    }
+    return found;
+}
+
+bool incident_is_unreachable(const struct global *g, const struct incident *i)
+{
+    return first_site(g, i) != NULL;
+}
+
+/* A node that has restarted does not remember the last holder, but it knows whether it claimed the
+ * current step. Without that, it and the other nodes could each leave the pages to the other. */
+struct str unreachable_pager(const struct global *g, const struct incident *i)
+{
+    const struct site *site = first_site(g, i);
+
+    return str_from(
+        i->claim == CLAIM_RESTORED && last_holder(site).n == 0 ? g->node : site->unreachable_pager);
+}
+
+int64_t unreachable_silent_mono(const struct incident *i)
+{
+    int64_t at = 0;
+
+    VEC_EACH (&i->firsts, const struct first_holding, first) {
+        if (has_unsuppressed(first))
+            at = max_i64(at, silent_mono(first->site));
+    }
+    return at;
+}
+
+bool unreachable_needs_relay(const struct global *g, const struct incident *i)
+{
+    if (!incident_is_unreachable(g, i))
+        return false;
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+
+        if (!str_eq_c(name, g->node) && global_cluster_life(g, name) != CLUSTER_LIFE_ALIVE &&
+            global_peer_alive(g, name))
+            return true;
+    }
+    return false;
+}

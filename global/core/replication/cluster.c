@@ -1,0 +1,314 @@
+#include "common/base/hash.h"
+#include "common/core/gossip/wire/parts.h"
+#include "common/core/metrics/metrics.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/pages.h"
+#include "global/core/replication/cluster_message.h"
+#include "global/core/sites/paging_duty.h"
+
+static const char *const refusal_names[CLUSTER_REFUSALS] = {[CLUSTER_REFUSED_FORM] = "form",
+                                                            [CLUSTER_REFUSED_SEAL] = "mac",
+                                                            [CLUSTER_REFUSED_ROOM] = "room"};
+
+/* ---- the others ---- */
+
+static struct cluster_node *node_find(const struct global *g, struct str name)
+{
+    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
+        if (str_eq_c(name, g->cluster.nodes[i].name))
+            return &g->cluster.nodes[i];
+    }
+    return NULL;
+}
+
+/* NULL: there is no room, or it says that it is us. */
+static struct cluster_node *node_of(struct global *g, const struct cluster_message *w)
+{
+    struct global_cluster *m = &g->cluster;
+    struct cluster_node *n = node_find(g, w->node);
+
+    if (str_eq_c(w->node, g->node) || w->peer.n > CLUSTER_PEER_MAX)
+        return NULL;
+    if (n == NULL && m->nodes_n == CLUSTER_NODES_MAX)
+        return NULL;
+    if (n == NULL) {
+        n = &m->nodes[m->nodes_n++];
+        memcpy(n->name, w->node.p, w->node.n);
+        n->ask_mono_ms = n->answer_mono_ms = g->now.mono_ms;
+    }
+    memcpy(n->peer, w->peer.p, w->peer.n);
+    n->peer[w->peer.n] = '\0';
+    return n;
+}
+
+enum cluster_life global_cluster_life(const struct global *g, struct str node)
+{
+    const struct cluster_node *n = node_find(g, node);
+    const struct gossip_peer *m;
+
+    if (g->cluster.base.gossip == NULL)
+        return CLUSTER_LIFE_UNKNOWN;
+    m = gossip_find(g->cluster.base.gossip, n != NULL ? str_from(n->peer) : node);
+    if (m == NULL) /* the dead are forgotten after a while */
+        return n != NULL ? CLUSTER_LIFE_GONE : CLUSTER_LIFE_UNKNOWN;
+    if (m->state == GOSSIP_SUSPECT || !m->ours)
+        return CLUSTER_LIFE_UNKNOWN;
+    return m->state == GOSSIP_ALIVE ? CLUSTER_LIFE_ALIVE : CLUSTER_LIFE_GONE;
+}
+
+bool global_node_gone(const struct global *g, struct str node)
+{
+    const struct cluster_node *n = node_find(g, node);
+
+    return n != NULL && n->gone;
+}
+
+static void look_who_is_gone(struct global *g, struct out *out)
+{
+    struct global_cluster *m = &g->cluster;
+
+    if (g->now.mono_ms < m->look_mono_ms)
+        return;
+    m->look_mono_ms = TIME_NEVER;
+    for (size_t i = 0; i < m->nodes_n; i++) {
+        struct cluster_node *n = &m->nodes[i];
+        struct str name = str_from(n->name);
+        bool dead = global_cluster_life(g, name) == CLUSTER_LIFE_GONE;
+        int64_t heard = dead ? max_i64(peer_heard_mono(g, name), g->started_mono_ms) : 0;
+        bool gone = dead && g->now.mono_ms - heard > PEER_ALIVE_MS;
+
+        if (dead) /* edges may have heard it since, or not any more */
+            m->look_mono_ms = g->now.mono_ms + CLUSTER_LOOK_MS;
+        if (gone == n->gone)
+            continue;
+        n->gone = gone;
+        if (gone)
+            OUT_LOG(out, LOG_WARN, "cluster",
+                    "a global node is gone: neither we nor any edge hears it", KV("node", name));
+        incident_on_node_gone(g);
+    }
+}
+
+/* ---- acks ---- */
+
+static bool send_about_ack(struct global *g, const struct cluster_node *n,
+                           enum cluster_message_kind kind, struct str incident, struct str ack)
+{
+    struct cluster_message w = {.node = str_from(g->node),
+                                .peer = gossip_self(g->cluster.base.gossip)->name,
+                                .kind = kind,
+                                .incident = incident,
+                                .ack = ack};
+    struct buf data CLEARED = BUF_EMPTY;
+
+    cluster_message_add(g, &data, &w);
+    return cluster_send(&g->cluster.base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
+}
+
+bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ack)
+{
+    bool asked = false;
+
+    for (size_t i = 0; i < g->cluster.nodes_n; i++)
+        asked |= send_about_ack(g, &g->cluster.nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
+    return asked;
+}
+
+void global_cluster_answer_ack(struct global *g, struct str node, struct str incident,
+                               struct str ack)
+{
+    const struct cluster_node *n = node_find(g, node);
+
+    if (n != NULL)
+        (void)send_about_ack(g, n, CLUSTER_MESSAGE_ACK_HOLDS, incident, ack);
+}
+
+/* ---- messages ---- */
+
+static void refuse(struct global *g, enum cluster_refusal why, const char *text, struct out *out)
+{
+    uint64_t n = ++g->cluster.count.refused[why];
+
+    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come again and again */
+        OUT_LOG(out, LOG_WARN, "cluster", "a word of a global node is refused",
+                KV("cause", refusal_names[why]), KV("err", text), KV("times", n));
+}
+
+static void act_on_message(struct global *g, const struct cluster_message *w, struct out *out)
+{
+    struct cluster_node *n = node_of(g, w);
+
+    if (n == NULL) {
+        refuse(g, CLUSTER_REFUSED_ROOM, "too many nodes, or one that has our name", out);
+        return;
+    }
+    switch (w->kind) {
+    case CLUSTER_MESSAGE_HAVE:
+        cluster_mirrors_take(g, n, w, out);
+        break;
+    case CLUSTER_MESSAGE_ASK:
+        cluster_mirrors_answer(g, n, w, out);
+        break;
+    case CLUSTER_MESSAGE_ACK_ASK:
+        incident_on_ack_asked(g, w->node, w->incident, w->ack);
+        break;
+    case CLUSTER_MESSAGE_ACK_HOLDS:
+        incident_on_ack_holds(g, w->incident, w->ack);
+        break;
+    default: /* of a later version */
+        break;
+    }
+}
+
+static void take_data(struct global *g, struct str data, struct out *out)
+{
+    struct arena *a = arena_new(0);
+    struct cluster_message w;
+    struct err err;
+
+    if (cluster_message_read(data, &w, &err) < 0)
+        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
+    else if (!cluster_message_is_sealed(g, &w))
+        refuse(g, CLUSTER_REFUSED_SEAL, "not sealed by our cluster.secret_file", out);
+    else if (cluster_message_read_mirrors(data, a, &w, &err) < 0)
+        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
+    else
+        act_on_message(g, &w, out);
+    arena_free(a);
+}
+
+static void take_message(struct global *g, struct str bytes, struct out *out)
+{
+    struct part p;
+    struct err err;
+
+    if (part_read(bytes, &p, &err) < 0)
+        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
+    else if (str_eq_c(p.key, PART_MIRRORS))
+        take_data(g, p.data, out);
+    else
+        g->cluster.count.unknown_parts++;
+}
+
+static void take_events(struct global *g, struct out *out)
+{
+    struct gossip_event ev;
+
+    while (cluster_next_event(&g->cluster.base, &ev, out)) {
+        if (ev.kind == GOSSIP_MESSAGE)
+            take_message(g, ev.bytes, out);
+        if (ev.kind == GOSSIP_JOINED && ev.peer.ours) {
+            g->cluster.have_mono_ms = g->now.mono_ms;
+            cluster_mirrors_joined(g, ev.peer.name);
+        }
+        if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
+            g->cluster.look_mono_ms = g->now.mono_ms;
+        if (ev.kind == GOSSIP_STOOD_STILL)
+            OUT_LOG(out, LOG_WARN, "cluster", "this process stood still for seconds");
+    }
+}
+
+/* ---- steps ---- */
+
+void global_cluster_begin(struct global *g, struct out *out)
+{
+    cluster_begin(&g->cluster.base, g->now, out);
+}
+
+void global_cluster_input(struct global *g, const struct engine_cluster_input *in)
+{
+    if (g->cluster.base.gossip != NULL)
+        cluster_input(&g->cluster.base, in);
+}
+
+void global_cluster_run(struct global *g, struct out *out)
+{
+    struct cluster *m = &g->cluster.base;
+
+    if (m->gossip == NULL)
+        return;
+    cluster_run(m);
+    if (g->handed_over)
+        cluster_leave(m);
+    take_events(g, out);
+    if (cluster_has_settled(m))
+        OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled",
+                KV("members", gossip_present(m->gossip)));
+    look_who_is_gone(g, out);
+}
+
+int64_t global_cluster_end(struct global *g, struct out *out)
+{
+    int64_t wake;
+
+    if (g->cluster.base.gossip == NULL)
+        return TIME_NEVER;
+    wake = min_i64(cluster_mirrors_send(g), g->cluster.look_mono_ms);
+    take_events(g, out); /* of what the rest of the step has sent */
+    return min_i64(wake, cluster_end(&g->cluster.base, out));
+}
+
+/* ---- life ---- */
+
+void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out)
+{
+    struct global_cluster *m = &g->cluster;
+    struct cluster_options o = g->cluster_options;
+
+    o.seed = xxh64(start->boot, strlen(start->boot), 0);
+    if (o.name.n == 0 || !cluster_start(&m->base, &o, g->now, out))
+        return;
+    m->nodes = xcalloc(CLUSTER_NODES_MAX, sizeof(*m->nodes));
+    m->sent_epoch = g->mirrors.epoch; /* whoever has less of what was sent before will ask */
+    m->sent_ver = g->mirrors.sent_ver;
+    m->have_mono_ms = g->now.mono_ms;
+    m->retry_mono_ms = TIME_NEVER;
+}
+
+void global_cluster_clear(struct global *g)
+{
+    cluster_clear(&g->cluster.base);
+    free(g->cluster.nodes);
+}
+
+/* ---- metrics ---- */
+
+static void by(struct metrics *m, const char *name, const char *label, const char *value,
+               uint64_t v)
+{
+    metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
+}
+
+void global_cluster_metrics(const struct global *g, struct metrics *m)
+{
+    const struct global_cluster *cluster = &g->cluster;
+    struct arena *a = arena_new(0);
+    const char *name = "tocsin_global_mesh_words_total";
+
+    cluster_metrics(&cluster->base, m, a);
+    arena_free(a);
+    if (cluster->base.gossip == NULL)
+        return;
+    metrics_family(m, name, "counter", "Words about mirrors among global nodes.");
+    by(m, name, "direction", "out", cluster->count.messages_out);
+    by(m, name, "direction", "in", cluster->count.messages_in);
+    name = "tocsin_global_mesh_questions_total";
+    metrics_family(m, name, "counter", "Questions for mirrors that a node has missed.");
+    by(m, name, "direction", "out", cluster->count.questions_out);
+    by(m, name, "direction", "in", cluster->count.questions_in);
+    name = "tocsin_global_mesh_mirrors_total";
+    metrics_family(m, name, "counter",
+                   "Mirrors told over the mesh (out), and those that it brought first (in).");
+    by(m, name, "direction", "out", cluster->count.mirrors_sent);
+    by(m, name, "direction", "in", cluster->count.mirrors_taken);
+    name = "tocsin_global_mesh_refused_total";
+    metrics_family(m, name, "counter",
+                   "Words and mirrors of the mesh that were refused, by cause.");
+    for (enum cluster_refusal why = 0; why < CLUSTER_REFUSALS; why++)
+        by(m, name, "cause", refusal_names[why], cluster->count.refused[why]);
+    metrics_counter(m, "tocsin_global_mesh_untold_total",
+                    "Words that found no room in the queue of gossip; they are said again.",
+                    cluster->count.unsent);
+    metrics_counter(m, "tocsin_gossip_unknown_parts_total",
+                    "Parts for channels that are not known here.", cluster->count.unknown_parts);
+}

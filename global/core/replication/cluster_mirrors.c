@@ -1,0 +1,216 @@
+/* Mirrors over the cluster: each global node sends its own registers, and takes others'. */
+#include "common/core/gossip/wire/parts.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/cluster_message.h"
+
+#define MESSAGE_BYTES_MAX POLL_ANSWER_MAX
+
+static struct cluster_message message_of(const struct global *g, enum cluster_message_kind kind)
+{
+    return (struct cluster_message){.node = str_from(g->node),
+                                    .peer = gossip_self(g->cluster.base.gossip)->name,
+                                    .kind = kind,
+                                    .epoch = g->mirrors.epoch,
+                                    .last = g->mirrors.sent_ver,
+                                    .incident = STR_EMPTY,
+                                    .ack = STR_EMPTY};
+}
+
+/* ---- sending ---- */
+
+/* Our durable registers after w->since, as many as one message takes; sets w->upto. */
+static void add_mirrors(const struct global *g, struct cluster_message *w, struct buf *b)
+{
+    const struct mirrors *t = &g->mirrors;
+    size_t n = 0;
+
+    w->upto = t->sent_ver > w->since ? t->sent_ver : w->since;
+    for (const struct mirror *m = mirror_own_after(t, w->since); m != NULL && !m->pending;
+         m = TAILQ_NEXT(m, link)) {
+        if (n > 0 && (b->n + m->body.n > MESSAGE_BYTES_MAX || n == CLUSTER_MESSAGE_MIRRORS_MAX)) {
+            w->upto = TAILQ_PREV(m, mirror_list, link)->ver;
+            break;
+        }
+        cluster_message_add_mirror(b, m);
+        n++;
+    }
+    w->mirrors_n = n;
+}
+
+/* What came after `since`, or only that nothing did. */
+static struct cluster_message mirrors_since(const struct global *g, uint64_t since, struct buf *b)
+{
+    struct cluster_message w = message_of(g, CLUSTER_MESSAGE_HAVE);
+    struct buf mirrors CLEARED = BUF_EMPTY;
+
+    w.since = since;
+    add_mirrors(g, &w, &mirrors);
+    cluster_message_add(g, b, &w);
+    buf_add_str(b, buf_str(&mirrors));
+    return w;
+}
+
+/* Long messages go one after the other over connections: what changes meanwhile goes with the
+ * next. */
+static bool send_all(struct global_cluster *m, struct str data)
+{
+    if (data.n > GOSSIP_ALONE_MAX && gossip_stats(m->base.gossip).oversize_waiting > 0)
+        return false;
+    return cluster_send_all(&m->base, STR(PART_MIRRORS), data);
+}
+
+static void send_changes(struct global *g, bool changed)
+{
+    struct global_cluster *m = &g->cluster;
+    const struct mirrors *t = &g->mirrors;
+    int64_t now = g->now.mono_ms;
+    struct cluster_message w;
+    struct buf data CLEARED = BUF_EMPTY;
+
+    /* Of a new epoch only that there is one: the others ask for all of it. */
+    w = mirrors_since(g, t->epoch == m->sent_epoch ? m->sent_ver : t->sent_ver, &data);
+    if (send_all(m, buf_str(&data))) {
+        m->sent_epoch = t->epoch;
+        m->sent_ver = t->sent_ver; /* of what was too much for one message they ask, too */
+        m->count.messages_out++;
+        m->count.mirrors_sent += w.mirrors_n;
+        m->have_mono_ms = now + (changed ? CLUSTER_CONFIRM_MS : CLUSTER_HAVE_MS);
+        m->retry_mono_ms = TIME_NEVER;
+    } else {
+        m->count.unsent++;
+        m->have_mono_ms = now + CLUSTER_HAVE_MS;
+        m->retry_mono_ms = now + CLUSTER_RETRY_MS;
+    }
+}
+
+void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
+                            const struct cluster_message *w, struct out *out)
+{
+    struct global_cluster *m = &g->cluster;
+    uint64_t since;
+    struct buf data CLEARED = BUF_EMPTY;
+
+    m->count.questions_in++;
+    if (!mirrors_known_elsewhere(g, w->epoch, w->since, out))
+        return;
+    since = w->epoch == g->mirrors.epoch ? w->since : 0;
+    if (g->now.mono_ms < n->answer_mono_ms && since == n->answered_since)
+        return; /* it has that answer, or its question came twice */
+    n->answered_since = since;
+    n->answer_mono_ms = g->now.mono_ms + CLUSTER_ASK_MS / 2;
+    m->count.mirrors_sent += mirrors_since(g, since, &data).mirrors_n;
+    m->count.messages_out +=
+        cluster_send(&m->base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
+}
+
+/* ---- hearing ---- */
+
+static void ask_after(struct global *g, struct str peer, uint64_t epoch, uint64_t since)
+{
+    struct cluster_message w = message_of(g, CLUSTER_MESSAGE_ASK);
+    struct buf data CLEARED = BUF_EMPTY;
+
+    w.epoch = epoch;
+    w.since = since;
+    w.last = 0;
+    cluster_message_add(g, &data, &w);
+    g->cluster.count.questions_out +=
+        cluster_send(&g->cluster.base, peer, STR(PART_MIRRORS), buf_str(&data));
+}
+
+/* Until what is missing has come. Returns when to come again. */
+static int64_t ask_on(struct global *g)
+{
+    int64_t now = g->now.mono_ms, wake = TIME_NEVER;
+
+    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
+        struct cluster_node *n = &g->cluster.nodes[i];
+
+        if (!n->asking || global_cluster_life(g, str_from(n->name)) == CLUSTER_LIFE_GONE)
+            continue;
+        if (now >= n->ask_mono_ms) {
+            n->ask_mono_ms = now + CLUSTER_ASK_MS;
+            ask_after(g, str_from(n->peer), n->epoch, n->upto);
+        }
+        wake = min_i64(wake, n->ask_mono_ms);
+    }
+    return wake;
+}
+
+void cluster_mirrors_joined(struct global *g, struct str peer)
+{
+    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
+        if (str_eq_c(peer, g->cluster.nodes[i].peer)) {
+            g->cluster.nodes[i].asking = true;
+            return;
+        }
+    }
+    ask_after(g, peer, 0, 0);
+}
+
+/* False when one found no room. */
+static bool take(struct global *g, const struct cluster_message *w, struct out *out)
+{
+    bool room = true;
+
+    for (size_t i = 0; i < w->mirrors_n; i++) {
+        switch (mirror_receive(g, &w->mirrors[i], out)) {
+        case MIRROR_NEW:
+            g->counts.mirrors_received++;
+            g->cluster.count.mirrors_taken++;
+            break;
+        case MIRROR_OLD:
+            g->counts.mirrors_duplicate++;
+            break;
+        case MIRROR_FORGED: /* sealed by an older key, perhaps: asking again would not help */
+            g->cluster.count.refused[CLUSTER_REFUSED_SEAL]++;
+            break;
+        case MIRROR_NO_ROOM:
+            room = false;
+            break;
+        }
+    }
+    return room;
+}
+
+/* Whether nothing is missing between what we had and what the message tells. */
+static bool follows(const struct cluster_node *n, const struct cluster_message *w)
+{
+    return w->epoch == n->epoch ? w->since <= n->upto : w->epoch > n->epoch && w->since == 0;
+}
+
+void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct cluster_message *w,
+                          struct out *out)
+{
+    g->cluster.count.messages_in++;
+    if (!take(g, w, out)) {
+        g->cluster.count.refused[CLUSTER_REFUSED_ROOM]++;
+        n->asking = true;
+        n->ask_mono_ms = g->now.mono_ms + CLUSTER_FULL_MS;
+        return;
+    }
+    if (follows(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
+        n->epoch = w->epoch;
+        n->upto = w->upto;
+        n->ask_mono_ms = g->now.mono_ms;
+    }
+    /* One that has less than we have of it may have lost its store: our question tells it so. */
+    n->asking = w->epoch != n->epoch || w->last != n->upto;
+}
+
+/* ---- at the end of a step ---- */
+
+int64_t cluster_mirrors_send(struct global *g)
+{
+    struct global_cluster *m = &g->cluster;
+    const struct mirrors *t = &g->mirrors;
+    int64_t now = g->now.mono_ms;
+    bool changed = t->epoch != m->sent_epoch || t->sent_ver != m->sent_ver;
+    bool may = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
+
+    if (gossip_present_ours(m->base.gossip) <= 1) /* whoever joins is notified, and asks */
+        return TIME_NEVER;
+    if ((changed && may) || now >= m->have_mono_ms)
+        send_changes(g, changed);
+    return min_i64(ask_on(g), min_i64(m->have_mono_ms, m->retry_mono_ms));
+}

@@ -1,0 +1,595 @@
+#include "global/core/replication/mirrors.h"
+
+#include "common/base/bytes.h"
+#include "common/base/json/json_fields.h"
+#include "common/core/engine/epoch_step.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/replication/mirror_codec.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+
+#include <assert.h>
+
+void mirrors_init(struct mirrors *t)
+{
+    *t = (struct mirrors){.epoch = 1};
+    TAILQ_INIT(&t->own);
+    TAILQ_INIT(&t->others);
+    TAILQ_INIT(&t->everywhere);
+}
+
+static void mirror_free(struct mirror *m)
+{
+    free(m->text);
+    free(m->sites);
+    free(m->links);
+    free(m->key);
+    free(m);
+}
+
+void mirrors_clear(struct global *g)
+{
+    struct mirror_group *group, *next_group;
+    struct mirror *m, *next;
+
+    HASH_ITER (hh, g->mirrors.by_key, m, next) {
+        HASH_DEL(g->mirrors.by_key, m);
+        mirror_free(m);
+    }
+    HASH_ITER (hh, g->mirrors.by_incident, group, next_group) {
+        HASH_DEL(g->mirrors.by_incident, group);
+        free(group);
+    }
+}
+
+static struct str make_key(char *b, size_t size, struct str origin, struct str incident)
+{
+    assert(origin.n + 1 + incident.n < size);
+    *bytes_put(b, origin) = '\n';
+    (void)bytes_put(b + origin.n + 1, incident);
+    return (struct str){.p = b, .n = origin.n + 1 + incident.n};
+}
+
+#define MIRROR_KEY_SIZE (IDENTITY_NAME_MAX + 1 + MIRROR_INCIDENT_MAX + 1)
+
+struct mirror *mirror_find(const struct global *g, struct str origin, struct str incident)
+{
+    char text[MIRROR_KEY_SIZE];
+    struct mirror *m = NULL;
+    struct str key;
+
+    if (origin.n > IDENTITY_NAME_MAX || incident.n > MIRROR_INCIDENT_MAX)
+        return NULL;
+    key = make_key(text, sizeof(text), origin, incident);
+    HASH_FIND(hh, g->mirrors.by_key, key.p, key.n, m);
+    return m;
+}
+
+struct mirror *mirror_other_first(const struct global *g)
+{
+    return TAILQ_FIRST(&g->mirrors.others);
+}
+
+struct mirror *mirror_other_next(const struct mirror *m)
+{
+    return TAILQ_NEXT(m, link);
+}
+
+struct mirror *mirror_other_of(const struct global *g, struct str incident)
+{
+    struct mirror_group *group;
+
+    HASH_FIND(hh, g->mirrors.by_incident, incident.p, incident.n, group);
+    return group != NULL ? TAILQ_FIRST(&group->list) : NULL;
+}
+
+struct mirror *mirror_other_of_next(const struct mirror *m)
+{
+    return TAILQ_NEXT(m, group_link);
+}
+
+/* Another node's register has a new version. */
+static void file_other(struct mirrors *t, struct mirror *m)
+{
+    struct mirror_group *group;
+
+    TAILQ_INSERT_TAIL(&t->others, m, link);
+    HASH_FIND(hh, t->by_incident, m->incident.p, m->incident.n, group);
+    if (group == NULL) {
+        group = xcalloc(1, sizeof(*group));
+        memcpy(group->incident, m->incident.p, m->incident.n);
+        TAILQ_INIT(&group->list);
+        HASH_ADD(hh, t->by_incident, incident, m->incident.n, group);
+    }
+    TAILQ_INSERT_TAIL(&group->list, m, group_link);
+    m->group = group;
+}
+
+static void unfile_other(struct mirrors *t, struct mirror *m)
+{
+    TAILQ_REMOVE(&t->others, m, link);
+    TAILQ_REMOVE(&m->group->list, m, group_link);
+    if (TAILQ_EMPTY(&m->group->list)) {
+        HASH_DEL(t->by_incident, m->group);
+        free(m->group);
+    }
+    m->group = NULL;
+}
+
+/* NULL: that site is retired. */
+static struct mirror_links *links_at(struct mirrors *t, const struct mirror *m, size_t i)
+{
+    if (m->all_sites)
+        return &t->everywhere;
+    return m->sites[i] != NULL ? &m->sites[i]->mirrors : NULL;
+}
+
+static size_t links_n(const struct mirror *m)
+{
+    return m->all_sites ? 1 : m->sites_n;
+}
+
+/* One of ours has a new version, and so has every edge that gets it. */
+static void file_own(struct mirrors *t, struct mirror *m)
+{
+    TAILQ_INSERT_TAIL(&t->own, m, link);
+    for (size_t i = 0; i < links_n(m); i++) {
+        if (links_at(t, m, i) != NULL)
+            TAILQ_INSERT_TAIL(links_at(t, m, i), &m->links[i], link);
+    }
+}
+
+static void unfile_own(struct mirrors *t, struct mirror *m)
+{
+    TAILQ_REMOVE(&t->own, m, link);
+    for (size_t i = 0; i < links_n(m); i++) {
+        if (links_at(t, m, i) != NULL)
+            TAILQ_REMOVE(links_at(t, m, i), &m->links[i], link);
+    }
+}
+
+void mirrors_forget_site(struct site *site)
+{
+    struct mirror_link *l;
+
+    while ((l = TAILQ_FIRST(&site->mirrors)) != NULL) {
+        TAILQ_REMOVE(&site->mirrors, l, link);
+        l->mirror->sites[l - l->mirror->links] = NULL;
+    }
+}
+
+static struct mirror *mirror_make(struct global *g, struct str origin, struct str incident)
+{
+    struct mirror *m = xcalloc(1, sizeof(*m));
+    char text[MIRROR_KEY_SIZE];
+    struct str key = make_key(text, sizeof(text), origin, incident);
+
+    m->key = xstrndup(key.p, key.n);
+    m->key_n = key.n;
+    m->origin = (struct str){.p = m->key, .n = origin.n};
+    m->incident = (struct str){.p = m->key + origin.n + 1, .n = incident.n};
+    m->own = str_eq_c(origin, g->node);
+    if (m->own)
+        file_own(&g->mirrors, m);
+    else
+        file_other(&g->mirrors, m);
+    HASH_ADD_KEYPTR(hh, g->mirrors.by_key, m->key, m->key_n, m);
+    g->mirrors.n++;
+    g->mirrors.others_n += !m->own;
+    return m;
+}
+
+static void set_body(struct mirror *m, struct str body)
+{
+    free(m->text);
+    m->text = xstrndup(body.p, body.n);
+    m->body = (struct str){.p = m->text, .n = body.n};
+}
+
+/* n 0: every site */
+static void set_sites(struct mirrors *t, struct mirror *m, struct site *const *sites, size_t n)
+{
+    unfile_own(t, m);
+    free(m->sites);
+    free(m->links);
+    m->sites = NULL;
+    m->sites_n = n;
+    m->all_sites = n == 0;
+    if (n > 0) {
+        m->sites = xmalloc(n * sizeof(struct site *));
+        memcpy(m->sites, sites, n * sizeof(struct site *));
+    }
+    m->links = xcalloc(links_n(m), sizeof(*m->links));
+    for (size_t i = 0; i < links_n(m); i++)
+        m->links[i].mirror = m;
+    file_own(t, m);
+}
+
+static bool same_sites(const struct mirror *m, struct site *const *sites, size_t n)
+{
+    return m->sites_n == n && m->all_sites == (n == 0) &&
+           (n == 0 || memcmp(m->sites, sites, n * sizeof(struct site *)) == 0);
+}
+
+/* ---- rows ---- */
+
+void mirrors_end_step(struct global *g, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+    struct mirrors *t = &g->mirrors;
+
+    t->step_bytes = 0;
+    if (!t->counted_on)
+        return;
+    t->counted_on = false;
+    JSON_OBJECT(&w, KV("epoch", t->epoch), KV("ver", t->ver), KV("told", t->sent_ver));
+    out_put(out, GLOBAL_ROW_META, STR("directives"), buf_str(&b));
+}
+
+static void mirror_put(const struct mirror *m, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+
+    json_open_object(&w);
+    mirror_write(&w, m);
+    if (m->own) {
+        json_key_array(&w, "sites");
+        for (size_t i = 0; i < m->sites_n; i++) {
+            if (m->sites[i] != NULL)
+                json_add_str(&w, str_from(m->sites[i]->name));
+        }
+        json_close_array(&w);
+    }
+    json_close_object(&w);
+    out_put(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n}, buf_str(&b));
+}
+
+static bool restore_sites(struct global *g, struct mirror *m, const struct json_view *o)
+{
+    const struct json_view *v = NULL;
+    size_t n, known = 0;
+    struct site **sites;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("sites", &v)) < 0 || v == NULL)
+        return false;
+    n = v->n;
+    sites = xcalloc(n + 1, sizeof(struct site *));
+    for (size_t i = 0; i < n; i++) {
+        const struct json_view *name = &v->v[i];
+        struct site *site = json_view_is(name, JSON_STRING) ? site_find(g, name->text) : NULL;
+
+        if (site != NULL)
+            sites[known++] = site;
+    }
+    /* When no site of it is known any more, every edge is the safe choice. */
+    set_sites(&g->mirrors, m, sites, known);
+    free((void *)sites);
+    return true;
+}
+
+static bool restore(struct global *g, const struct json_view *o)
+{
+    struct mirror_wire w;
+    struct mirror *m;
+
+    if (mirror_read(o, &w, NULL) < 0 || mirror_find(g, w.origin, w.incident) != NULL)
+        return false;
+    m = mirror_make(g, w.origin, w.incident);
+    m->epoch = w.epoch;
+    m->ver = w.ver;
+    set_body(m, w.body);
+    memcpy(m->mac, w.mac.p, MIRROR_MAC_HEX);
+    return !m->own || restore_sites(g, m, o);
+}
+
+bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
+{
+    const struct json_view *o = NULL;
+
+    return json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, o);
+}
+
+/* ---- our own registers ---- */
+
+/* A new version of a register of ours. It is pending, and told to nobody, until this step's
+ * transaction is stored: after a crash the same number would else stand for something else, and
+ * whoever had heard of it would not listen again. */
+static void issue(struct global *g, struct mirror *m, struct out *out)
+{
+    struct mirrors *t = &g->mirrors;
+
+    m->epoch = t->epoch;
+    m->ver = ++t->ver;
+    mirror_sign(g, m);
+    m->pending = true;
+    m->txn = out_txn(out);
+    unfile_own(t, m);
+    file_own(t, m);
+    mirror_put(m, out);
+}
+
+void mirror_touch(struct global *g, struct str incident, struct site *const *sites, size_t sites_n,
+                  struct str body, struct out *out)
+{
+    struct mirror *m = mirror_find(g, str_from(g->node), incident);
+
+    assert(incident.n > 0 && incident.n <= MIRROR_INCIDENT_MAX && body.n <= MIRROR_BODY_MAX);
+    if (m != NULL && str_eq(m->body, body) && same_sites(m, sites, sites_n))
+        return;
+    if (m == NULL)
+        m = mirror_make(g, str_from(g->node), incident);
+    set_body(m, body);
+    set_sites(&g->mirrors, m, sites, sites_n);
+    issue(g, m, out);
+    g->mirrors.counted_on = true;
+    g->counts.mirrors_set++;
+}
+
+bool mirror_for_site(const struct mirror *m, const struct site *site)
+{
+    if (m->all_sites)
+        return true;
+    for (size_t i = 0; i < m->sites_n; i++) {
+        if (m->sites[i] == site)
+            return true;
+    }
+    return false;
+}
+
+bool mirror_confirmed(const struct global *g, struct str incident)
+{
+    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+
+    if (m == NULL)
+        return false;
+    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (stream_live(s) && duty_known_to(g, s) && mirror_for_site(m, s->site) &&
+            s->confirmed_ver < m->ver)
+            return false;
+    }
+    return true;
+}
+
+bool mirror_is_elsewhere(const struct global *g, struct str incident)
+{
+    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+
+    for (const struct stream *s = g->streams.by_uuid; m != NULL && s != NULL; s = s->hh.next) {
+        if (stream_live(s) && mirror_for_site(m, s->site) && s->confirmed_ver >= m->ver)
+            return true;
+    }
+    return false;
+}
+
+bool mirror_reached(const struct global *g, struct str incident, const struct site *site)
+{
+    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (m != NULL && s->confirmed_ver >= m->ver)
+            return true;
+    }
+    return false;
+}
+
+void mirror_drop(struct global *g, struct mirror *m, struct out *out)
+{
+    out_delete(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n});
+    if (m->own)
+        unfile_own(&g->mirrors, m);
+    else
+        unfile_other(&g->mirrors, m);
+    HASH_DEL(g->mirrors.by_key, m);
+    g->mirrors.n--;
+    g->mirrors.others_n -= !m->own;
+    mirror_free(m);
+}
+
+void mirror_forget(struct global *g, struct str incident, struct out *out)
+{
+    struct mirror *m = mirror_find(g, str_from(g->node), incident), *next;
+
+    if (m != NULL)
+        mirror_drop(g, m, out);
+    for (m = mirror_other_of(g, incident); m != NULL; m = next) {
+        next = mirror_other_of_next(m);
+        mirror_drop(g, m, out);
+    }
+}
+
+/* What came after that version once more, under new ones. */
+static void issue_after(struct global *g, uint64_t ver, struct out *out)
+{
+    struct mirrors *t = &g->mirrors;
+    struct mirror *last = TAILQ_LAST(&t->own, mirror_list), *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &t->own, link, next) {
+        if (m->ver > ver)
+            issue(g, m, out);
+        if (m == last) /* issue moves to the end */
+            break;
+    }
+    t->counted_on = true;
+    mirrors_end_step(g, out); /* a new epoch may have no row besides */
+}
+
+/* The numbers can't go on: the store has lost some, or the key is another one. Under a higher epoch
+ * all of ours are told again, and whoever has heard of later numbers takes them all the same. */
+void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
+{
+    struct mirrors *t = &g->mirrors;
+
+    t->epoch = epoch;
+    t->sent_ver = 0;
+    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        s->confirmed_ver = 0;
+        s->own_until_mono_ms = g->now.mono_ms + OWN_WAIT_MS;
+        if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->own_until_mono_ms)
+            heap_set(&g->streams.poll, &s->poll, s->own_until_mono_ms);
+    }
+    issue_after(g, 0, out);
+}
+
+static int by_ver(const void *a, const void *b)
+{
+    const struct mirror *x = *(const struct mirror *const *)a;
+    const struct mirror *y = *(const struct mirror *const *)b;
+
+    return x->ver < y->ver ? -1 : x->ver > y->ver;
+}
+
+/* Rows come by key: the list has to be by ver. */
+static void sort_own(struct mirrors *t)
+{
+    struct mirror **v, *m;
+    size_t n = 0;
+
+    v = xcalloc(t->n + 1, sizeof(struct mirror *));
+    while ((m = TAILQ_FIRST(&t->own)) != NULL) {
+        unfile_own(t, m);
+        v[n++] = m;
+    }
+    qsort((void *)v, n, sizeof(struct mirror *), by_ver);
+    for (size_t i = 0; i < n; i++) {
+        file_own(t, v[i]);
+        if (v[i]->ver > t->ver)
+            t->ver = v[i]->ver;
+    }
+    free((void *)v);
+}
+
+static bool is_sealed(const struct global *g, const struct mirror *m)
+{
+    struct mirror_wire w = {.incident = m->incident,
+                            .origin = m->origin,
+                            .body = m->body,
+                            .mac = {.p = m->mac, .n = MIRROR_MAC_HEX},
+                            .epoch = m->epoch,
+                            .ver = m->ver};
+
+    return mirror_authentic(g, &w);
+}
+
+/* Another key: what we have said under the old one would be refused when it comes back. */
+void mirrors_follow_key(struct global *g, struct out *out)
+{
+    struct str key = g->config != NULL ? g->config->secret : STR_EMPTY;
+    uint64_t hash = fnv1a_64(FNV1A_64_BASIS, key.p, key.n);
+    const struct mirror *m = TAILQ_LAST(&g->mirrors.own, mirror_list);
+
+    if (hash == g->mirrors.key_hash)
+        return;
+    g->mirrors.key_hash = hash;
+    if (key.n > 0 && m != NULL && !is_sealed(g, m))
+        mirrors_new_epoch(g, g->mirrors.epoch + 1, out);
+}
+
+/* Of a register that changes while its last version is on its way to the disk only the new one is
+ * told. If a crash takes that, the one before is back, and those who had heard of later ones would
+ * never ask for it. */
+void mirrors_start(struct global *g, const struct engine_start *start, struct out *out)
+{
+    struct mirrors *t = &g->mirrors;
+    uint64_t sent = t->sent_ver;
+
+    sort_own(t);
+    t->sent_ver = t->ver;
+    if (start->regressed)
+        mirrors_new_epoch(g, t->epoch + epoch_step(start), out);
+    else if (start->fresh || sent < t->ver)
+        issue_after(g, sent, out);
+    mirrors_follow_key(g, out);
+}
+
+/* ---- another node's register ---- */
+
+/* What is over there goes first; then what this node says itself, for another's word is merged into
+ * our own register. Not what a node says of itself. */
+static bool may_go(const struct global *g, const struct mirror *m, bool only_over)
+{
+    return m->over_wall_ms != 0 || (!only_over && !str_eq_c(m->incident, "node") &&
+                                    mirror_find(g, str_from(g->node), m->incident) != NULL);
+}
+
+/* Some at a time, as each look goes through all of them. */
+static bool drop_others(struct global *g, bool only_over, struct out *out)
+{
+    size_t most = g->limits.mirrors_max / 16 + 1, n = 0;
+    struct mirror *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &g->mirrors.others, link, next) {
+        if (n == most)
+            break;
+        if (!may_go(g, m, only_over))
+            continue;
+        mirror_drop(g, m, out);
+        n++;
+    }
+    g->counts.mirrors_dropped += n;
+    return n > 0;
+}
+
+static bool has_room(struct global *g, struct out *out)
+{
+    struct mirrors *t = &g->mirrors;
+
+    if (t->others_n < g->limits.mirrors_max)
+        return true;
+    if (g->now.mono_ms < t->room_mono_ms)
+        return false;
+    if (drop_others(g, true, out) || drop_others(g, false, out))
+        return true;
+    t->room_mono_ms = g->now.mono_ms + MS_PER_S;
+    return false;
+}
+
+/* Of our own an earlier epoch may have what a lost store forgot: another register that came back,
+ * or an alert, may have made us begin this one anew before. */
+static bool is_old(const struct mirror *m, const struct mirror_wire *w)
+{
+    return m != NULL && (w->epoch != m->epoch ? w->epoch < m->epoch && !m->own : w->ver <= m->ver);
+}
+
+bool mirror_is_old(const struct global *g, const struct mirror_wire *w)
+{
+    return is_old(mirror_find(g, w->origin, w->incident), w);
+}
+
+enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out)
+{
+    struct mirror *m = mirror_find(g, w->origin, w->incident);
+    bool own = str_eq_c(w->origin, g->node);
+
+    if (is_old(m, w)) /* most are: each comes over the cluster, and by every edge of its sites */
+        return MIRROR_OLD;
+    if (!mirror_authentic(g, w))
+        return MIRROR_FORGED;
+    if (own) {
+        /* What we have said before our store lost it. We are its one writer: take the position in,
+         * and say it again under a version of our own. */
+        if (w->epoch > g->mirrors.epoch ||
+            (w->epoch == g->mirrors.epoch && w->ver > g->mirrors.ver))
+            mirrors_new_epoch(g, w->epoch + 1, out);
+        incident_on_mirror(g, w->origin, w->incident, w->body, out);
+        return MIRROR_NEW;
+    }
+    if (m == NULL && !has_room(g, out))
+        return MIRROR_NO_ROOM;
+    if (m == NULL)
+        m = mirror_make(g, w->origin, w->incident);
+    unfile_other(&g->mirrors, m);
+    file_other(&g->mirrors, m);
+    if (m->body.n > 0 && w->epoch > m->epoch)
+        timeline_keep(g, m, w->body, out);
+    m->epoch = w->epoch;
+    m->ver = w->ver;
+    set_body(m, w->body);
+    memcpy(m->mac, w->mac.p, MIRROR_MAC_HEX);
+    mirror_put(m, out);
+    incident_on_mirror(g, m->origin, m->incident, m->body, out);
+    return MIRROR_NEW;
+}

@@ -1,0 +1,242 @@
+#include "global/core/replication/node_status.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/health/job_heartbeats.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+
+#define WATCH_MS (10 * MS_PER_S)
+
+struct global_peer {
+    char name[IDENTITY_NAME_MAX + 1];
+    uint64_t owners;       /* global_config.owners; 0: not told */
+    char *duty;            /* "\nfra1\nams1\n" */
+    bool apart;            /* one of them is not heard here */
+    int64_t look_mono_ms;  /* when to look for that again */
+    int64_t heard_mono_ms; /* by us or an edge; when we began to listen, if that is later */
+    bool silent, judged;   /* judged: since our start */
+};
+
+void global_peers_clear(struct global *g)
+{
+    VEC_EACH (&g->global_peers, struct global_peer, f)
+        free(f->duty);
+    VEC_CLEAR(&g->global_peers);
+}
+
+static struct global_peer *find(const struct global *g, struct str name)
+{
+    VEC_EACH (&g->global_peers, struct global_peer, f) {
+        if (str_eq_c(name, f->name))
+            return f;
+    }
+    return NULL;
+}
+
+struct str global_peer_name(const struct global_peer *f)
+{
+    return str_from(f->name);
+}
+
+/* ---- hearing ---- */
+
+static void take(struct global_peer *f, struct json_object *o)
+{
+    struct json_object *duty = NULL;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    f->owners = 0;
+    (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->owners), INTO_ARRAY("duty", &duty));
+    buf_add_char(&b, '\n');
+    JSON_EACH (duty, site) {
+        if (json_object_is_type(site.o, json_type_string)) {
+            buf_add_str(&b, json_str(site.o));
+            buf_add_char(&b, '\n');
+        }
+    }
+    free(f->duty);
+    f->duty = xstrndup(b.p, b.n);
+    f->look_mono_ms = 0;
+}
+
+void global_peer_take(struct global *g, struct str origin, struct str body)
+{
+    struct json_object *o = NULL, *heartbeats = NULL;
+    struct global_peer *f = find(g, origin);
+
+    if (str_eq_c(origin, g->node) || !identity_name_valid(origin) ||
+        json_parse_object(body, &o, NULL) < 0)
+        return;
+    if (f == NULL && g->global_peers.n < CONFIG_NODES_MAX) {
+        f = VEC_PUSH(&g->global_peers);
+        *f = (struct global_peer){.heard_mono_ms = g->now.mono_ms};
+        memcpy(f->name, origin.p, origin.n);
+    }
+    if (f != NULL)
+        take(f, o);
+    if (JSON_GET(o, NULL, INTO_OBJECT("heartbeats", &heartbeats)) == 0)
+        global_monitors_take(g, heartbeats);
+    json_object_put(o);
+}
+
+/* ---- telling ---- */
+
+static void add_body(struct buf *b, struct global *g)
+{
+    struct json_writer w = {.out = b};
+
+    json_open_object(&w);
+    JSON_PUT(&w, KV_HEX("owners", g->config->owners));
+    json_key_array(&w, "duty");
+    for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
+        if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)
+            json_add_str(&w, str_from(s->name));
+    }
+    json_close_array(&w);
+    global_monitors_tell(g, &w, MIRROR_BODY_MAX - b->n);
+    json_close_object(&w);
+}
+
+int64_t global_peers_send(struct global *g, struct out *out)
+{
+    struct global_peers *t = &g->global_peers;
+    struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
+
+    if (!t->changed || g->config->nodes_n <= 1)
+        return TIME_NEVER;
+    if (t->told_mono_ms > 0 && g->now.mono_ms < t->told_mono_ms + GLOBAL_PEER_APART_MS)
+        return t->told_mono_ms + GLOBAL_PEER_APART_MS;
+    t->changed = false;
+    t->told_mono_ms = g->now.mono_ms;
+    add_body(&b, g);
+    mirror_touch(g, STR(GLOBAL_PEER_KEY), NULL, 0, buf_str(&b), out);
+    return TIME_NEVER;
+}
+
+/* ---- silence ---- */
+
+static bool is_expected(const struct global *g, struct str name)
+{
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        if (str_eq(g->config->nodes[n].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* After a restart an incident of before is over only when the node is heard. */
+static void watch(struct global *g, struct global_peer *f, struct out *out)
+{
+    struct str name = str_from(f->name);
+    enum cluster_life life = global_cluster_life(g, name);
+    int64_t heard = peer_heard_mono(g, name);
+    bool silent;
+
+    if (life == CLUSTER_LIFE_ALIVE || !is_expected(g, name))
+        heard = g->now.mono_ms;
+    if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) { /* there is nobody who could know */
+        f->heard_mono_ms = g->now.mono_ms;
+        return;
+    }
+    if (heard > f->heard_mono_ms)
+        f->heard_mono_ms = heard;
+    else if (g->now.mono_ms - f->heard_mono_ms < silent_after_ms(g))
+        return;
+    silent = g->now.mono_ms - f->heard_mono_ms >= silent_after_ms(g);
+    if (f->judged && silent == f->silent)
+        return;
+    f->judged = true;
+    f->silent = silent;
+    incident_on_silent_node(g, name, silent, out);
+}
+
+int64_t global_peers_watch(struct global *g, struct out *out)
+{
+    struct global_peers *t = &g->global_peers;
+
+    if (t->n == 0)
+        return TIME_NEVER;
+    if (g->now.mono_ms < t->watch_mono_ms)
+        return t->watch_mono_ms;
+    t->watch_mono_ms = g->now.mono_ms + WATCH_MS;
+    VEC_EACH (t, struct global_peer, f) {
+        watch(g, f, out);
+        if (!f->silent)
+            t->watch_mono_ms = min_i64(t->watch_mono_ms, f->heard_mono_ms + silent_after_ms(g));
+    }
+    return t->watch_mono_ms;
+}
+
+void global_peers_give_time(struct global *g)
+{
+    VEC_EACH (&g->global_peers, struct global_peer, f)
+        f->heard_mono_ms = g->now.mono_ms;
+}
+
+/* ---- asking ---- */
+
+bool global_peers_agree(const struct global *g)
+{
+    for (size_t n = 0; n < g->config->nodes_n; n++) {
+        struct str name = g->config->nodes[n].name;
+        const struct global_peer *f = find(g, name);
+
+        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) &&
+            (f == NULL || f->owners != g->config->owners))
+            return false;
+    }
+    return true;
+}
+
+const struct global_peer *global_peer_on_duty(const struct global *g, struct str site,
+                                              const struct global_peer *after)
+{
+    char word[IDENTITY_NAME_MAX + 3];
+    const struct global_peer *f = after != NULL ? after + 1 : g->global_peers.v;
+
+    if (site.n > IDENTITY_NAME_MAX)
+        return NULL;
+    (void)snprintf(word, sizeof(word), "\n" STR_FMT "\n", STR_ARG(site));
+    for (; f != NULL && f < g->global_peers.v + g->global_peers.n; f++) {
+        if (strstr(f->duty, word) != NULL && global_peer_alive(g, str_from(f->name)))
+            return f;
+    }
+    return NULL;
+}
+
+bool global_peers_share_site(const struct global *g, struct str site)
+{
+    const struct site *s = site_find(g, site);
+
+    return s != NULL && s->last_heard_mono_ms >= 0 &&
+           g->now.mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+}
+
+static bool has_unshared(const struct global *g, const struct global_peer *f)
+{
+    const char *p = f->duty + 1;
+
+    for (const char *end; (end = strchr(p, '\n')) != NULL; p = end + 1) {
+        if (!global_peers_share_site(g, (struct str){p, (size_t)(end - p)}))
+            return true;
+    }
+    return false;
+}
+
+const struct global_peer *global_peer_apart(const struct global *g, const struct global_peer *after)
+{
+    struct global_peer *f =
+        after != NULL ? g->global_peers.v + (after - g->global_peers.v) + 1 : g->global_peers.v;
+
+    for (; f != NULL && f < g->global_peers.v + g->global_peers.n; f++) {
+        if (g->now.mono_ms >= f->look_mono_ms) { /* in a storm of incidents not for each */
+            f->apart = has_unshared(g, f);
+            f->look_mono_ms = g->now.mono_ms + MS_PER_S;
+        }
+        if (f->apart && global_peer_alive(g, str_from(f->name)))
+            return f;
+    }
+    return NULL;
+}

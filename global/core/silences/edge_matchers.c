@@ -1,0 +1,233 @@
+#include "global/core/silences/edge_matchers.h"
+
+#include "common/base/map.h"
+#include "common/core/mute/org_silence_copy.h"
+#include "common/core/mute/silence_row.h"
+#include "global/core/silences/silence_scope.h"
+#include "global/core/silences/silence_teams.h"
+
+#define ID_N 36
+
+struct silence_told {
+    char id[ID_N + 1];
+    struct arena *a; /* of the below */
+    struct matchers *sets;
+    size_t sets_n;
+    struct str *gone; /* ids of plain silences */
+    size_t gone_n;
+    bool whole;
+    UT_hash_handle hh;
+};
+
+static struct silence_told *find(const struct silences_edges *t, struct str id)
+{
+    struct silence_told *k = NULL;
+
+    HASH_FIND(hh, t->by_id, id.p, id.n, k);
+    return k;
+}
+
+static void put(struct silences_edges *t, struct str id, const struct silence_told *what)
+{
+    struct silence_told *k = xmalloc(sizeof(*k));
+
+    silences_edges_drop(t, id);
+    *k = *what;
+    memcpy(k->id, id.p, ID_N);
+    k->id[ID_N] = '\0';
+    HASH_ADD_KEYPTR(hh, t->by_id, k->id, ID_N, k);
+}
+
+void silences_edges_drop(struct silences_edges *t, struct str id)
+{
+    struct silence_told *k = find(t, id);
+
+    if (k == NULL)
+        return;
+    HASH_DEL(t->by_id, k);
+    arena_free(k->a);
+    free(k);
+}
+
+void silences_edges_clear(struct silences_edges *t)
+{
+    struct silence_told *k, *next;
+
+    HASH_ITER (hh, t->by_id, k, next)
+        silences_edges_drop(t, str_from(k->id));
+}
+
+/* ---- compiling ---- */
+
+static struct str plain_id(struct str id, const struct matchers *set, struct arena *a)
+{
+    char text[ID_N + 1];
+
+    silence_plain_id(id, set, text);
+    return arena_str(a, str_from(text));
+}
+
+static size_t sets_bytes(const struct matchers *sets, size_t n)
+{
+    struct json_writer w;
+    struct buf b;
+    size_t bytes;
+
+    json_begin(&w, &b);
+    silence_sets_write(&w, "sets", sets, n);
+    bytes = json_end(&w).n;
+    buf_clear(&b);
+    return bytes;
+}
+
+static bool is_in(const struct str *v, size_t n, struct str id)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq(v[i], id))
+            return true;
+    }
+    return false;
+}
+
+/* What has been told before and is not said any more. */
+static void note_gone(struct silence_told *now, const struct silence_told *old, struct str id,
+                      const struct str *ids)
+{
+    now->gone = ARENA_ARRAY(now->a, struct str, old->gone_n + old->sets_n);
+    for (size_t i = 0; i < old->gone_n + old->sets_n; i++) {
+        struct str was = i < old->gone_n ? arena_str(now->a, old->gone[i])
+                                         : plain_id(id, &old->sets[i - old->gone_n], now->a);
+
+        if (!is_in(ids, now->sets_n, was))
+            now->gone[now->gone_n++] = was;
+    }
+}
+
+static bool same(const struct silence_told *old, struct str id, const struct str *ids, size_t n,
+                 struct arena *a)
+{
+    if (old == NULL || old->sets_n != n)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        if (!is_in(ids, n, plain_id(id, &old->sets[i], a)))
+            return false;
+    }
+    return true;
+}
+
+/* False if the sets would be too many or too large for the edges. */
+static bool make_sets(const struct global_config *c, const struct silence *s,
+                      struct silence_told *k)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+
+    return silence_scope(c, silence_teams(c, s, scratch), &s->sets[0], k->a, &k->sets,
+                         &k->sets_n) &&
+           sets_bytes(k->sets, k->sets_n) <= SILENCE_TOLD_BYTES_MAX;
+}
+
+static const struct str *plain_ids(const struct silence_told *k, struct str id)
+{
+    struct str *ids = ARENA_ARRAY(k->a, struct str, k->sets_n);
+
+    for (size_t i = 0; i < k->sets_n; i++)
+        ids[i] = plain_id(id, &k->sets[i], k->a);
+    return ids;
+}
+
+static bool has_only_matchers_of(const struct matchers *set, const struct matchers *of)
+{
+    for (size_t i = 0; i < set->n; i++) {
+        bool found = false;
+
+        for (size_t k = 0; k < of->n && !found; k++)
+            found = matcher_eq(&set->v[i], &of->v[k]);
+        if (!found)
+            return false;
+    }
+    return true;
+}
+
+bool silences_edges_confirm_teams(const struct silences_edges *t, const struct global_config *c,
+                                  const struct silence *s, struct arena *a)
+{
+    const struct silence_told *old = find(t, s->id);
+    struct silence_told now = {.a = a};
+
+    if (old == NULL)
+        return false;
+    /* A restriction to teams would have added matchers. */
+    if (old->sets_n == 1 && has_only_matchers_of(&old->sets[0], &s->sets[0]))
+        return true;
+    if (!make_sets(c, s, &now))
+        return !old->whole;
+    return old->whole && same(old, s->id, plain_ids(&now, s->id), now.sets_n, a);
+}
+
+bool silences_edges_compile(struct silences_edges *t, const struct global_config *c,
+                            const struct silence *s)
+{
+    struct silence_told now = {.a = arena_new(1024)}, *old = find(t, s->id);
+    const struct str *ids;
+
+    now.whole = make_sets(c, s, &now) &&
+                (old == NULL || now.sets_n + old->sets_n + old->gone_n <= SILENCE_TOLD_MAX);
+    if (!now.whole)
+        now.sets_n = 0;
+    ids = plain_ids(&now, s->id);
+    if (same(old, s->id, ids, now.sets_n, now.a)) {
+        old->whole = now.whole;
+        arena_free(now.a);
+        return false;
+    }
+    if (old != NULL)
+        note_gone(&now, old, s->id, ids);
+    put(t, s->id, &now);
+    return true;
+}
+
+bool silences_edges_whole(const struct silences_edges *t, struct str id)
+{
+    const struct silence_told *k = find(t, id);
+
+    return k != NULL && k->whole;
+}
+
+/* ---- registers ---- */
+
+void silences_edges_write(const struct silences_edges *t, struct str id, struct json_writer *w)
+{
+    const struct silence_told *k = find(t, id);
+
+    if (k == NULL)
+        return;
+    json_put_bool(w, "whole", k->whole);
+    silence_sets_write(w, "at_edges", k->sets, k->sets_n);
+    json_key_array(w, "gone");
+    for (size_t i = 0; i < k->gone_n; i++)
+        json_add_str(w, k->gone[i]);
+    json_close_array(w);
+}
+
+void silences_edges_read(struct silences_edges *t, struct str id, struct str body)
+{
+    struct silence_told now = {.a = arena_new(1024)};
+    struct json_object *o = NULL, *gone = NULL;
+
+    if (json_parse_object(body, &o, NULL) < 0 ||
+        silence_sets_read(body, "at_edges", now.a, &now.sets, &now.sets_n, NULL) < 0 ||
+        json_get_array(o, "gone", &gone, NULL) < 0 ||
+        json_get_bool(o, "whole", &now.whole, NULL) < 0) {
+        json_object_put(o);
+        arena_free(now.a);
+        return;
+    }
+    now.gone =
+        ARENA_ARRAY(now.a, struct str, gone != NULL ? json_object_array_length(gone) : (size_t)0);
+    JSON_EACH (gone, it) {
+        if (json_object_is_type(it.o, json_type_string))
+            now.gone[now.gone_n++] = arena_str(now.a, json_str(it.o));
+    }
+    json_object_put(o);
+    put(t, id, &now);
+}

@@ -1,0 +1,369 @@
+#include "global/core/silences/silence_scope.h"
+
+#include "common/core/model/matcher_disjoint.h"
+
+#define SETS_MAX 256      /* before they are joined */
+#define TERMS_MAX 64      /* in a set */
+#define WORK_MAX 50000    /* sets compared with a team */
+#define JOINED_MAX KIB(4) /* bytes of an expression that stands for several values */
+
+struct term {
+    struct matcher m; /* lends its regex; NULL in those that join made */
+    struct matcher_forms forms;
+    bool joined; /* alternatives of ours, in m.value */
+};
+
+struct set {
+    struct term *v; /* TERMS_MAX */
+    size_t n;
+};
+
+struct sets {
+    struct set *v; /* SETS_MAX */
+    size_t n;
+    bool too_many;
+};
+
+/* What a team owns, and the opposite of each of its matchers. */
+struct owned {
+    struct term *holds, *fails;
+    size_t n;
+    bool possible; /* some alert that the silence matches may be the team's */
+};
+
+struct work {
+    const struct global_config *c;
+    const bool *mine;
+    struct owned *teams; /* by index, as `mine` */
+    struct arena *a;
+    size_t left;
+};
+
+/* ---- one set ---- */
+
+static struct matcher negated(const struct matcher *m)
+{
+    static const enum matcher_op ops[] = {[MATCH_EQ] = MATCH_NE,
+                                          [MATCH_NE] = MATCH_EQ,
+                                          [MATCH_RE] = MATCH_NRE,
+                                          [MATCH_NRE] = MATCH_RE};
+    struct matcher not = *m;
+
+    not .op = ops[m->op];
+    return not ;
+}
+
+static struct term term_of(struct arena *a, struct matcher m)
+{
+    return (struct term){.m = m, .forms = matcher_forms(a, &m)};
+}
+
+static bool contradicts(const struct set *s, const struct term *t)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (str_eq(s->v[i].m.name, t->m.name) &&
+            matcher_contradicts(&s->v[i].m, &s->v[i].forms, &t->m, &t->forms))
+            return true;
+    }
+    return false;
+}
+
+static bool has(const struct set *s, const struct matcher *m)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (matcher_eq(&s->v[i].m, m))
+            return true;
+    }
+    return false;
+}
+
+enum narrowed { NARROWED, UNCHANGED, IMPOSSIBLE, TOO_LONG };
+
+/* The set, and t besides; `not` is its opposite. */
+static enum narrowed narrow(struct set *s, const struct term *t, const struct term * not )
+{
+    if (has(s, &not ->m) || contradicts(s, t))
+        return IMPOSSIBLE;
+    if (has(s, &t->m) || contradicts(s, not ))
+        return UNCHANGED;
+    if (s->n == TERMS_MAX)
+        return TOO_LONG;
+    s->v[s->n++] = *t;
+    return NARROWED;
+}
+
+/* None of what the set matches is that team's. */
+static bool apart(const struct set *s, const struct owned *o)
+{
+    for (size_t i = 0; i < o->n; i++) {
+        if (has(s, &o->fails[i].m) || contradicts(s, &o->holds[i]))
+            return true;
+    }
+    return false;
+}
+
+static struct set copy(const struct set *s, struct arena *a)
+{
+    struct set to = {.v = ARENA_ARRAY(a, struct term, TERMS_MAX), .n = s->n};
+
+    memcpy(to.v, s->v, s->n * sizeof(*s->v));
+    return to;
+}
+
+/* ---- several ---- */
+
+static void add(struct sets *to, struct set s)
+{
+    if (to->n == SETS_MAX)
+        to->too_many = true;
+    else
+        to->v[to->n++] = s;
+}
+
+static struct sets sets_new(struct arena *a)
+{
+    return (struct sets){.v = ARENA_ARRAY(a, struct set, SETS_MAX)};
+}
+
+/* The set without what that team owns: of its matchers one must not hold. */
+static void add_without(struct sets *to, const struct set *s, const struct owned *o,
+                        struct arena *a)
+{
+    if (apart(s, o)) {
+        add(to, *s);
+        return;
+    }
+    for (size_t i = 0; i < o->n; i++) {
+        struct set part = copy(s, a);
+        enum narrowed how = narrow(&part, &o->fails[i], &o->holds[i]);
+
+        if (how == NARROWED)
+            add(to, part);
+        to->too_many = to->too_many || how == TOO_LONG;
+    }
+}
+
+static bool all_apart(const struct sets *s, const struct owned *o)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (!apart(&s->v[i], o))
+            return false;
+    }
+    return true;
+}
+
+/* Takes what the deeper teams of others own out of `now`. */
+static void leave_to_others(struct sets *now, const struct team *t, struct work *w)
+{
+    const struct team *const *deeper = w->c->deepest_first;
+
+    for (; (*deeper)->depth > t->depth && !now->too_many; deeper++) {
+        const struct owned *o = &w->teams[(*deeper)->index];
+        struct sets next;
+
+        if (w->mine[(*deeper)->index] || !o->possible)
+            continue;
+        now->too_many = w->left < now->n;
+        w->left -= now->too_many ? 0 : now->n;
+        if (now->too_many || all_apart(now, o))
+            continue;
+        next = sets_new(w->a);
+        for (size_t k = 0; k < now->n; k++)
+            add_without(&next, &now->v[k], o, w->a);
+        *now = next;
+    }
+}
+
+/* What matches and is the team's. */
+static void add_team(struct sets *to, const struct team *t, const struct set *matching,
+                     struct work *w)
+{
+    const struct owned *o = &w->teams[t->index];
+    struct sets now = sets_new(w->a);
+    struct set s = copy(matching, w->a);
+
+    for (size_t i = 0; i < o->n; i++) {
+        enum narrowed how = narrow(&s, &o->holds[i], &o->fails[i]);
+
+        if (how == IMPOSSIBLE)
+            return;
+        to->too_many = to->too_many || how == TOO_LONG;
+    }
+    add(&now, s);
+    leave_to_others(&now, t, w);
+    to->too_many = to->too_many || now.too_many;
+    for (size_t i = 0; i < now.n; i++)
+        add(to, now.v[i]);
+}
+
+/* ---- fewer of them ---- */
+
+static bool contains(const struct set *narrow_one, const struct set *wide)
+{
+    for (size_t i = 0; i < wide->n; i++) {
+        if (!has(narrow_one, &wide->v[i].m))
+            return false;
+    }
+    return true;
+}
+
+static void add_literal(struct buf *b, const struct term *t)
+{
+    for (size_t i = 0; i < t->m.value.n; i++) {
+        char c = t->m.value.p[i];
+
+        if (!t->joined && c != '\0' && strchr("\\.+*?()|[]{}^$", c) != NULL)
+            buf_add_char(b, '\\');
+        buf_add_char(b, c);
+    }
+}
+
+static bool may_join(const struct term *t)
+{
+    return t->joined || (t->m.op == MATCH_EQ && memchr(t->m.value.p, '\0', t->m.value.n) == NULL);
+}
+
+/* Two sets that differ in one value of one label are one with both values. */
+static bool join(struct set *to, const struct set *s, struct arena *a)
+{
+    struct term *mine = NULL;
+    const struct term *other = NULL;
+    struct buf b;
+
+    if (to->n != s->n)
+        return false;
+    for (size_t i = 0; i < to->n; i++) {
+        if (has(s, &to->v[i].m))
+            continue;
+        if (mine != NULL)
+            return false;
+        mine = &to->v[i];
+    }
+    for (size_t i = 0; i < s->n; i++) {
+        if (!has(to, &s->v[i].m))
+            other = &s->v[i];
+    }
+    if (mine == NULL || other == NULL || !str_eq(mine->m.name, other->m.name) || !may_join(mine) ||
+        !may_join(other) || mine->m.value.n + other->m.value.n > JOINED_MAX)
+        return false;
+    buf_init(&b, 0);
+    add_literal(&b, mine);
+    buf_add_char(&b, '|');
+    add_literal(&b, other);
+    *mine = (struct term){
+        .m = {.op = MATCH_RE, .name = mine->m.name, .value = arena_str(a, buf_str(&b))},
+        .joined = true};
+    buf_clear(&b);
+    return true;
+}
+
+static void drop(struct sets *s, size_t at)
+{
+    s->v[at] = s->v[--s->n];
+}
+
+/* What another one says already. */
+static void drop_contained(struct sets *s, size_t wide)
+{
+    for (size_t k = 0; k < s->n;) {
+        if (k == wide || !contains(&s->v[k], &s->v[wide])) {
+            k++;
+            continue;
+        }
+        drop(s, k);
+        if (wide == s->n) /* it has moved there */
+            wide = k;
+    }
+}
+
+static void reduce(struct sets *s, struct arena *a)
+{
+    for (size_t i = 0; i < s->n; i++)
+        drop_contained(s, i);
+    for (size_t i = 0; i < s->n; i++) {
+        for (size_t k = i + 1; k < s->n;) {
+            if (join(&s->v[i], &s->v[k], a))
+                drop(s, k);
+            else
+                k++;
+        }
+    }
+}
+
+/* ---- all of it ---- */
+
+static struct owned owned_by(const struct team *t, const struct set *matching, struct arena *a)
+{
+    struct owned o = {.holds = ARENA_ARRAY(a, struct term, t->owns.n),
+                      .fails = ARENA_ARRAY(a, struct term, t->owns.n),
+                      .n = t->owns.n};
+
+    for (size_t i = 0; i < o.n; i++) {
+        o.holds[i] = term_of(a, t->owns.v[i]);
+        o.fails[i] = term_of(a, negated(&t->owns.v[i]));
+    }
+    o.possible = !apart(matching, &o);
+    return o;
+}
+
+static bool covers_all_teams(const struct work *w)
+{
+    for (size_t i = 0; i < w->c->teams_n; i++) {
+        if (!w->mine[i])
+            return false;
+    }
+    return true;
+}
+
+static void find(struct sets *to, const struct matchers *m, struct work *w)
+{
+    struct set matching = {.v = ARENA_ARRAY(w->a, struct term, TERMS_MAX)};
+
+    to->too_many = m->n > TERMS_MAX;
+    for (size_t i = 0; i < m->n && !to->too_many; i++)
+        matching.v[matching.n++] = term_of(w->a, m->v[i]);
+    if (covers_all_teams(w)) {
+        add(to, matching);
+        return;
+    }
+    w->teams = ARENA_ARRAY(w->a, struct owned, w->c->teams_n);
+    for (size_t i = 0; i < w->c->teams_n; i++)
+        w->teams[i] = owned_by(&w->c->teams[i], &matching, w->a);
+    for (size_t i = 0; i < w->c->teams_n && !to->too_many; i++) {
+        if (w->mine[i] && w->teams[i].possible)
+            add_team(to, &w->c->teams[i], &matching, w);
+    }
+    if (!to->too_many)
+        reduce(to, w->a);
+}
+
+static struct matchers plain(const struct set *s, struct arena *a)
+{
+    struct matchers m = {0};
+
+    for (size_t i = 0; i < s->n; i++)
+        matchers_add(&m,
+                     (struct matcher){.op = s->v[i].m.op,
+                                      .name = arena_str(a, s->v[i].m.name),
+                                      .value = arena_str(a, s->v[i].m.value)},
+                     a);
+    matchers_sort(&m);
+    return m;
+}
+
+bool silence_scope(const struct global_config *c, const bool *teams, const struct matchers *m,
+                   struct arena *a, struct matchers **ret, size_t *ret_n)
+{
+    struct work w = {.c = c, .mine = teams, .a = arena_new(KIB(64)), .left = WORK_MAX};
+    struct sets s = sets_new(w.a);
+    bool fits;
+
+    find(&s, m, &w);
+    fits = !s.too_many && s.n <= SILENCE_PLAIN_MAX;
+    *ret_n = fits ? s.n : 0;
+    *ret = ARENA_ARRAY(a, struct matchers, *ret_n);
+    for (size_t i = 0; i < *ret_n; i++)
+        (*ret)[i] = plain(&s.v[i], a);
+    arena_free(w.a);
+    return fits;
+}

@@ -1,0 +1,618 @@
+#include "global/core/silences/silences.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/mute/silence_row.h"
+#include "global/core/incident/incident.h"
+#include "global/core/oncall/user_notices.h"
+#include "global/core/silences/edge_matchers.h"
+#include "global/core/silences/recurring.h"
+#include "global/core/silences/silence_teams.h"
+
+#define COMPONENT "silence"
+#define ID_N 36
+#define RESTART_MS (10 * MS_PER_MIN)
+#define LOOKS_MAX 16      /* changes in a step for each of which all alerts are looked at */
+#define COMPILE_AT_ONCE 8 /* silences in a step: a millisecond each with thousands of teams */
+
+struct silence_name {
+    char id[ID_N + 1];
+    uint64_t txn;
+};
+
+struct silence_names {
+    struct silence_name *v;
+    size_t n, cap;
+};
+
+struct global_silences {
+    struct silence_set *set;
+    struct rand rand;
+    struct silence_names changed;       /* begun, ended or edited since the last look */
+    struct silence_names unstored;      /* made here, and on their way to the disk, oldest first */
+    const struct global_config *config; /* by which members were looked at; only compared */
+    struct silences_edges edges;
+    struct silence_names compile; /* still to be compiled for the edges … */
+    uint64_t compiled;            /* … by this global_config.owners */
+    int64_t reminded_wall_ms;     /* whose last day had begun by then has been told … */
+    int64_t remind_wall_ms;       /* … and when the next one's does */
+    struct {
+        uint64_t refused;
+    } count;
+};
+
+static void add_name(struct silence_names *to, struct str id, uint64_t txn)
+{
+    struct silence_name *n = VEC_PUSH(to);
+
+    *n = (struct silence_name){.txn = txn};
+    memcpy(n->id, id.p, id.n < ID_N ? id.n : ID_N);
+}
+
+static void queue_compile(struct global_silences *t, struct str id)
+{
+    if (t->compile.n < GLOBAL_SILENCES_MAX)
+        add_name(&t->compile, id, 0);
+    else
+        t->compiled = 0; /* compile all of them instead */
+}
+
+static void on_change(const struct silence *s, void *arg)
+{
+    struct global_silences *t = arg;
+
+    add_name(&t->changed, s->id, 0);
+}
+
+struct silence_set *global_silences_set(const struct global *g)
+{
+    return g->silences->set;
+}
+
+struct rand *global_silences_rand(const struct global *g)
+{
+    return &g->silences->rand;
+}
+
+bool global_silences_whole(const struct global *g, const struct silence *s)
+{
+    return silences_edges_whole(&g->silences->edges, s->id);
+}
+
+bool global_silence_too_large(const struct silence *s)
+{
+    struct buf b CLEARED = BUF_UP_TO(GLOBAL_SILENCE_TEXT_MAX);
+
+    silence_row_add(&b, s);
+    return b.overflow;
+}
+
+/* ---- registers ---- */
+
+static struct str name_of(struct str id, struct arena *a)
+{
+    return arena_fmt(a, GLOBAL_SILENCE_KEY STR_FMT, STR_ARG(id));
+}
+
+/* The silence, and what edges make of it (docs/formats/federation.md). Edges keep what is
+ * `resolved` no longer than they have to. */
+static void tell(struct global *g, const struct silence *s, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    silence_row_write(&w, s);
+    silences_edges_write(&g->silences->edges, s->id, &w);
+    json_put_bool(&w, "scoped", true);
+    if (silence_state(s, g->now) == SILENCE_EXPIRED)
+        JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", s->ends_wall_ms));
+    mirror_touch(g, name_of(s->id, out_arena(out)), NULL, 0, json_end(&w), out);
+    buf_clear(&b);
+}
+
+static bool has_own(const struct global *g, struct str id, struct arena *a)
+{
+    return mirror_find(g, str_from(g->node), name_of(id, a)) != NULL;
+}
+
+/* Puts another version in the place of the one that is there. */
+static const struct silence *replace(struct global *g, const struct silence *with, struct out *out)
+{
+    struct str id = arena_str(out_arena(out), with->id);
+    const struct silence *s;
+    struct err err;
+
+    if (silence_set_merge(g->silences->set, with, g->now, &err) != SILENCE_MERGED)
+        return NULL;
+    s = silence_set_find(g->silences->set, id);
+    tell(g, s, out);
+    return s;
+}
+
+/* A silence without a team record was either created for all teams or by an older version. If it
+ * cannot be shown that the author's teams have not grown since, it covers no team, because an extra
+ * page is better than a missed one. */
+static void add_team_record(struct global *g, struct str id, struct out *out)
+{
+    const struct silence *s = silence_set_find(g->silences->set, id);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct silence next;
+
+    if (s == NULL || silence_has_team_record(s) ||
+        (silence_state(s, g->now) == SILENCE_EXPIRED && !silence_repeats(s)))
+        return;
+    next = *s;
+    silence_record_teams(&next, NULL, g->config, a);
+    if (!silences_edges_confirm_teams(&g->silences->edges, g->config, s, a) ||
+        global_silence_too_large(&next)) {
+        next.annotations =
+            labels_with(a, s->annotations, STR(SILENCE_TEAMS), STR(SILENCE_TEAMS_NONE));
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "silence disabled because its original teams cannot be determined; create it again",
+                KV("id", id), KV("created_by", s->created_by));
+    }
+    if (!silence_has_team_record(&next))
+        return;
+    next.updated_wall_us++;
+    (void)silences_edges_compile(&g->silences->edges, g->config, &next);
+    (void)replace(g, &next, out);
+}
+
+/* Whether the node that wrote the mirror respects team records. */
+static bool is_scoped(struct str body, struct arena *a)
+{
+    const struct json_view *o = NULL;
+    bool scoped = false;
+
+    return json_view_parse_object(body, a, &o, NULL) == 0 &&
+           JSON_GET(o, NULL, INTO("scoped", &scoped)) == 0 && scoped;
+}
+
+/* Returns whether the mirror had a newer version of the silence. */
+static bool merge(struct global *g, struct str origin, struct str name, struct str body,
+                  struct out *out)
+{
+    struct mirror *m = mirror_find(g, origin, name);
+    /* Our own mirror has come back after a database loss, and must be stored again. */
+    bool recovered = m == NULL && str_eq_c(origin, g->node);
+    struct silence s;
+    struct err err;
+
+    if (silence_row_parse(body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
+        !str_eq(name_of(s.id, out_arena(out)), name)) {
+        g->silences->count.refused++;
+        return false;
+    }
+    if (m != NULL && !m->own)
+        m->over_wall_ms = silence_state(&s, g->now) == SILENCE_EXPIRED ? s.ends_wall_ms : 0;
+    switch (silence_set_merge(g->silences->set, &s, g->now, &err)) {
+    case SILENCE_MERGED:
+        silences_edges_read(&g->silences->edges, s.id, body);
+        /* Keep our own mirror current, because those of other nodes may be evicted. */
+        if (recovered || has_own(g, s.id, out_arena(out)))
+            tell(g, silence_set_find(g->silences->set, s.id), out);
+        return true;
+    case SILENCE_INVALID:
+    case SILENCE_FULL:
+        g->silences->count.refused++;
+        break;
+    case SILENCE_OLD:
+        if (recovered)
+            tell(g, silence_set_find(g->silences->set, s.id), out);
+        break;
+    case SILENCE_GONE:
+        break;
+    }
+    return false;
+}
+
+static struct str id_of(struct str name)
+{
+    return str_sub(name, strlen(GLOBAL_SILENCE_KEY), name.n);
+}
+
+void global_silences_take(struct global *g, struct str origin, struct str name, struct str body,
+                          struct out *out)
+{
+    if (!merge(g, origin, name, body, out) || is_scoped(body, out_arena(out)))
+        return;
+    add_team_record(g, id_of(name), out);
+    queue_compile(g->silences, id_of(name)); /* an older node may have widened the edges' copies */
+}
+
+static void on_gone(const struct silence *s, void *arg)
+{
+    struct silence_names *gone = arg;
+
+    add_name(gone, s->id, 0);
+}
+
+/* ---- what they silence ---- */
+
+/* Nobody silences what another team owns. */
+size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,
+                             const struct silence *const **ret)
+{
+    const struct silence *const *v = NULL;
+    const struct silence **mine;
+    size_t n = g->silences != NULL ? silence_set_match(g->silences->set, l, g->now, a, &v) : 0;
+    size_t mine_n = 0;
+
+    mine = ARENA_ARRAY(a, const struct silence *, n);
+    for (size_t i = 0; i < n; i++) {
+        if (silence_covers_team(g->config, v[i], team_owner(g->config, l)))
+            mine[mine_n++] = v[i];
+    }
+    *ret = mine;
+    return mine_n;
+}
+
+bool global_silences_mute(const struct global *g, struct labels l)
+{
+    const struct silence *const *v;
+    struct arena *a;
+    bool silenced;
+
+    if (g->silences == NULL || !silence_set_mutes(g->silences->set, l, g->now))
+        return false;
+    a = arena_new(0);
+    silenced = global_silences_match(g, l, a, &v) > 0;
+    arena_free(a);
+    return silenced;
+}
+
+static bool matches_any(const struct global_silences *t, struct labels l)
+{
+    VEC_EACH (&t->changed, const struct silence_name, n) {
+        const struct silence *s = silence_set_find(t->set, str_from(n->id));
+
+        for (size_t i = 0; s != NULL && i < s->sets_n; i++) {
+            if (matchers_match(&s->sets[i], l))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Alerts that are silenced from now on, or no longer: those that a changed silence matches, or all
+ * when that is less work or the configuration is another one. */
+static void review(struct global *g, struct out *out)
+{
+    struct global_silences *t = g->silences;
+    bool all = t->changed.n > LOOKS_MAX || t->config != g->config;
+    struct incident *i;
+
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (!member_holds_open(g, m) || (!all && !matches_any(t, m->s.labels)) ||
+            global_silences_mute(g, m->s.labels) == m->silenced)
+            continue;
+        incident_on_member(g, m, m->silenced ? MEMBER_UNSUPPRESSED : MEMBER_SUPPRESSED, out);
+    }
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        if (i->system != NULL && !i->resolved)
+            incident_changed(g, i);
+    }
+}
+
+/* ---- the end ---- */
+
+const struct silence *global_silences_end(struct global *g, struct str id, struct out *out)
+{
+    const struct silence *s = silence_set_find(g->silences->set, id);
+    struct silence last;
+
+    if (s == NULL || (silence_state(s, g->now) == SILENCE_EXPIRED && !silence_repeats(s)))
+        return NULL;
+    last = *s;
+    last.annotations = labels_with(out_arena(out), s->annotations, STR(REPEAT_EVERY), STR_EMPTY);
+    last.starts_wall_ms = min_i64(s->starts_wall_ms, g->now.wall_ms);
+    last.ends_wall_ms = min_i64(s->ends_wall_ms, g->now.wall_ms);
+    last.expires_wall_ms = WALL_ABSENT;
+    last.updated_wall_us = max_i64(g->now.wall_ms * 1000, s->updated_wall_us + 1);
+    return replace(g, &last, out);
+}
+
+size_t global_silences_count(const struct global *g, const struct silence *s, size_t *ret_others)
+{
+    size_t mine = 0, others = 0;
+
+    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
+            member_repeats(g, m, NULL))
+            continue;
+        if (silence_covers_team(g->config, s, team_owner(g->config, m->s.labels)))
+            mine++;
+        else
+            others++;
+    }
+    if (ret_others != NULL)
+        *ret_others = others;
+    return mine;
+}
+
+/* Returns how many alerts it silences. */
+static size_t log_end(const struct global *g, const struct silence *s, const char *what,
+                      struct out *out)
+{
+    struct buf b = BUF_EMPTY;
+    size_t firing = global_silences_count(g, s, NULL);
+
+    matchers_add_text(&b, &s->sets[0]);
+    OUT_LOG(out, firing > 0 ? LOG_WARN : LOG_INFO, COMPONENT, what, KV("id", s->id),
+            KV("created_by", s->created_by), KV("matchers", buf_str(&b)), KV("alerts", firing));
+    buf_clear(&b);
+    return firing;
+}
+
+/* For more than a day, and up to the end that its author gave it. */
+static bool is_forgotten(const struct silence *s)
+{
+    return !silence_repeats(s) && s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY &&
+           s->updated_wall_us < s->ends_wall_ms * 1000;
+}
+
+/* What is over comes back, or its register says that it is over. */
+static void follow_ends(struct global *g, struct out *out)
+{
+    const struct silence_names *changed = &g->silences->changed;
+
+    for (size_t i = 0, n = changed->n; i < n; i++) { /* more are added on the way */
+        struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
+        const struct silence *s = silence_set_find(g->silences->set, id);
+        struct silence next;
+        size_t firing;
+
+        if (s == NULL || silence_state(s, g->now) != SILENCE_EXPIRED)
+            continue;
+        firing = log_end(g, s, "silence has ended", out);
+        if (is_forgotten(s))
+            reminder_add(g, s, firing, out);
+        if (silence_repeats(s)) {
+            next = silence_repeat_next(s, &g->zones, g->now, out_arena(out));
+            (void)replace(g, &next, out);
+            queue_compile(g->silences, id); /* the teams may have changed while it was expired */
+        } else if (has_own(g, id, out_arena(out))) {
+            tell(g, s, out);
+        }
+    }
+}
+
+/* Whoever has silenced something for days may have forgotten it. */
+static void remind(struct global *g, struct out *out)
+{
+    static const struct silence_query active = {.states = BIT(SILENCE_ACTIVE)};
+    int64_t next = TIME_NEVER, last = g->silences->reminded_wall_ms;
+    int64_t started_wall_ms = g->now.wall_ms - (g->now.mono_ms - g->started_mono_ms);
+    const struct silence *const *v;
+    size_t n = silence_set_query(g->silences->set, &active, g->now, out_arena(out), &v);
+
+    for (size_t i = 0; i < n; i++) {
+        int64_t at = v[i]->ends_wall_ms - MS_PER_DAY;
+
+        if (at <= v[i]->starts_wall_ms || at <= last)
+            continue;
+        if (at > g->now.wall_ms) {
+            next = min_i64(next, at);
+            continue;
+        }
+
+        size_t firing = log_end(g, v[i], "silence ends within a day", out);
+
+        if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS) /* else it was told before */
+            reminder_add(g, v[i], firing, out);
+    }
+    g->silences->reminded_wall_ms = g->now.wall_ms;
+    g->silences->remind_wall_ms = next;
+}
+
+/* ---- life ---- */
+
+/* Those that should have come back while this node was away. */
+static void note_missed(struct global *g, struct out *out)
+{
+    static const struct silence_query over = {.states = BIT(SILENCE_EXPIRED)};
+    const struct silence *const *v;
+    size_t n = silence_set_query(g->silences->set, &over, g->now, out_arena(out), &v);
+
+    for (size_t i = 0; i < n; i++) {
+        if (silence_repeats(v[i]))
+            add_name(&g->silences->changed, v[i]->id, 0);
+    }
+}
+
+static void add_team_records(struct global *g, struct out *out)
+{
+    static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
+                                                       BIT(SILENCE_EXPIRED)};
+    const struct silence *const *v;
+    size_t n = silence_set_query(g->silences->set, &all, g->now, out_arena(out), &v);
+    struct str *ids = ARENA_ARRAY(out_arena(out), struct str, n);
+
+    for (size_t i = 0; i < n; i++) /* a change to the set invalidates v */
+        ids[i] = arena_str(out_arena(out), v[i]->id);
+    for (size_t i = 0; i < n; i++)
+        add_team_record(g, ids[i], out);
+}
+
+void global_silences_start(struct global *g, struct out *out)
+{
+    struct global_silences *t = xcalloc(1, sizeof(*t));
+    struct mirror *m, *next;
+
+    t->set = silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
+                                                      .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
+                                                      .retention_ms = GLOBAL_SILENCES_KEPT_MS});
+    rand_seed(&t->rand,
+              xxh64(g->boot, sizeof(g->boot), fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node))));
+    g->silences = t;
+    HASH_ITER (hh, g->mirrors.by_key, m, next) {
+        if (str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
+            (void)merge(g, m->origin, m->incident, m->body, out);
+    }
+    add_team_records(g, out);
+    silence_set_watch(t->set, on_change, t);
+    for (struct member *a = member_first(g); a != NULL; a = member_next(a))
+        member_set_silenced(a, global_silences_mute(g, a->s.labels));
+    t->config = g->config;
+    t->reminded_wall_ms = g->now.wall_ms - MS_PER_DAY;
+    note_missed(g, out);
+}
+
+void global_silences_free(struct global *g)
+{
+    if (g->silences == NULL)
+        return;
+    silence_set_free(g->silences->set);
+    VEC_CLEAR(&g->silences->changed);
+    VEC_CLEAR(&g->silences->unstored);
+    VEC_CLEAR(&g->silences->compile);
+    silences_edges_clear(&g->silences->edges);
+    free(g->silences);
+    g->silences = NULL;
+}
+
+void global_silences_changed(struct global *g, const struct silence *s, bool created,
+                             struct out *out)
+{
+    if (silence_state(s, g->now) != SILENCE_EXPIRED)
+        (void)silences_edges_compile(&g->silences->edges, g->config, s);
+    tell(g, s, out);
+    if (created)
+        add_name(&g->silences->unstored, s->id, out_txn(out));
+}
+
+/* Whoever was answered 503 does not know the id of what would silence on. */
+static void take_back(struct global *g, struct out *out)
+{
+    struct silence_names *t = &g->silences->unstored;
+    size_t done = 0;
+
+    while (done < t->n && t->v[done].txn <= deferred_stored_txn(g->deferred))
+        done++;
+    t->n -= done;
+    if (t->n > 0)
+        memmove(t->v, t->v + done, t->n * sizeof(*t->v));
+    while (g->failing && t->n > 0) {
+        struct str id = str_from(t->v[--t->n].id);
+
+        if (global_silences_end(g, id, out) == NULL)
+            continue;
+        OUT_LOG(out, LOG_WARN, COMPONENT, "silence ended, as the store did not take it",
+                KV("id", id));
+    }
+}
+
+static void follow_time(struct global *g, struct out *out)
+{
+    struct silence_names gone = {0};
+
+    silence_set_tick(g->silences->set, g->now, on_gone, &gone);
+    VEC_EACH (&gone, const struct silence_name, n) {
+        mirror_forget(g, name_of(str_from(n->id), out_arena(out)), out);
+        silences_edges_drop(&g->silences->edges, str_from(n->id));
+    }
+    VEC_CLEAR(&gone);
+}
+
+/* ---- other teams, other members ---- */
+
+/* Once all live nodes have the same teams: else two would take turns. */
+static void begin_compiling(struct global *g, struct out *out)
+{
+    static const struct silence_query open = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE)};
+    struct global_silences *t = g->silences;
+    const struct silence *const *v;
+    size_t n;
+
+    if (t->compiled == g->config->owners || !global_peers_agree(g))
+        return;
+    t->compiled = g->config->owners;
+    t->compile.n = 0;
+    n = silence_set_query(t->set, &open, g->now, out_arena(out), &v);
+    for (size_t i = 0; i < n; i++)
+        add_name(&t->compile, v[i]->id, 0);
+}
+
+/* What edges are told of a silence is another thing: a version of its own, which all nodes make
+ * alike. Whatever a person does later is newer. */
+static void compile(struct global *g, struct str id, struct out *out)
+{
+    const struct silence *s;
+    struct silence next;
+    struct err err;
+
+    add_team_record(g, id, out);
+    s = silence_set_find(g->silences->set, id);
+    if (s == NULL || silence_state(s, g->now) == SILENCE_EXPIRED ||
+        !silences_edges_compile(&g->silences->edges, g->config, s))
+        return;
+    next = *s;
+    next.updated_wall_us++;
+    if (silence_set_merge(g->silences->set, &next, g->now, &err) != SILENCE_MERGED)
+        return;
+    tell(g, silence_set_find(g->silences->set, id), out);
+    OUT_LOG(out, LOG_INFO, COMPONENT, "teams have changed, and what a silence means at the edges",
+            KV("id", id));
+}
+
+/* False: there are more. */
+static bool compile_some(struct global *g, struct out *out)
+{
+    struct silence_names *t = &g->silences->compile;
+
+    if (t->n == 0 || !global_peers_agree(g))
+        return true;
+    for (size_t i = 0; i < COMPILE_AT_ONCE && t->n > 0; i++) {
+        struct silence_name n = t->v[--t->n];
+
+        compile(g, str_from(n.id), out);
+    }
+    return t->n == 0;
+}
+
+int64_t global_silences_step(struct global *g, struct out *out)
+{
+    struct global_silences *t = g->silences;
+    int64_t next;
+
+    take_back(g, out);
+    follow_time(g, out);
+    begin_compiling(g, out);
+    if (t->changed.n > 0 || t->config != g->config) {
+        follow_ends(g, out);
+        review(g, out);
+        t->changed.n = 0;
+        t->config = g->config;
+        t->remind_wall_ms = 0;
+    }
+    if (t->remind_wall_ms <= g->now.wall_ms)
+        remind(g, out);
+    if (!compile_some(g, out) || t->changed.n > 0)
+        return g->now.mono_ms;
+    next = min_i64(silence_set_next_wall_ms(t->set), t->remind_wall_ms);
+    return next == TIME_NEVER ? next : g->now.mono_ms + max_i64(next - g->now.wall_ms, 0);
+}
+
+void global_silences_metrics(const struct global *g, struct metrics *m)
+{
+    const char *name = "tocsin_global_silences";
+    struct silence_stats s;
+    int64_t silenced = 0;
+
+    if (g->silences == NULL)
+        return;
+    s = silence_set_stats(g->silences->set, g->now);
+    metrics_family(m, name, "gauge", "Silences of the organisation, by state.");
+    for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
+        metrics_u64(m, name, &(struct metric_label){"state", str_from(silence_state_text(i))}, 1,
+                    s.by_state[i]);
+    for (const struct member *a = member_first(g); a != NULL; a = member_next(a))
+        silenced += a->silenced && member_holds_open(g, a);
+    metrics_gauge(m, "tocsin_global_alerts_silenced", "Firing alerts that one of them matches.",
+                  silenced);
+    metrics_counter(m, "tocsin_global_silences_refused_total",
+                    "Silences of other nodes that were not understood, or found no room.",
+                    g->silences->count.refused);
+}

@@ -1,0 +1,168 @@
+#include "global/core/sites/clock_skew.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/sites/sites.h"
+
+#include <stdlib.h>
+
+#define COMPARE_MS (30 * MS_PER_S)
+#define WRONG_MS (5 * MS_PER_MIN) /* from here on somebody is told */
+
+void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms)
+{
+    int64_t ahead_ms = wall_ms - (g->now.wall_ms - g->clocks.corrected_ms);
+
+    s->clock_known = wall_ms > 0;
+    s->clock_ahead_ms = ahead_ms;
+    s->time_ahead_ms = ahead_ms + corrected_ms - g->clocks.corrected_ms;
+}
+
+int64_t clocks_translate(const struct stream *s, int64_t wall_ms)
+{
+    bool off = s->clock_known && llabs(s->time_ahead_ms) >= CLOCKS_AGREE_MS;
+
+    return off && wall_ms > 0 ? wall_ms - s->time_ahead_ms : wall_ms;
+}
+
+/* How far the machine's clock of each live edge is ahead of ours. */
+struct witnesses {
+    int64_t *v;
+    size_t n, cap;
+};
+
+static struct witnesses find_witnesses(const struct global *g)
+{
+    struct witnesses w = {0};
+
+    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (s->clock_known && stream_live(s))
+            *VEC_PUSH(&w) = s->clock_ahead_ms;
+    }
+    return w;
+}
+
+static size_t agreeing(const struct witnesses *all, int64_t ahead_ms)
+{
+    size_t n = llabs(ahead_ms) < CLOCKS_AGREE_MS; /* this machine's */
+
+    VEC_EACH (all, const int64_t, other_ms)
+        n += llabs(*other_ms - ahead_ms) < CLOCKS_AGREE_MS;
+    return n;
+}
+
+/* ret_most: as many clocks agree on it. */
+static int64_t time_ahead_ms(const struct witnesses *all, size_t *ret_most)
+{
+    size_t most = agreeing(all, 0);
+    int64_t ahead = 0;
+
+    VEC_EACH (all, const int64_t, other_ms) {
+        size_t n = agreeing(all, *other_ms);
+
+        if (n > most) {
+            most = n;
+            ahead = *other_ms;
+        }
+    }
+    *ret_most = most;
+    return llabs(ahead) < CLOCKS_AGREE_MS ? 0 : ahead;
+}
+
+/* site "": this node's own. */
+static void review(struct global *g, enum clock_verdict *verdict, struct str site, struct str node,
+                   int64_t ahead_ms, struct out *out)
+{
+    bool wrong = llabs(ahead_ms) >= WRONG_MS;
+
+    if (wrong && *verdict != CLOCK_WRONG && *verdict != CLOCK_DOUBTED) {
+        *verdict = CLOCK_DOUBTED;
+    } else if (*verdict != (wrong ? CLOCK_WRONG : CLOCK_RIGHT)) {
+        incident_on_clock(g, site, node, wrong, ahead_ms, out);
+        *verdict = wrong ? CLOCK_WRONG : CLOCK_RIGHT;
+    }
+}
+
+/* When this machine was started, by its own clock. */
+static int64_t booted_wall_ms(const struct global *g, int64_t corrected_ms)
+{
+    return g->now.wall_ms - corrected_ms - g->now.mono_ms;
+}
+
+static void put(const struct global *g, int64_t corrected_ms, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+
+    JSON_OBJECT(&w, KV("corrected_ms", corrected_ms),
+                KV("booted_ms", booted_wall_ms(g, g->clocks.corrected_ms)));
+    out_put(out, GLOBAL_ROW_META, STR("clock"), buf_str(&b));
+}
+
+bool clocks_restore(struct global *g, struct json_object *row)
+{
+    int64_t corrected_ms = 0, booted_ms = 0;
+
+    if (JSON_GET(row, NULL, INTO("corrected_ms", &corrected_ms), INTO("booted_ms", &booted_ms)) < 0)
+        return false;
+    if (llabs(booted_wall_ms(g, 0) - booted_ms) < CLOCKS_AGREE_MS)
+        g->clocks.corrected_ms = corrected_ms;
+    return true;
+}
+
+static void compare(struct global *g, struct out *out)
+{
+    struct witnesses all = find_witnesses(g);
+    size_t most;
+    int64_t ahead = time_ahead_ms(&all, &most);
+
+    if (all.n == 0) /* nobody is heard, as after a start: what was known holds */
+        return;
+    if (ahead != g->clocks.corrected_ms &&
+        (ahead == 0 || llabs(ahead - g->clocks.corrected_ms) >= CLOCKS_AGREE_MS)) {
+        OUT_LOG(out, LOG_WARN, "clocks",
+                ahead == 0 ? "this machine's clock is right again"
+                           : "this machine's clock is wrong: the time is what most others say",
+                KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
+        put(g, ahead, out);
+        g->clocks.corrected_ms = ahead;
+    }
+    review(g, &g->clocks.verdict, STR_EMPTY, str_from(g->node), -g->clocks.corrected_ms, out);
+    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (s->clock_known && stream_live(s))
+            review(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
+                   s->clock_ahead_ms - g->clocks.corrected_ms, out);
+    }
+    VEC_CLEAR(&all);
+}
+
+int64_t clocks_run(struct global *g, struct out *out)
+{
+    if (g->streams.by_uuid == NULL)
+        return TIME_NEVER;
+    if (g->now.mono_ms >= g->clocks.compare_mono_ms) {
+        compare(g, out);
+        g->clocks.compare_mono_ms = g->now.mono_ms + COMPARE_MS;
+    }
+    return g->clocks.compare_mono_ms;
+}
+
+void clocks_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_family(m, "tocsin_global_edge_clock_ahead_seconds", "gauge",
+                   "By how much an edge's clock is ahead of this machine's.");
+    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        struct metric_label labels[] = {{"node", str_from(s->node)},
+                                        {"site", str_from(s->site->name)}};
+
+        if (s->clock_known && stream_live(s))
+            metrics_i64(m, "tocsin_global_edge_clock_ahead_seconds", labels, ARRAY_SIZE(labels),
+                        s->clock_ahead_ms / MS_PER_S);
+    }
+    metrics_gauge(m, "tocsin_clock_corrected_seconds",
+                  "By how much most clocks are ahead of this machine's, which does not count then.",
+                  g->clocks.corrected_ms / MS_PER_S);
+}

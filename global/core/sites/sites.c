@@ -1,0 +1,141 @@
+#include "global/core/sites/sites.h"
+
+#include "common/base/json/json.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/paging/unreachable_sites.h"
+
+/* The wall time in a site's row is for people: it need not be fresher than this. */
+#define SITE_ROW_EVERY_MS MS_PER_H
+#define AWAY_MS (30 * MS_PER_S) /* three heartbeats */
+
+bool stream_live(const struct stream *s)
+{
+    return !s->silent;
+}
+
+int64_t silent_after_ms(const struct global *g)
+{
+    return g->config != NULL && g->config->silent_after_ms > 0 ? g->config->silent_after_ms
+                                                               : SILENT_AFTER_MS;
+}
+
+static void site_put(const struct site *site, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+
+    json_open_object(&w);
+    json_put_i64(&w, "heard_ms", site->last_heard_wall_ms);
+    json_close_object(&w);
+    out_put(out, GLOBAL_ROW_SITE, str_from(site->name), buf_str(&b));
+}
+
+void sites_watch(struct global *g, struct stream *s)
+{
+    heap_set(&g->streams.silence, &s->silence, g->now.mono_ms + silent_after_ms(g));
+}
+
+void sites_watch_all(struct global *g)
+{
+    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (!s->silent)
+            sites_watch(g, s);
+    }
+}
+
+static void site_changed(struct global *g, struct site *site, bool silent, struct out *out)
+{
+    site->silent = silent;
+    site->since_wall_ms = g->now.wall_ms;
+    if (silent)
+        g->streams.silent_sites++;
+    else
+        g->streams.silent_sites--;
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SITE,
+                                         .site = str_from(site->name),
+                                         .cause = silent ? STR("silent") : STR("heard")});
+    OUT_LOG(out, silent ? LOG_WARN : LOG_INFO, "sites",
+            silent ? "site is silent" : "site is heard again", KV("site", site->name));
+    if (silent)
+        members_review_site(g, site, out);
+    incident_on_site(g, site, silent, out);
+}
+
+/* What waited is told within minutes; after reopen_window nobody asks any more. */
+int64_t site_unheard_since(const struct global *g, const struct site *site)
+{
+    bool is_back =
+        site->back_mono_ms > 0 && g->now.mono_ms - site->back_mono_ms < g->config->reopen_window_ms;
+
+    return is_back ? site->away_mono_ms : g->now.mono_ms;
+}
+
+void site_heard(struct global *g, struct stream *s, struct out *out)
+{
+    struct site *site = s->site;
+    bool was_silent = s->silent;
+
+    if (site->last_heard_mono_ms >= 0 && g->now.mono_ms - site->last_heard_mono_ms >= AWAY_MS) {
+        site->away_mono_ms = site->last_heard_mono_ms;
+        site->back_mono_ms = g->now.mono_ms;
+    }
+    s->last_heard_mono_ms = site->last_heard_mono_ms = g->now.mono_ms;
+    if (site->last_heard_wall_ms == 0 ||
+        g->now.wall_ms - site->last_heard_wall_ms >= SITE_ROW_EVERY_MS ||
+        g->now.wall_ms < site->last_heard_wall_ms) {
+        site->last_heard_wall_ms = g->now.wall_ms;
+        site_put(site, out);
+    }
+    s->silent = false;
+    sites_watch(g, s);
+    unreachable_on_heard(g, site, out);
+    if (was_silent) {
+        s->back_mono_ms = g->now.mono_ms;
+        s->said_epoch = 0; /* it has more rows by now than its last heartbeat told of */
+        stream_put(s, out);
+    }
+    if (site->silent)
+        site_changed(g, site, false, out);
+    members_on_heard(g, s, was_silent, out);
+    if (was_silent) /* a step that was due meanwhile waits for nothing else */
+        incident_on_duty_change(g, site, out);
+}
+
+static bool site_has_live_stream(const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (stream_live(s))
+            return true;
+    }
+    return false;
+}
+
+void site_start(struct global *g, struct site *site)
+{
+    site->silent = !site_has_live_stream(site);
+    g->streams.silent_sites += site->silent;
+    site->since_wall_ms = site->silent ? site->last_heard_wall_ms : g->now.wall_ms;
+}
+
+void sites_tick(struct global *g, struct out *out)
+{
+    struct heap *h = &g->streams.silence;
+    struct heap_node *n;
+
+    while ((n = heap_first(h)) != NULL && n->at_ms <= g->now.mono_ms) {
+        struct stream *s = CONTAINER_OF(n, struct stream, silence);
+
+        heap_remove(h, n);
+        if (!s->silent) {
+            s->silent = true;
+            s->silence_order = ++g->streams.silences;
+            stream_put(s, out);
+        }
+        members_on_silent_stream(g, s, out);
+        if (!s->site->silent && !site_has_live_stream(s->site))
+            site_changed(g, s->site, true, out);
+    }
+}

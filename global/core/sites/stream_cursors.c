@@ -1,0 +1,221 @@
+#include "global/core/sites/stream_cursors.h"
+
+#include "common/base/vec.h"
+
+void known_clear(struct known *k)
+{
+    VEC_EACH (k, struct known_stream, s)
+        VEC_CLEAR(&s->windows);
+    VEC_CLEAR(k);
+}
+
+/* Of the stream, or where it would go. */
+static size_t place_of(const struct known *k, struct str uuid)
+{
+    size_t low = 0, high = k->n;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (str_cmp(str_from(k->v[mid].uuid), uuid) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+static struct known_stream *find(const struct known *k, struct str uuid)
+{
+    size_t at = place_of(k, uuid);
+
+    return at < k->n && str_eq_c(uuid, k->v[at].uuid) ? &k->v[at] : NULL;
+}
+
+static bool has(const struct known_stream *s, uint64_t epoch, struct known_window rows)
+{
+    if (s->epoch != epoch)
+        return s->epoch > epoch; /* it has said anew what was there before */
+    VEC_EACH (&s->windows, const struct known_window, w) {
+        if (rows.from >= w->from && rows.to <= w->to)
+            return true;
+    }
+    return rows.to <= s->cursor;
+}
+
+/* ---- adding ---- */
+
+/* Windows that the cursor has reached are part of what lies before it. */
+static void raise_cursor(struct known_stream *s, uint64_t cursor)
+{
+    if (cursor > s->cursor)
+        s->cursor = cursor;
+    while (s->windows.n > 0 && s->windows.v[0].from <= s->cursor + 1) {
+        if (s->windows.v[0].to > s->cursor)
+            s->cursor = s->windows.v[0].to;
+        VEC_REMOVE(&s->windows, 0);
+    }
+}
+
+static void add_window(struct known_stream *s, struct known_window w)
+{
+    size_t at = 0;
+
+    if (w.to < w.from || w.to <= s->cursor)
+        return;
+    while (at < s->windows.n && s->windows.v[at].to + 1 < w.from)
+        at++;
+    while (at < s->windows.n && s->windows.v[at].from <= w.to + 1) { /* they touch: one window */
+        if (s->windows.v[at].from < w.from)
+            w.from = s->windows.v[at].from;
+        if (s->windows.v[at].to > w.to)
+            w.to = s->windows.v[at].to;
+        VEC_REMOVE(&s->windows, at);
+    }
+    (void)VEC_PUSH(&s->windows);
+    memmove(&s->windows.v[at + 1], &s->windows.v[at], (s->windows.n - 1 - at) * sizeof(w));
+    s->windows.v[at] = w;
+    if (s->windows.n > KNOWN_WINDOWS_MAX)
+        VEC_REMOVE(&s->windows, 0);
+    raise_cursor(s, 0);
+}
+
+/* The stream in that epoch; NULL: a newer one is known, or there is no room. */
+static struct known_stream *in_epoch(struct known *k, struct str uuid, uint64_t epoch)
+{
+    struct known_stream *s = find(k, uuid);
+
+    if (s == NULL && (uuid.n > STREAM_UUID_MAX || k->n >= KNOWN_STREAMS_MAX))
+        return NULL;
+    if (s == NULL) {
+        size_t at = place_of(k, uuid);
+
+        (void)VEC_PUSH(k);
+        s = &k->v[at];
+        memmove(s + 1, s, (k->n - 1 - at) * sizeof(*s));
+        *s = (struct known_stream){.epoch = epoch};
+        memcpy(s->uuid, uuid.p, uuid.n);
+    } else if (epoch > s->epoch) {
+        s->epoch = epoch;
+        s->cursor = s->windows.n = 0;
+    }
+    return epoch == s->epoch ? s : NULL;
+}
+
+void known_add(struct known *k, struct str uuid, const struct stream_position *at)
+{
+    struct known_stream *s = in_epoch(k, uuid, at->epoch);
+
+    if (s == NULL)
+        return;
+    raise_cursor(s, at->cursor);
+    if (at->live_to > 0)
+        add_window(s, (struct known_window){at->live_from, at->live_to});
+}
+
+void known_add_row(struct known *k, struct str uuid, uint64_t epoch, uint64_t seq)
+{
+    struct known_stream *s = in_epoch(k, uuid, epoch);
+
+    if (s != NULL)
+        add_window(s, (struct known_window){seq, seq});
+}
+
+bool known_is_full(const struct known *k, struct str uuid)
+{
+    const struct known_stream *s = find(k, uuid);
+
+    return s != NULL ? s->windows.n >= KNOWN_WINDOWS_MAX : k->n >= KNOWN_STREAMS_MAX;
+}
+
+void known_add_all(struct known *k, const struct known *more)
+{
+    VEC_EACH (more, const struct known_stream, m) {
+        struct known_stream *s = in_epoch(k, str_from(m->uuid), m->epoch);
+
+        if (s == NULL)
+            continue;
+        raise_cursor(s, m->cursor);
+        VEC_EACH (&m->windows, const struct known_window, w)
+            add_window(s, *w);
+    }
+}
+
+/* ---- asking ---- */
+
+bool known_has(const struct known *k, const char *uuid, uint64_t epoch, uint64_t seq)
+{
+    const struct known_stream *s = find(k, str_from(uuid));
+
+    return s != NULL && has(s, epoch, (struct known_window){seq, seq});
+}
+
+static bool stream_has_all(const struct known_stream *s, const struct known_stream *less)
+{
+    if (s == NULL || !has(s, less->epoch, (struct known_window){1, less->cursor}))
+        return false;
+    VEC_EACH (&less->windows, const struct known_window, w) {
+        if (!has(s, less->epoch, *w))
+            return false;
+    }
+    return true;
+}
+
+bool known_has_all(const struct known *k, const struct known *less)
+{
+    VEC_EACH (less, const struct known_stream, s) {
+        if (!stream_has_all(find(k, str_from(s->uuid)), s))
+            return false;
+    }
+    return true;
+}
+
+/* ---- JSON ---- */
+
+void known_write(struct json_writer *w, const char *key, const struct known *k)
+{
+    json_key_object(w, key);
+    VEC_EACH (k, const struct known_stream, s) {
+        json_key(w, s->uuid);
+        json_open_array(w);
+        json_add_u64(w, s->epoch);
+        json_add_u64(w, s->cursor);
+        VEC_EACH (&s->windows, const struct known_window, it) {
+            json_add_u64(w, it->from);
+            json_add_u64(w, it->to);
+        }
+        json_close_array(w);
+    }
+    json_close_object(w);
+}
+
+/* Numbers, an even count of them. */
+static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX])
+{
+    size_t n = json_view_is(o, JSON_ARRAY) ? o->n : 0;
+
+    if (n % 2 != 0 || n > 2 + 2 * KNOWN_WINDOWS_MAX)
+        return 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!json_view_u64(&o->v[i], &v[i]))
+            return 0;
+    }
+    return n;
+}
+
+void known_read(const struct json_view *o, struct known *k)
+{
+    if (!json_view_is(o, JSON_OBJECT))
+        return;
+    JSON_VIEW_EACH (o, it) {
+        uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX];
+        size_t n = read_numbers(it, v);
+        struct known_stream *s = n > 0 ? in_epoch(k, it->key, v[0]) : NULL;
+
+        if (s == NULL)
+            continue;
+        raise_cursor(s, v[1]);
+        for (size_t i = 2; i < n; i += 2)
+            add_window(s, (struct known_window){v[i], v[i + 1]});
+    }
+}

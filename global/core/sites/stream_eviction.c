@@ -1,0 +1,167 @@
+#include "global/core/sites/stream_eviction.h"
+
+#include "global/core/node/node.h"
+
+static bool same_node(const struct stream *a, const struct stream *b)
+{
+    return strcmp(a->node, b->node) == 0 && strcmp(a->group, b->group) == 0;
+}
+
+/* A node has one store at a time: its former lives are over, however lately they were heard. */
+static bool is_former_life(const struct stream *s, const struct identity *newcomer)
+{
+    return strcmp(s->site->name, newcomer->site) == 0 && strcmp(s->node, newcomer->node) == 0 &&
+           strcmp(s->group, newcomer->group) == 0;
+}
+
+static bool may_go(const struct stream *s, const struct identity *newcomer)
+{
+    return (s->silent || is_former_life(s, newcomer)) && s->duty_until_mono_ms == 0 &&
+           (s->firing_n == 0 || s->site->streams_n > 1);
+}
+
+static bool goes_before(const struct stream *a, const struct stream *b)
+{
+    if (a->silent != b->silent)
+        return a->silent;
+    return a->silent ? a->silence_order < b->silence_order
+                     : a->last_heard_mono_ms < b->last_heard_mono_ms;
+}
+
+/* site: NULL for any. */
+static struct stream *find_oldest(const struct global *g, const struct site *site,
+                                  const struct identity *newcomer)
+{
+    struct stream *oldest = NULL;
+
+    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if ((site == NULL || s->site == site) && may_go(s, newcomer) &&
+            (oldest == NULL || goes_before(s, oldest)))
+            oldest = s;
+    }
+    return oldest;
+}
+
+/* Another stream's register of the alert in m's incident, before others one that holds it open. */
+static const struct member *find_same(const struct global *g, const struct member *m)
+{
+    const struct member *found = NULL;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
+
+        if (same == NULL || same->incident != m->incident)
+            continue;
+        if (same->holds_open)
+            return same;
+        found = same;
+    }
+    return found;
+}
+
+/* Who goes on saying what only m does: one that knows nothing of the alert, or else knows of an end
+ * before m's last word. NULL: all others have told of its end since. */
+static struct stream *find_heir(const struct global *g, const struct member *m)
+{
+    struct stream *s, *heir = NULL;
+    int best = 0;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *own = member_find(g, s, m->fp);
+        int rank = 1 + s->silent + 2 * same_node(s, m->stream) + 4 * (own == NULL);
+
+        if (s != m->stream && rank > best && (own == NULL || (!own->s.firing && !m->doubted))) {
+            best = rank;
+            heir = s;
+        }
+    }
+    return heir;
+}
+
+static void hand_over(struct global *g, struct member *m, struct out *out)
+{
+    const struct member *same = find_same(g, m);
+    bool alone = m->holds_open && (same == NULL || !same->holds_open);
+    struct stream *heir = alone ? find_heir(g, m) : NULL;
+
+    if (heir != NULL) {
+        struct member *old = member_find(g, heir, m->fp);
+
+        if (old != NULL)
+            incident_drop_member(g, old, out);
+        incident_on_heir(g, m, heir, 0, m->s.episode);
+        member_move(g, m, heir, out);
+        return;
+    }
+    if (same != NULL)
+        incident_on_heir(g, m, same->stream, same->joined.epoch, same->joined.episode);
+    m->holds_open = false;
+    if (alone)
+        incident_on_member(g, m, MEMBER_RELEASED, out);
+    incident_drop_member(g, m, out);
+}
+
+static void give_up(struct global *g, struct stream *s, struct out *out)
+{
+    struct member *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next)
+        hand_over(g, m, out);
+    stream_forget(g, s, out);
+}
+
+static void forget(struct global *g, struct stream *s, struct out *out)
+{
+    OUT_LOG(out, LOG_INFO, "federation", "old stream forgotten to make room",
+            KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
+            KV("firing", s->firing_n));
+    g->counts.streams_forgotten++;
+    give_up(g, s, out);
+}
+
+void streams_forget_all(struct global *g, struct site *site, struct out *out)
+{
+    while (!TAILQ_EMPTY(&site->streams))
+        give_up(g, TAILQ_FIRST(&site->streams), out);
+}
+
+bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out)
+{
+    struct site *site = site_find(g, str_from(newcomer->site));
+    bool site_full = site != NULL && site->streams_n >= STREAMS_PER_SITE_MAX;
+    bool full = HASH_COUNT(g->streams.by_uuid) >= g->limits.streams_max;
+    struct stream *s = site_full ? find_oldest(g, site, newcomer) : NULL;
+
+    if (site_full && s == NULL && site->streams_n >= STREAMS_LIVE_PER_SITE_MAX)
+        return false;
+    if (full && s == NULL)
+        s = find_oldest(g, NULL, newcomer);
+    if (s != NULL)
+        forget(g, s, out);
+    return s != NULL || !full;
+}
+
+static bool lives_again(const struct stream *s)
+{
+    const struct stream *other;
+
+    TAILQ_FOREACH (other, &s->site->streams, site_link) {
+        if (!other->silent && other->settled && same_node(s, other))
+            return true;
+    }
+    return false;
+}
+
+void streams_drop_former(struct global *g, struct out *out)
+{
+    struct stream *oldest = NULL;
+
+    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+        if (s->silent && s->members_n > 0 && (oldest == NULL || goes_before(s, oldest)) &&
+            lives_again(s))
+            oldest = s;
+    }
+    if (oldest != NULL)
+        forget(g, oldest, out);
+}

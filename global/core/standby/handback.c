@@ -1,0 +1,406 @@
+#include "global/core/standby/handback.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/model/standby_id.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/firing_index.h"
+#include "global/core/incident/incident.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
+#include "global/core/sites/sites.h"
+
+#define CLOCKS_MS MS_PER_MIN       /* an edge's may be so far off before clocks.c translates */
+#define TOGETHER_MS (5 * MS_PER_S) /* what an edge brings after a cut */
+#define NOTE_ID_N 16
+#define IDS_MAX \
+    200 /* of an incident; alerts beyond are paged by an edge as if nobody knew of them */
+
+/* ---- alerts by name ---- */
+
+struct names {
+    struct str site, alertname, service;
+};
+
+static struct names names_of(const struct member *m)
+{
+    return (struct names){.site = str_from(m->stream->site->name),
+                          .alertname = labels_get(m->s.labels, STR("alertname")),
+                          .service = labels_get(m->s.labels, STR("service"))};
+}
+
+static bool same(const struct names *a, const struct names *b)
+{
+    return str_eq(a->site, b->site) && str_eq(a->alertname, b->alertname) &&
+           str_eq(a->service, b->service);
+}
+
+static bool is_new(const struct names *v, size_t n, const struct names *x)
+{
+    for (size_t i = n; i > 0; i--) { /* thousands of alerts have few names */
+        if (same(&v[i - 1], x))
+            return false;
+    }
+    return true;
+}
+
+/* Other incidents may go by the same names. */
+static void write_alerts(const struct global *g, const struct incident *i, const struct stream *s,
+                         struct json_writer *w)
+{
+    size_t n = 0;
+
+    json_key_array(w, "alerts");
+    for (const struct member *m = holding_at(i, s->site); m != NULL; m = holding_next(m)) {
+        if (m->stream != s || !member_holds_open(g, m))
+            continue;
+        if (n++ == IDS_MAX)
+            break;
+        json_add_hex(w, m->fp);
+    }
+    json_close_array(w);
+}
+
+/* What its alerts are called there, and how long after the present step the next one is due. */
+static void write_fields(const struct global *g, const struct incident *i, const struct site *site,
+                         struct json_writer *w)
+{
+    struct next_step next = escalate_after(g, i);
+    struct names seen[IDS_MAX];
+    size_t n = 0;
+
+    json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
+    json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
+    if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER) /* we took it, and need no wall clock */
+        json_put_i64(w, "step_ago_ms", g->now.mono_ms - i->step_mono_ms);
+    json_key_array(w, "standby");
+    for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
+        struct names x = names_of(m);
+        char id[STANDBY_ID_N + 1];
+
+        if (n == IDS_MAX)
+            break;
+        if (!member_holds_open(g, m) || !is_new(seen, n, &x))
+            continue;
+        seen[n++] = x;
+        standby_make_id(id, x.site, x.alertname, x.service);
+        json_add_str(w, str_from(id));
+    }
+    json_close_array(w);
+}
+
+void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
+                         struct json_writer *w)
+{
+    const struct incident *i = incident_get(g, incident);
+    struct json_writer fields;
+    struct buf b;
+
+    if (i == NULL)
+        return;
+    json_begin(&fields, &b);
+    write_fields(g, i, s->site, &fields);
+    write_alerts(g, i, s, &fields);
+    json_put_str(w, "hint", json_end(&fields));
+    buf_clear(&b);
+}
+
+/* ---- what the edges did ---- */
+
+static const struct standby_done *find_done(const struct site *site, const struct names *x)
+{
+    char id[STANDBY_ID_N + 1];
+
+    if (site->standby == NULL)
+        return NULL;
+    standby_make_id(id, x->site, x->alertname, x->service);
+    return standby_done_find(site, id);
+}
+
+struct standby_done *standby_done_of(const struct member *m)
+{
+    struct names x = names_of(m);
+    char id[STANDBY_ID_N + 1];
+
+    if (m->stream->site->standby == NULL)
+        return NULL;
+    standby_make_id(id, x.site, x.alertname, x.service);
+    return standby_done_find(m->stream->site, id);
+}
+
+/* Their page spoke of an earlier incident: this episode was not among the rows that came with the
+ * journal, did not go on with one that was, and is not a row that came late either. */
+static bool fires_since(const struct member *m, const struct standby_done *d)
+{
+    bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
+
+    return joined && m->opened_mono_ms > d->taken_mono_ms + TOGETHER_MS &&
+           m->s.first_seen_wall_ms > d->step_wall_ms;
+}
+
+/* What has joined the others since waits with them. */
+int64_t standby_until_mono(const struct global *g, const struct incident *i)
+{
+    const struct standby_done *d = NULL;
+    int64_t until = TIME_NEVER;
+    struct names last = {0};
+    const struct member *m;
+
+    /* Standby pages the site's own receivers, which are no substitute for the owning team. The
+     * next step of an acknowledged incident is the team's first page for new alerts. */
+    if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
+        escalate_is_requested(i))
+        return 0;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct names x = names_of(m);
+
+        if (!member_holds_open(g, m) || m->s.suppressed.n > 0)
+            continue;
+        if (!same(&x, &last))
+            d = find_done(m->stream->site, &x);
+        last = x;
+        if (d == NULL || !d->paged || d->step_mono_ms <= i->step_mono_ms)
+            return 0; /* somebody else's alert, or the last word is ours */
+        if (!fires_since(m, d))
+            until = min_i64(until, d->step_mono_ms + d->next_ms);
+    }
+    return until != TIME_NEVER ? until : 0;
+}
+
+/* What it covers is what the edge that took it had told. NULL: there is no room. */
+static struct ack *take_ack(struct global *g, struct incident *i, const struct standby_done *d,
+                            struct out *out)
+{
+    struct str id = str_from(d->ack.id), by = str_from(d->ack.by);
+    struct stream_position at = {.epoch = d->ack.epoch, .cursor = d->ack.seq};
+    struct ack *a = ack_add(g, i, id, by, d->ack.at_wall_ms);
+
+    if (a == NULL)
+        return NULL;
+    comment_set(&a->comment, str_from(d->ack.comment));
+    a->bounded = true;
+    a->lap = i->at.lap;
+    known_add(&a->known, str_from(d->ack.stream), &at);
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
+                                         .incident = incident_id(i),
+                                         .generation = i->generation,
+                                         .what = id,
+                                         .target = by,
+                                         .cause = STR("edge")});
+    standby_tell_ack(g, i, d, out);
+    if (d->ack.timeout_ms > 0 && g->now.mono_ms - d->ack.mono_ms >= d->ack.timeout_ms) {
+        a->revoked = true;
+        incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
+                                STR("it timed out while the site was on standby"), id);
+        if (!incident_has_ack(i) && i->at.step >= 0)
+            escalate_restart(g, i, STR_EMPTY);
+    }
+    return a;
+}
+
+/* The same alerts of the site's other edges, too. False: that is no news. */
+static bool cover(struct global *g, struct incident *i, const struct member *m,
+                  const struct standby_done *d, struct out *out)
+{
+    struct str uuid = str_from(m->stream->uuid);
+    struct ack *a = ack_find(i, str_from(d->ack.id));
+    bool news = a == NULL;
+
+    if (a == NULL)
+        a = take_ack(g, i, d, out);
+    if (a == NULL)
+        return false;
+    if (a->revoked || !a->bounded || known_is_full(&a->known, uuid) ||
+        known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+        return news;
+    known_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
+    return true;
+}
+
+/* That was while this alert fired, not in an earlier incident of the same name. Of what we had
+ * heard of by then we know it whatever has been done to our clock since. */
+static bool fired_at(const struct global *g, const struct member *m, int64_t wall_ms)
+{
+    int64_t ago_ms = g->now.wall_ms - wall_ms;
+    bool heard = m->opened_mono_ms > 0 && m->opened_mono_ms <= g->now.mono_ms - ago_ms;
+
+    return member_holds_open(g, m) && (heard || m->s.first_seen_wall_ms <= wall_ms + CLOCKS_MS);
+}
+
+/* … before the ack of the site's edges? It names the alerts that it is for. Without that the edge
+ * that took it says so by its own rows, and of the others' rows time decides. What this node has of
+ * the acking edge says nothing of theirs: it may be an earlier firing of the same alert. */
+static bool fired_before_ack(const struct global *g, const struct member *m,
+                             const struct standby_done *d)
+{
+    bool own = strcmp(m->stream->uuid, d->ack.stream) == 0 && m->s.epoch == d->ack.epoch;
+
+    if (d->ack.id[0] == '\0' || !member_holds_open(g, m))
+        return false;
+    if (own && m->s.episode <= d->ack.seq)
+        return true;
+    if (d->covered.n > 0)
+        return standby_done_covers(d, m);
+    return !own && fired_at(g, m, d->ack.at_wall_ms);
+}
+
+/* After a long cut an edge's last word may be of an earlier firing of the alert, which has ended.
+ */
+static bool is_outdated(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
+
+        if (same != NULL && same->incident == m->incident && member_holds_open(g, same) &&
+            same->s.starts_wall_ms > m->s.starts_wall_ms + TOGETHER_MS)
+            return true;
+    }
+    return false;
+}
+
+void standby_tell_notes(struct global *g, struct incident *i, const struct member *m,
+                        const struct standby_done *d, struct out *out)
+{
+    struct json_object *list = NULL;
+
+    if (d->notes == NULL || json_parse(str_from(d->notes), (struct json_opt){0}, &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct str id = STR_EMPTY, by = STR_EMPTY, text = STR_EMPTY;
+        int64_t at_wall_ms = 0;
+
+        if (json_object_is_type(it.o, json_type_object) &&
+            JSON_GET(it.o, NULL, INTO("id", &id), INTO("by", &by), INTO("text", &text),
+                     INTO("at_ms", &at_wall_ms)) == 0 &&
+            id.n == NOTE_ID_N && (m == NULL || fired_at(g, m, standby_time(at_wall_ms))) &&
+            !standby_is_told(g, i, id))
+            incident_add_entry_of(g, i, out,
+                                  &(struct new_entry){.at_wall_ms = at_wall_ms,
+                                                      .what = str_from(deed_word(DEED_NOTE)),
+                                                      .who = str_sub(by, 0, ACK_USER_MAX),
+                                                      .text = text,
+                                                      .id = id});
+    }
+    json_object_put(list);
+}
+
+/* Another node can open the next generation before this one has received the end of the alert. The
+ * edge's acknowledgement then belongs to the previous generation, which already has it. */
+static bool may_be_for_previous(const struct global *g, const struct incident *i,
+                                const struct member *m, const struct standby_done *d)
+{
+    char id[INCIDENT_ID_N + 1];
+    struct incident *previous;
+
+    if (i->generation <= 1 || stream_is_whole(m->stream))
+        return false;
+    incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
+    previous = incident_get(g, str_from(id));
+    return previous != NULL && ack_find(previous, str_from(d->ack.id)) != NULL;
+}
+
+static bool take_acks(struct global *g, struct incident *i, struct out *out)
+{
+    const struct standby_done *d = NULL;
+    struct names last = {0};
+    const struct member *m;
+    bool taken = false;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct names x = names_of(m);
+
+        if (!same(&x, &last))
+            d = find_done(m->stream->site, &x);
+        last = x;
+        if (d == NULL)
+            continue;
+        standby_tell_notes(g, i, m, d, out);
+        taken |= fired_before_ack(g, m, d) && !is_outdated(g, m) &&
+                 !may_be_for_previous(g, i, m, d) && cover(g, i, m, d, out);
+    }
+    return taken;
+}
+
+static bool acknowledge(struct global *g, struct incident *i, struct out *out)
+{
+    if (!take_acks(g, i, out))
+        return false;
+    new_alerts_review(g, i);
+    if (incident_acked(i))
+        pages_drop(g, i, "acked", out);
+    incident_changed(g, i);
+    return true;
+}
+
+void standby_acknowledge(struct global *g, const struct site *site, struct out *out)
+{
+    struct incident *i;
+
+    if (site->standby == NULL)
+        return;
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        if (!i->resolved && i->system == NULL)
+            (void)acknowledge(g, i, out);
+    }
+}
+
+bool standby_holds(struct global *g, struct incident *i, struct out *out)
+{
+    int64_t until;
+
+    if (acknowledge(g, i, out)) /* the alerts came after the journal */
+        return true;
+    until = standby_until_mono(g, i);
+    if (until <= g->now.mono_ms)
+        return false;
+    incident_due(g, i, until);
+    return true;
+}
+
+bool standby_may_have_paged(const struct global *g, const struct incident *i)
+{
+    const struct standby_done *d = NULL;
+    struct names last = {0};
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct names x = names_of(m);
+
+        if (!same(&x, &last))
+            d = find_done(m->stream->site, &x);
+        last = x;
+        if (d != NULL && d->steps > 0 && !d->paged && member_holds_open(g, m) &&
+            (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
+            g->now.mono_ms < d->step_mono_ms + d->next_ms)
+            return true;
+    }
+    return false;
+}
+
+/* ---- a site that is silent ---- */
+
+#define OPEN_NAMED_MAX 5
+
+struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a)
+{
+    struct str text = STR_EMPTY;
+    const struct incident *i;
+    size_t n = 0;
+
+    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        bool of_site = false;
+
+        VEC_EACH (&i->sites, char *const, name)
+            of_site |= strcmp(*name, site->name) == 0;
+        if (i->resolved || i->system != NULL || !of_site)
+            continue;
+        if (n++ < OPEN_NAMED_MAX)
+            text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,
+                             incident_state(i));
+    }
+    if (n > OPEN_NAMED_MAX)
+        text = arena_fmt(a, STR_FMT " and %zu more", STR_ARG(text), n - OPEN_NAMED_MAX);
+    return text;
+}

@@ -1,0 +1,53 @@
+/* The pages of a site's edges, as their journals bring them (standby_told.c tells them to people).
+ */
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/node/node.h"
+#include "global/core/standby/handback.h"
+
+#define PAGES_MAX 200 /* of a record: all edges of the site together */
+#define ID_N 16
+#define SETTLE_MS \
+    (5 * MS_PER_S) /* the rows of what was paged come with the journal, in any order */
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct standby_told, "id", id),
+    JSON_FIELD(struct standby_told, "to", to),
+    JSON_FIELD(struct standby_told, "as", as),
+    JSON_FIELD(struct standby_told, "at_ms", at_wall_ms),
+    JSON_FIELD(struct standby_told, "step", step),
+    JSON_FIELD(struct standby_told, "refused", refused, .optional = true),
+};
+
+static bool has(const struct standby_done *d, const char *id)
+{
+    VEC_EACH (&d->pages, const struct standby_told, p) {
+        if (strcmp(p->id, id) == 0)
+            return true;
+    }
+    return false;
+}
+
+void standby_keep_pages(struct global *g, const struct stream *s, struct json_object *record)
+{
+    struct json_object *list = NULL;
+    struct str id = STR_EMPTY;
+    struct standby_done *d;
+
+    if (json_get_array(record, "pages", &list, NULL) < 0 || list == NULL ||
+        json_get_str(record, "incident", &id, NULL) < 0)
+        return;
+    d = standby_done_find(s->site, id.p);
+    JSON_EACH (list, it) {
+        struct standby_told p = {0};
+
+        if (d == NULL || d->pages.n >= PAGES_MAX || !json_object_is_type(it.o, json_type_object) ||
+            JSON_GET_FIELDS(it.o, fields, &p, NULL) < 0 || strlen(p.id) != ID_N || has(d, p.id))
+            continue;
+        p.at_wall_ms = standby_time(p.at_wall_ms);
+        (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
+        *VEC_PUSH(&d->pages) = p;
+        s->site->tell_mono_ms = g->now.mono_ms + SETTLE_MS;
+        g->streams.tell_mono_ms = 0;
+    }
+}

@@ -1,0 +1,161 @@
+/* Whom a site's edges paged while they reached no global node: it joins the incident's timeline, so
+ * that people find what they were paged for, by the id in the page, too. An alert that was over
+ * before the site came back has no incident here: then one is made, and resolved.
+ *
+ * The rows of what happened come with the journal, in any order: a moment later all are there. */
+#include "global/core/api/api.h"
+#include "global/core/incident/incident.h"
+#include "global/core/standby/handback.h"
+
+#include "common/base/vec.h"
+
+/* After a restart the edges bring once more what is there already, perhaps in the incident before.
+ */
+bool standby_is_told(const struct global *g, const struct incident *i, struct str id)
+{
+    char before[INCIDENT_ID_N + 1];
+    const struct incident *old;
+
+    if (timeline_has(i, id))
+        return true;
+    if (i->generation <= 1)
+        return false;
+    incident_make_id(before, str_from(i->dedup_key), i->generation - 1);
+    old = incident_get(g, str_from(before));
+    return old != NULL && timeline_has(old, id);
+}
+
+static void call(struct incident *i, const char *id)
+{
+    if (strcmp(i->id, id) == 0 || i->known_as.n >= INCIDENT_NAMES_MAX)
+        return;
+    VEC_EACH (&i->known_as, char *const, name) {
+        if (strcmp(*name, id) == 0)
+            return;
+    }
+    *VEC_PUSH(&i->known_as) = xstrdup(id);
+}
+
+/* An incident that was paged or acknowledged on standby began before this node learned of it. */
+static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms)
+{
+    const struct member *m;
+
+    if (event_wall_ms <= 0 || event_wall_ms >= i->opened_wall_ms)
+        return;
+    i->opened_wall_ms = event_wall_ms;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->s.first_seen_wall_ms > 0)
+            i->opened_wall_ms = min_i64(i->opened_wall_ms, m->s.first_seen_wall_ms);
+    }
+    incident_changed(g, i);
+}
+
+static void tell(struct global *g, struct incident *i, struct standby_told *p, struct out *out)
+{
+    p->told = true;
+    backdate(g, i, p->at_wall_ms);
+    if (standby_is_told(g, i, str_from(p->id)))
+        return;
+    if (p->as[0] != '\0')
+        call(i, p->as);
+    incident_add_entry_of(
+        g, i, out,
+        &(struct new_entry){
+            .at_wall_ms = p->at_wall_ms,
+            .what = p->refused ? STR("page refused") : STR("paged"),
+            .who = str_from(p->to),
+            .text = arena_fmt(out_arena(out), "standby, step %lu, by %s", p->step, p->edge),
+            .id = str_from(p->id),
+            .as = strcmp(p->as, i->id) == 0 ? STR_EMPTY : str_from(p->as)});
+    incident_changed(g, i);
+}
+
+/* The newest incident of such an alert. */
+static bool is_better(const struct member *m, const struct member *than)
+{
+    if (than == NULL || (m->incident != NULL) != (than->incident != NULL))
+        return than == NULL || m->incident != NULL;
+    return m->s.first_seen_wall_ms > than->s.first_seen_wall_ms;
+}
+
+void standby_tell_ack(struct global *g, struct incident *i, const struct standby_done *d,
+                      struct out *out)
+{
+    backdate(g, i, d->ack.at_wall_ms);
+    incident_add_entry_of(g, i, out,
+                          &(struct new_entry){.at_wall_ms = d->ack.at_wall_ms,
+                                              .what = STR("acknowledged"),
+                                              .who = str_from(d->ack.by),
+                                              .text = d->ack.comment[0] != '\0'
+                                                          ? str_from(d->ack.comment)
+                                                          : STR("at the site while it was cut off"),
+                                              .key = str_from(d->ack.id)});
+}
+
+/* What is open takes notes and acks by what fires (standby.c). This is over: they are for people
+ * who ask what happened. */
+static void tell_acts(struct global *g, struct incident *i, const struct standby_done *d,
+                      struct out *out)
+{
+    standby_tell_notes(g, i, NULL, d, out);
+    if (d->ack.id[0] != '\0' && !standby_is_told(g, i, str_from(d->ack.id)))
+        standby_tell_ack(g, i, d, out);
+}
+
+static void tell_pages(struct global *g, struct standby_done *d, struct out *out)
+{
+    struct incident *last = NULL;
+    struct member *m = d->member;
+
+    VEC_EACH (&d->pages, struct standby_told, p) {
+        struct incident *i = incident_get(g, str_from(p->as));
+
+        if (i == NULL && !p->told && m != NULL)
+            i = m->incident != NULL ? m->incident : incident_of_past(g, m, out);
+        if (i != NULL && !p->told)
+            tell(g, i, p, out);
+        last = i != NULL ? i : last;
+    }
+    if (last == NULL && m != NULL)
+        last = m->incident;
+    if (last != NULL && last->resolved)
+        tell_acts(g, last, d, out);
+    d->member = NULL;
+}
+
+static void tell_site(struct global *g, struct site *site, struct out *out)
+{
+    struct standby_done *d, *next;
+    struct stream *s;
+    struct member *m;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            d = standby_done_of(m);
+            if (d != NULL && is_better(m, d->member))
+                d->member = m;
+        }
+    }
+    HASH_ITER (hh, site->standby, d, next)
+        tell_pages(g, d, out);
+}
+
+int64_t standby_tell(struct global *g, struct out *out)
+{
+    int64_t wake = TIME_NEVER;
+
+    if (g->now.mono_ms < g->streams.tell_mono_ms)
+        return g->streams.tell_mono_ms;
+    for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
+        if (site->tell_mono_ms == 0)
+            continue;
+        if (site->tell_mono_ms > g->now.mono_ms) {
+            wake = min_i64(wake, site->tell_mono_ms);
+            continue;
+        }
+        site->tell_mono_ms = 0;
+        tell_site(g, site, out);
+    }
+    return g->streams.tell_mono_ms = wake;
+}

@@ -1,0 +1,375 @@
+#include "global/core/webhooks/pagerduty_acks.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/integration.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/open_service_pages.h"
+#include "global/core/paging/pages.h"
+#include "global/core/webhooks/pagerduty_lookups.h"
+
+#include <stdlib.h>
+
+#define COMPONENT "pagerduty"
+#define BODY_MAX KIB(512)       /* PagerDuty sends none above 256 KB */
+#define LATE_MS (30 * MS_PER_S) /* from then on it covers only what people had been paged for … */
+#define OLD_MS (48 * MS_PER_H)  /* PagerDuty sends none again after that */
+#define HEX_N (2 * SHA256_BYTES)
+#define RESOLVED_THERE "resolved at PagerDuty"
+#define STANDBY_PAGE_ID_N 16
+#define DONE_THERE "at PagerDuty"
+#define ACK_PREFIX_N 11 /* pd-, and what stands for the page */
+
+#define KEYS_OF struct pagerduty_acks_config
+static const struct config_field fields[] = {
+    KEY_AT(webhook_secrets, secrets, SECRET_LIST,
+           "What PagerDuty shows once for each webhook subscription (version 3) to "
+           "`/api/v1/pagerduty`.",
+           .required = true),
+    KEY(api_key, SECRET,
+        "A read-only key of PagerDuty's REST API. Needed for services that make alerts as well as "
+        "incidents, as new ones do."),
+    KEY(api_url, URL, "`https://api.eu.pagerduty.com` for accounts in the EU.",
+        .fallback = "https://api.pagerduty.com"),
+};
+const struct config_section pagerduty_acks_section = {"pagerduty", KEYS(fields)};
+
+/* ---- what it does ---- */
+
+/* Acks of one page begin alike, into whichever incident its alert is merged there; those of one
+ * event end alike, at whichever node. */
+static void ack_id(struct str key, const struct pagerduty_said *said, char ret[ACK_PREFIX_N + 17])
+{
+    (void)snprintf(ret, ACK_PREFIX_N + 17, "pd-%08x%016llx", (unsigned)xxh64(key.p, key.n, 0),
+                   (unsigned long long)xxh64(said->event, strlen(said->event), 0));
+}
+
+bool pagerduty_was_resolved_there(const struct incident *i, struct str key)
+{
+    char id[ACK_PREFIX_N + 17];
+
+    ack_id(key, &(struct pagerduty_said){0}, id);
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && strncmp(a->id, id, ACK_PREFIX_N) == 0 && a->comment != NULL &&
+            strcmp(a->comment, RESOLVED_THERE) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool has_ack_of(const struct incident *i, const char *id)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (str_starts(str_from(a->id), STR("pd-")) &&
+            str_ends(str_from(a->id), str_from(id + ACK_PREFIX_N)))
+            return true;
+    }
+    return false;
+}
+
+/* PagerDuty needs no follow-up for its own change. A page that was resolved there is closed, but
+ * its recipient has had no resolved notification, so it does not get NOTICE_RESOLVED. */
+static void note_heard(struct incident *i, struct str key, const struct pagerduty_said *said)
+{
+    unsigned heard = said->deed == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
+
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if (str_eq_c(key, (*p)->key) && (*p)->heard < heard)
+            (*p)->heard = heard;
+    }
+}
+
+/* When the incident was last unacknowledged, escalated or reassigned in tocsin, at any node. */
+static int64_t last_request_wall_ms(const struct global *g, const struct incident *i)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct told_entries entries = {0};
+    int64_t last = 0;
+
+    VEC_EACH (&i->deeds, const struct deed, d) {
+        if (deed_is(d, DEED_ESCALATED) || deed_is(d, DEED_REASSIGNED))
+            last = max_i64(last, d->at_wall_ms);
+    }
+    timeline_gather(g, i, a, &entries);
+    VEC_EACH (&entries, const struct told_entry, e) {
+        if (str_eq_c(e->said.what, "unacknowledged") && !str_eq_c(e->said.text, DONE_THERE))
+            last = max_i64(last, e->said.at_wall_ms);
+    }
+    VEC_CLEAR(&entries);
+    return last;
+}
+
+static bool has_ended_there(const struct incident *i, struct str key, int64_t ack_wall_ms)
+{
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if (str_eq_c(key, (*p)->key) && ack_wall_ms < (*p)->triggered_wall_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Webhooks arrive in any order, so the acknowledgement that this event ended may still arrive. */
+static void note_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
+{
+    at_wall_ms = min_i64(at_wall_ms, g->now.wall_ms);
+    VEC_EACH (&i->paged, struct paged *, p) {
+        if (!str_eq_c(key, (*p)->key) || at_wall_ms <= (*p)->triggered_wall_ms)
+            continue;
+        (*p)->triggered_wall_ms = at_wall_ms;
+        incident_changed(g, i);
+    }
+}
+
+/* The page is acknowledged in PagerDuty only, so a repeat with its key would notify nobody. */
+static void stop_reusing(struct global *g, struct incident *i, struct str key)
+{
+    VEC_EACH (&i->paged, struct paged *, it) {
+        struct paged *p = *it;
+
+        if (!str_eq_c(key, p->key) || p->heard != NOTICE_PAGE || p->open_until_s == 0)
+            continue;
+        p->n++; /* see paged_merge */
+        p->open_until_s = 0;
+        incident_changed(g, i);
+    }
+}
+
+static enum pagerduty_result take_ack(struct global *g, struct incident *i, struct str key,
+                                      const struct pagerduty_said *said, struct out *out)
+{
+    char id[ACK_PREFIX_N + 17];
+
+    ack_id(key, said, id);
+    if (has_ack_of(i, id))
+        return PAGERDUTY_REPEATED;
+    if (has_ended_there(i, key, said->at_wall_ms))
+        return PAGERDUTY_OLD;
+    if (said->at_wall_ms < min_i64(last_request_wall_ms(g, i), g->now.wall_ms)) {
+        OUT_LOG(out, LOG_INFO, COMPONENT,
+                "ignoring an acknowledgement from before the incident was unacknowledged, "
+                "escalated or reassigned",
+                KV("incident", incident_id(i)), KV("user", str_from(said->who)));
+        stop_reusing(g, i, key);
+        return PAGERDUTY_OLD;
+    }
+    incident_take_foreign_ack(
+        g, i,
+        &(struct foreign_ack){.id = str_from(id),
+                              .user = str_from(said->who),
+                              .comment = said->deed == PAGERDUTY_RESOLVE ? STR(RESOLVED_THERE)
+                                                                         : STR(DONE_THERE),
+                              .at_wall_ms = min_i64(said->at_wall_ms, g->now.wall_ms),
+                              .late = g->now.wall_ms - said->at_wall_ms > LATE_MS},
+        out);
+    note_heard(i, key, said);
+    return PAGERDUTY_TAKEN;
+}
+
+/* PagerDuty is escalating the page again, perhaps to the person it was just reassigned to. The lap
+ * that follows the acknowledgement must not replace it, and the next acknowledgement must reach it.
+ */
+static void note_triggered(const struct global *g, struct incident *i, struct str key)
+{
+    VEC_EACH (&i->paged, struct paged *, it) {
+        struct paged *p = *it;
+
+        if (!str_eq_c(key, p->key) || paged_is_replaced(i, p))
+            continue;
+        p->n++;
+        p->heard = NOTICE_PAGE;
+        open_page_resume(g, i, p, 1);
+    }
+}
+
+static enum pagerduty_result act(struct global *g, struct incident *i, struct str key,
+                                 const struct pagerduty_said *said, struct out *out)
+{
+    char id[ACK_PREFIX_N + 17];
+
+    if (i->resolved)
+        return PAGERDUTY_UNKNOWN;
+    if (said->deed != PAGERDUTY_UNACK)
+        return take_ack(g, i, key, said, out);
+    note_ack_end(g, i, key, said->at_wall_ms);
+    ack_id(key, said, id);
+    if (!incident_revoke_foreign_acks(g, i, (struct str){id, ACK_PREFIX_N}, said->at_wall_ms,
+                                      said->person ? str_from(said->who) : STR("PagerDuty"),
+                                      DONE_THERE, out))
+        return PAGERDUTY_REPEATED;
+    if (!incident_has_ack(i))
+        note_triggered(g, i, key);
+    return PAGERDUTY_TAKEN;
+}
+
+/* The page of that key: accepted, or under way. */
+static bool has_page(const struct incident *i, struct str key)
+{
+    const struct page *p;
+
+    VEC_EACH (&i->paged, struct paged *, it) {
+        if (str_eq_c(key, (*it)->key))
+            return true;
+    }
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (str_eq_c(key, p->dedup_key))
+            return true;
+    }
+    return false;
+}
+
+/* An edge on standby uses the start of a page's key as the id of its timeline entry. */
+static bool has_standby_page(const struct incident *i, struct str key)
+{
+    return !i->resolved && timeline_has(i, str_sub(key, 0, STANDBY_PAGE_ID_N));
+}
+
+static struct incident *find_paged(const struct global *g, struct str key)
+{
+    struct incident *i;
+
+    if (key.n != DEDUP_KEY_N)
+        return NULL;
+    TAILQ_FOREACH_REVERSE(i, &g->incidents->list, incident_list, list_link)
+    {
+        if (has_page(i, key) || has_standby_page(i, key))
+            return i;
+    }
+    return NULL;
+}
+
+enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
+                                      const struct pagerduty_said *said, struct out *out)
+{
+    struct incident *i = find_paged(g, key);
+
+    return i != NULL ? act(g, i, key, said, out) : PAGERDUTY_UNKNOWN;
+}
+
+/* ---- answers ---- */
+
+static const char *const result_names[] = {
+    [PAGERDUTY_TAKEN] = "taken",     [PAGERDUTY_REPEATED] = "repeated",
+    [PAGERDUTY_IGNORED] = "ignored", [PAGERDUTY_UNKNOWN] = "unknown",
+    [PAGERDUTY_OLD] = "old",         [PAGERDUTY_FAILED] = "failed",
+    [PAGERDUTY_FORGED] = "forged",
+};
+
+static void answer(struct global *g, uint64_t request_id, enum pagerduty_result result,
+                   struct out *out)
+{
+    struct engine_reply reply = {.request_id = request_id,
+                                 .status = result == PAGERDUTY_FAILED   ? 503
+                                           : result == PAGERDUTY_FORGED ? 401
+                                                                        : 200,
+                                 .content_type = "application/json"};
+
+    g->pagerduty.results[result]++;
+    reply.body = arena_fmt(out_arena(out), "{\"v\":1,\"result\":\"%s\"}", result_names[result]);
+    if (result == PAGERDUTY_TAKEN || result == PAGERDUTY_REPEATED) /* that may not be stored yet */
+        global_reply_stored(g, out, &reply);
+    else
+        out_reply(out, &reply);
+}
+
+static void queue_lookup(struct global *g, uint64_t request_id, const struct pagerduty_said *said,
+                         struct out *out)
+{
+    if (!pagerduty_lookup_add(g, said, out)) {
+        answer(g, request_id, PAGERDUTY_FAILED, out);
+        return;
+    }
+    global_reply_stored(g, out,
+                        &(struct engine_reply){.request_id = request_id,
+                                               .status = 202,
+                                               .content_type = "application/json",
+                                               .body = STR("{\"v\":1,\"result\":\"searching\"}")});
+}
+
+/* ---- the webhook ---- */
+
+/* One signature for each secret that the subscription has just now. */
+static bool is_signed(const struct pagerduty_acks_config *c, const struct engine_request *r)
+{
+    bool ret = false;
+
+    for (size_t i = 0; i < c->secrets.n; i++) {
+        uint8_t mac[SHA256_BYTES];
+        char hex[HEX_N + 1];
+        struct str rest = r->pagerduty_signature;
+
+        hmac_sha256(c->secrets.v[i], r->body, mac);
+        for (size_t k = 0; k < SHA256_BYTES; k++)
+            (void)snprintf(&hex[2 * k], 3, "%02x", mac[k]);
+        while (rest.n > 0) {
+            size_t comma = str_find_char(rest, ',');
+            struct str one = str_trim(str_sub(rest, 0, comma));
+
+            ret |= one.n == 3 + HEX_N && str_starts(one, STR("v1=")) &&
+                   bytes_eq_const_time(one.p + 3, hex, HEX_N);
+            rest = str_sub(rest, comma + 1, rest.n);
+        }
+    }
+    return ret;
+}
+
+static void on_said(struct global *g, const struct engine_request *r,
+                    const struct pagerduty_said *said, struct str key, struct out *out)
+{
+    struct incident *i = find_paged(g, key);
+
+    if (said->deed == PAGERDUTY_NOTHING || (!said->person && said->deed != PAGERDUTY_UNACK))
+        answer(g, r->id, PAGERDUTY_IGNORED, out);
+    else if (said->deed != PAGERDUTY_UNACK && /* that ends but what is older still */
+             llabs(g->now.wall_ms - said->at_wall_ms) > OLD_MS)
+        answer(g, r->id, PAGERDUTY_OLD, out);
+    else if (g->failing || !g->started)
+        answer(g, r->id, PAGERDUTY_FAILED, out);
+    else if (i != NULL)
+        answer(g, r->id, act(g, i, key, said, out), out);
+    else if (g->config->pagerduty.api_key.n > 0)
+        queue_lookup(g, r->id, said, out);
+    else
+        answer(g, r->id, PAGERDUTY_UNKNOWN, out);
+}
+
+void pagerduty_hook(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct json_object *o = NULL;
+    struct str key = STR_EMPTY;
+    struct pagerduty_said said;
+
+    if (!str_eq_c(r->method, "POST")) {
+        out_reply_error(out, r->id, 405, "method not allowed");
+    } else if (g->config->pagerduty.secrets.n == 0) {
+        out_reply_error(out, r->id, 404, "pagerduty.webhook_secrets is not set in global.yml");
+    } else if (r->body.n > BODY_MAX) {
+        out_reply_error(out, r->id, 413, "no webhook of PagerDuty is as long");
+    } else if (!is_signed(&g->config->pagerduty, r)) {
+        OUT_LOG(out, LOG_WARN, COMPONENT, "a webhook without a right signature",
+                KV("from", r->from));
+        answer(g, r->id, PAGERDUTY_FORGED, out);
+    } else if (json_parse_object(r->body, &o, NULL) < 0 || !pagerduty_said_read(o, &said, &key)) {
+        out_reply_error(out, r->id, 400, "this is no webhook of PagerDuty's version 3");
+    } else {
+        on_said(g, r, &said, key, out);
+    }
+    json_object_put(o);
+}
+
+void pagerduty_metrics(const struct global *g, struct metrics *m)
+{
+    const char *name = "tocsin_global_pagerduty_webhooks_total";
+
+    if (g->config->pagerduty.secrets.n == 0)
+        return;
+    metrics_family(m, name, "counter", "Webhooks of PagerDuty, by what has come of them.");
+    for (size_t i = 0; i < PAGERDUTY_RESULTS; i++)
+        metrics_u64(m, name, &(struct metric_label){"result", str_from(result_names[i])}, 1,
+                    g->pagerduty.results[i]);
+    metrics_gauge(m, "tocsin_global_pagerduty_webhooks_pending",
+                  "Stored PagerDuty webhooks that are waiting for a lookup in its REST API.",
+                  (int64_t)g->pagerduty.lookups.n);
+}

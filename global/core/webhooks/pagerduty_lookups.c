@@ -1,0 +1,284 @@
+#include "global/core/webhooks/pagerduty_lookups.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "global/core/node/rows.h"
+
+#define COMPONENT "pagerduty"
+#define CONCURRENCY 8
+#define TIMEOUT_MS (10 * MS_PER_S)
+#define RETRY_MAX_MS MS_PER_MIN /* PagerDuty's rate limit is per minute */
+#define GIVE_UP_MS MS_PER_H     /* after the first failure */
+#define ALERTS_MAX 1000         /* that are read of one PagerDuty incident */
+#define LIMIT_MAX 100           /* alerts in one response */
+#define RESPONSE_AIM KIB(512)   /* half of the largest response that we accept */
+#define REQUESTS_MAX 200        /* successful ones, for one webhook */
+
+/* The incident's alerts are read from `offset` on, at most `limit` at a time. */
+struct pagerduty_lookup {
+    uint64_t seq; /* in the row's key */
+    struct pagerduty_said said;
+    bool blocked;     /* an earlier webhook of the same PagerDuty incident is waiting */
+    uint64_t send_id; /* 0: no request is running */
+    int64_t due_mono_ms, retry_ms, first_failure_mono_ms;
+    size_t offset, limit;
+    unsigned requests;
+    bool skipped;                 /* an alert was too large to read */
+    enum pagerduty_result result; /* so far */
+};
+
+/* ---- the queue ---- */
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct pagerduty_said, "event", event),
+    JSON_FIELD(struct pagerduty_said, "incident", incident),
+    JSON_FIELD(struct pagerduty_said, "who", who),
+    JSON_FIELD(struct pagerduty_said, "person", person),
+    JSON_FIELD(struct pagerduty_said, "at_ms", at_wall_ms),
+};
+
+static struct str row_key_of(const struct pagerduty_lookup *l, struct out *out)
+{
+    return arena_fmt(out_arena(out), PAGERDUTY_ROW_PREFIX "%016lx", l->seq);
+}
+
+static struct pagerduty_lookup *append(struct pagerduty_acks *t, uint64_t seq,
+                                       const struct pagerduty_said *said)
+{
+    struct pagerduty_lookup l = {.seq = seq,
+                                 .said = *said,
+                                 .first_failure_mono_ms = TIME_NEVER,
+                                 .limit = LIMIT_MAX,
+                                 .result = PAGERDUTY_UNKNOWN};
+
+    VEC_EACH (&t->lookups, const struct pagerduty_lookup, earlier)
+        l.blocked |= strcmp(earlier->said.incident, said->incident) == 0;
+    *VEC_PUSH(&t->lookups) = l;
+    t->last_seq = seq;
+    t->look_mono_ms = 0;
+    return &t->lookups.v[t->lookups.n - 1];
+}
+
+bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, struct out *out)
+{
+    struct pagerduty_acks *t = &g->pagerduty;
+    struct pagerduty_lookup *l = NULL;
+    struct json_writer w;
+    struct buf b;
+
+    VEC_EACH (&t->lookups, struct pagerduty_lookup, it) {
+        if (strcmp(it->said.event, said->event) == 0)
+            l = it; /* PagerDuty sent it again, perhaps because it could not be stored */
+    }
+    if (l == NULL && t->lookups.n >= PAGERDUTY_LOOKUPS_MAX) {
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "webhook rejected because too many are waiting for PagerDuty's REST API",
+                KV("incident", (const char *)said->incident));
+        return false;
+    }
+    if (l == NULL)
+        l = append(t, t->last_seq + 1, said);
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("action", (unsigned)l->said.deed));
+    JSON_PUT_FIELDS(&w, fields, &l->said);
+    out_put(out, GLOBAL_ROW_META, row_key_of(l, out), json_end(&w));
+    buf_clear(&b);
+    return true;
+}
+
+bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row)
+{
+    struct pagerduty_said said = {0};
+    unsigned action = PAGERDUTY_NOTHING;
+    uint64_t seq;
+
+    if (!str_to_hex_u64(str_sub(row_key, strlen(PAGERDUTY_ROW_PREFIX), row_key.n), &seq) ||
+        JSON_GET(row, NULL, INTO("action", &action)) < 0 ||
+        JSON_GET_FIELDS(row, fields, &said, NULL) < 0 || action == PAGERDUTY_NOTHING ||
+        action > PAGERDUTY_UNACK)
+        return false;
+    said.deed = action;
+    (void)append(&g->pagerduty, seq, &said); /* rows come in the order of their keys */
+    return true;
+}
+
+static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out)
+{
+    struct pagerduty_acks *t = &g->pagerduty;
+
+    for (struct pagerduty_lookup *next = l + 1; next < t->lookups.v + t->lookups.n; next++) {
+        if (strcmp(next->said.incident, l->said.incident) == 0) {
+            next->blocked = false;
+            break;
+        }
+    }
+    t->results[l->result]++;
+    out_delete(out, GLOBAL_ROW_META, row_key_of(l, out));
+    VEC_REMOVE(&t->lookups, (size_t)(l - t->lookups.v));
+}
+
+/* ---- requests ---- */
+
+static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct out *out)
+{
+    const struct pagerduty_acks_config *c = &g->config->pagerduty;
+    struct arena *a = out_arena(out);
+    struct str base = c->api_url;
+
+    while (base.n > 0 && base.p[base.n - 1] == '/')
+        base.n--;
+    g->pagerduty.running++;
+    l->send_id =
+        out_send(out, &(struct engine_send){
+                          .way = SEND_RECEIVER,
+                          .queue = STR(COMPONENT),
+                          .method = "GET",
+                          .url = arena_fmt(a, STR_FMT "/incidents/%s/alerts?limit=%zu&offset=%zu",
+                                           STR_ARG(base), l->said.incident, l->limit, l->offset),
+                          .headers = {{"Authorization",
+                                       arena_fmt(a, "Token token=" STR_FMT, STR_ARG(c->api_key))},
+                                      {"Accept", STR("application/vnd.pagerduty+json;version=2")}},
+                          .http = g->config->global.http_config,
+                          .timeout_ms = TIMEOUT_MS});
+}
+
+int64_t pagerduty_lookups_step(struct global *g, struct out *out)
+{
+    struct pagerduty_acks *t = &g->pagerduty;
+
+    /* If a reload has removed the key, the webhooks wait until it is back. */
+    if (t->lookups.n == 0 || g->stopping || g->config->pagerduty.api_key.n == 0)
+        return TIME_NEVER;
+    t->look_mono_ms = max_i64(t->look_mono_ms, t->paused_until_mono_ms);
+    if (g->now.mono_ms < t->look_mono_ms)
+        return t->look_mono_ms;
+    t->look_mono_ms = TIME_NEVER; /* a response or a new webhook resets it */
+    for (size_t n = 0; n < t->lookups.n && t->running < CONCURRENCY; n++) {
+        struct pagerduty_lookup *l = &t->lookups.v[n];
+
+        if (l->blocked || l->send_id != 0)
+            continue;
+        if (l->due_mono_ms <= g->now.mono_ms)
+            request_alerts(g, l, out);
+        else
+            t->look_mono_ms = min_i64(t->look_mono_ms, l->due_mono_ms);
+    }
+    return t->look_mono_ms;
+}
+
+/* ---- responses ---- */
+
+enum progress { LOOKUP_DONE, LOOKUP_MORE, LOOKUP_FAILED };
+
+/* One PagerDuty incident may hold several of our pages, merged by hand or by a rule. */
+static void apply_to_alerts(struct global *g, struct json_object *alerts,
+                            struct pagerduty_lookup *l, struct out *out)
+{
+    JSON_EACH (alerts, it) {
+        enum pagerduty_result one =
+            pagerduty_apply(g, pagerduty_text(it.o, "alert_key"), &l->said, out);
+
+        l->offset++;
+        l->result = one < l->result ? one : l->result;
+    }
+}
+
+/* The response was too large, because each alert includes its page's details twice. */
+static void request_fewer(struct pagerduty_lookup *l)
+{
+    if (l->limit > 1) {
+        l->limit = max_i64(1, (int64_t)l->limit / 10);
+    } else {
+        l->offset++;
+        l->skipped = true;
+    }
+}
+
+static enum progress read_alerts(struct global *g, const struct engine_delivery *d,
+                                 struct pagerduty_lookup *l, struct out *out)
+{
+    struct json_object *o = NULL, *alerts = NULL;
+    enum progress ret = LOOKUP_FAILED;
+    size_t offset = l->offset;
+    bool more = false;
+
+    if (d->outcome == SEND_ANSWERED && d->status == 404)
+        return LOOKUP_DONE;
+    if (d->outcome != SEND_ANSWERED || d->status != 200 || g->failing)
+        return LOOKUP_FAILED;
+    if (d->error.n > 0) {
+        request_fewer(l);
+        return LOOKUP_MORE;
+    }
+    if (json_parse_object(d->body, &o, NULL) == 0 &&
+        JSON_GET(o, NULL, INTO_ARRAY("alerts", &alerts), INTO("more", &more)) == 0) {
+        apply_to_alerts(g, alerts, l, out);
+        l->limit = clamp_i64((int64_t)((l->offset - offset) * RESPONSE_AIM / (d->body.n + 1)), 1,
+                             LIMIT_MAX);
+        ret = more && l->offset > offset ? LOOKUP_MORE : LOOKUP_DONE;
+    }
+    json_object_put(o);
+    return ret;
+}
+
+static void retry_later(struct global *g, const struct engine_delivery *d,
+                        struct pagerduty_lookup *l, struct out *out)
+{
+    bool first = l->first_failure_mono_ms == TIME_NEVER;
+
+    if (first)
+        l->first_failure_mono_ms = g->now.mono_ms;
+    if (g->now.mono_ms - l->first_failure_mono_ms > GIVE_UP_MS) {
+        OUT_LOG(out, LOG_ERROR, COMPONENT,
+                "webhook dropped because PagerDuty's REST API has failed for an hour",
+                KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
+        l->result = PAGERDUTY_FAILED;
+        finish(g, l, out);
+        return;
+    }
+    if (first)
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "cannot read an incident's alerts from PagerDuty; retrying",
+                KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
+    l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
+    l->due_mono_ms = g->now.mono_ms + l->retry_ms;
+    if (d->status == 429) /* the limit applies to the API key */
+        g->pagerduty.paused_until_mono_ms =
+            max_i64(g->pagerduty.paused_until_mono_ms, l->due_mono_ms);
+}
+
+static void on_response(struct global *g, const struct engine_delivery *d,
+                        struct pagerduty_lookup *l, struct out *out)
+{
+    enum progress progress = read_alerts(g, d, l, out);
+
+    l->send_id = 0;
+    g->pagerduty.running--;
+    g->pagerduty.look_mono_ms = 0;
+    if (progress == LOOKUP_FAILED) {
+        retry_later(g, d, l, out);
+        return;
+    }
+    if (progress == LOOKUP_MORE && l->offset < ALERTS_MAX && ++l->requests < REQUESTS_MAX)
+        return;
+    if (progress == LOOKUP_MORE || l->skipped)
+        OUT_LOG(out, LOG_WARN, COMPONENT, "not all alerts of an incident at PagerDuty were read",
+                KV("incident", l->said.incident), KV("alerts", l->offset));
+    finish(g, l, out);
+}
+
+bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+{
+    VEC_EACH (&g->pagerduty.lookups, struct pagerduty_lookup, l) {
+        if (l->send_id != 0 && l->send_id == d->send_id) {
+            on_response(g, d, l, out);
+            return true;
+        }
+    }
+    return false;
+}
+
+void pagerduty_clear(struct global *g)
+{
+    VEC_CLEAR(&g->pagerduty.lookups);
+}

@@ -1,0 +1,114 @@
+/* What Twilio says of a page that it took, once it knows: https://www.twilio.com/docs/messaging/
+ * guides/outbound-message-status-in-status-callbacks; of a call, when it is over. */
+#include "common/core/api/http.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/twilio.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/phone_mirror.h"
+
+/* The statuses that mean that the page reached nobody. A call is also `completed` if voicemail
+ * answers it (https://www.twilio.com/docs/voice/api/call-resource), so only a key press proves that
+ * a person was there. Every call that asks for a report also offers a key press. */
+static const struct {
+    const char *status, *words;
+    bool rang;
+} ends[] = {
+    {"failed", "it could not be sent", false},
+    {"undelivered", "the phone has not got it", false},
+    {"canceled", "it was called off", false},
+    {"busy", "the phone was busy", true},
+    {"no-answer", "nobody answered", true},
+    {"completed", "the call ended without a key press, so it may have gone to voicemail", true},
+};
+
+/* What whoever looks into it would look up first: https://www.twilio.com/docs/api/errors */
+static const struct {
+    const char *code, *words;
+} errors[] = {
+    {TWILIO_OPTED_OUT, "they have answered STOP, and must answer START"},
+    {"30003", "the phone is off or out of reach"},
+    {"30004", "it is blocked"},
+    {"30005", "there is no such phone"},
+    {"30006", "a landline, or a carrier that takes none"},
+    {"30007", "the carrier takes it for spam"},
+    {"30034", "your number is not registered for the USA"},
+};
+
+static const char *words_of(struct str code)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
+        if (str_eq_c(code, errors[i].code))
+            return errors[i].words;
+    }
+    return "";
+}
+
+static void copy(char *ret, size_t size, struct str text)
+{
+    (void)snprintf(ret, size, STR_FMT, STR_ARG(str_sub(text, 0, size - 1)));
+}
+
+static struct str recipient(const struct http_params *form, struct out *out)
+{
+    return phone_number(http_param_get(form, "To"), out_arena(out));
+}
+
+static void note_end(struct global *g, size_t end, const struct http_params *query,
+                     const struct http_params *form, struct out *out)
+{
+    struct str code = http_param_get(form, "ErrorCode");
+    const char *words = words_of(code);
+    struct undelivered u = {.rang = ends[end].rang, .busy = strcmp(ends[end].status, "busy") == 0};
+
+    copy(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
+    copy(u.target, sizeof(u.target), http_param_get(query, "target"));
+    copy(u.reason, sizeof(u.reason), http_param_get(query, "reason"));
+    copy(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
+    (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", ends[end].words,
+                   words[0] != '\0' ? ": " : "", words, code.n > 0 ? " (Twilio's error " : "",
+                   (int)min_i64((int64_t)code.n, 8), code.p != NULL ? code.p : "",
+                   code.n > 0 ? ")" : "");
+    if (!phone_lose(g, &u, out))
+        return;
+    if (str_eq_c(code, TWILIO_OPTED_OUT))
+        opt_outs_set(g, recipient(form, out), true, out);
+    g->phone_answers.undelivered++;
+    OUT_LOG(out, LOG_WARN, "phone", "a page was not delivered", KV("incident", u.incident),
+            KV("target", u.target), KV("why", u.why));
+}
+
+static void note_delivery(struct global *g, const struct http_params *query,
+                          const struct http_params *form, struct out *out)
+{
+    struct incident *i = incident_get(g, http_param_get(query, "incident"));
+
+    opt_outs_on_delivery(g, recipient(form, out), out);
+    if (i == NULL || i->resolved)
+        return;
+    deliveries_confirm(i, http_param_get(query, TWILIO_REPORT_OF), http_param_get(query, "target"),
+                       http_param_get(query, "reason"));
+    incident_changed(g, i);
+}
+
+bool phone_report(struct global *g, const struct engine_request *r, const struct http_params *query,
+                  const struct http_params *form, struct out *out)
+{
+    struct str status = http_param_get(form, "MessageStatus");
+    bool answered;
+
+    if (http_param_get(query, TWILIO_REPORT_OF).n == 0)
+        return false;
+    if (status.n == 0)
+        status = http_param_get(form, "CallStatus");
+    if (str_eq_c(status, "delivered"))
+        note_delivery(g, query, form, out);
+    answered =
+        str_eq_c(status, "completed") && phone_key_was_pressed(g, http_param_get(form, "CallSid"));
+    for (size_t i = 0; i < ARRAY_SIZE(ends) && !answered; i++) {
+        if (str_eq_c(status, ends[i].status))
+            note_end(g, i, query, form, out);
+    }
+    out_reply(out, &(struct engine_reply){.request_id = r->id, .status = 204});
+    return true;
+}
