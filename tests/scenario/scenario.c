@@ -1,6 +1,6 @@
 /* Runs a scenario: a text of deeds and expectations, in virtual time over the simulator's world
  * without chance. One a line; README.md has the words. Prints what was not met; 1 if anything. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The files that the nodes run by, as text, so that the real loaders read them. */
 #include "tests/sim/escalation/escalation.h"
-#include "tests/sim/verdicts.h"
+#include "tests/sim/workloads/verdicts.h"
 
 #include "edge/core/config/config.h"
 #include "global/core/config/config.h"

@@ -1,8 +1,8 @@
 /* tests/sim: runs seeds and judges them. Use tests/sim/run, which builds this. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include "tests/sim/bugs.h"
-#include "tests/sim/crew.h"
+#include "tests/sim/parallel.h"
 
 #include <getopt.h>
 #include <signal.h>

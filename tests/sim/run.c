@@ -1,7 +1,7 @@
 /* A run's phases. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 #include "tests/sim/escalation/escalation.h"
-#include "tests/sim/verdicts.h"
+#include "tests/sim/workloads/verdicts.h"
 
 #define WARM_UP_MS (2 * MS_PER_MIN)
 #define SAFETY_MS (62 * MS_PER_MIN)

@@ -1,6 +1,6 @@
 /* The heap of events, topology, and time. */
 #include "tests/sim/escalation/escalation.h"
-#include "tests/sim/verdicts.h"
+#include "tests/sim/workloads/verdicts.h"
 
 #include <assert.h>
 #include <stdarg.h>

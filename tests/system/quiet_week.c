@@ -4,7 +4,7 @@
  *   quiet_week HOURS METRIC… writes what Prometheus would have scraped of these metrics, once a
  * minute: SERIES<tab>VALUE VALUE…, `_` while the node was down. Only the engines' own: the
  * simulator has no processes. `up` is there, too. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

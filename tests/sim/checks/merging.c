@@ -1,5 +1,5 @@
 /* I8: merging hides no datacenter and no severity. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 

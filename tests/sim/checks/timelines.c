@@ -1,6 +1,6 @@
 /* An incident has one timeline: at rest all global nodes tell the same, once one of them has told
  * the others of it. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 /* Where two texts part, from the beginning of that line. */
 static const char *parting(const char *a, const char *b)

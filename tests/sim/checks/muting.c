@@ -1,7 +1,7 @@
 /* Nobody is paged for or told of an alert that people have silenced at all edges of its site,
  * unless one of them cannot know it any more: its store is another one, or its clock says another
  * time. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 static bool may_have_forgotten(const struct sim *s, int node, int64_t by)
 {

@@ -1,6 +1,6 @@
 /* I3: a page arrives once; another time only with its cause on it. Unmarked twice is excused only
  * between nodes that could not know of each other, after a fault. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define NEAR_MS (3 * MS_PER_MIN)
 

@@ -1,6 +1,6 @@
 /* I6: an open incident that nobody has acknowledged takes its next step, or says why there is none.
  * Time in which faults were at work does not count. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define DELAY_MAX_MS (3 * MS_PER_MIN) /* the longest of config.c's policies */
 #define DELAY_MIN_MS (2 * MS_PER_MIN) /* the shortest */

@@ -1,7 +1,7 @@
 /* I5: of the nodes that hold duty for a stream there is never more than one, in true time; nor for
  * a site, as long as its edges can hear each other; and never none for long while one edge and one
  * global node are well and reach each other. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 /* What may pass without a holder: a lease, a heartbeat and a round trip, when the edge was there
  * before. One that has just come counts a whole term, waits for a node that may come back, and for

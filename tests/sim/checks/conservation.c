@@ -1,7 +1,7 @@
 /* I11: nothing is lost in counting. At an edge every row that was accepted was replaced or freed,
  * once, or is still the newest word; at a global every row was applied once in a store's life, and
  * none was dropped that nobody had applied. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 struct count {
     struct {

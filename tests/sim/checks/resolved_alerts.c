@@ -1,6 +1,6 @@
 /* No edge tells its site's receiver once more that an alert fires of which it has heard that it has
  * ended, as long as nothing is wrong near that time. What nobody has told may be told late. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 

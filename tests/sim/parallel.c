@@ -1,4 +1,4 @@
-#include "tests/sim/crew.h"
+#include "tests/sim/parallel.h"
 
 #include <assert.h>
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 /* I2 from the first to the last: when an alert begins to fire, and nothing of its incident has
  * fired for longer than a closed one is reopened, some human is paged for it. Whoever had
  * acknowledged the last one does not know of this. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define REOPEN_MS (2 * MS_PER_MIN) /* config.c's reopen_window */
 #define MARGIN_MS (60 * MS_PER_S)  /* an end takes its way, too */

@@ -1,7 +1,7 @@
 /* A site's own receiver hears of each alert from some edge of the site: soon, while one of them is
  * well, whatever becomes of the others and of what is between them; and in the end in any case. It
  * hears the same twice only when something was wrong near that time. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

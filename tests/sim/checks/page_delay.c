@@ -1,6 +1,6 @@
 /* While an alert fires that nobody has acknowledged, somebody is paged for it: at once, and again
  * when the last step's delay is over, whichever tier is cut off. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define DELAY_MAX_MS (5 * MS_PER_MIN) /* the longest of config.c's policies */
 #define BOUND_MS (45 * MS_PER_S)      /* lease, heartbeat, round trip */

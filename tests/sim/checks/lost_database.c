@@ -1,6 +1,6 @@
 /* What a global node that lost its store cannot know, and so does not owe. Each excuse asks for its
  * evidence in the history; without it the incident is owed as any other. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 static bool at(const struct h_ledger *l, int node, int64_t from, int64_t to)
 {

@@ -1,6 +1,6 @@
 /* I2, as far as it exists: an open incident that nobody has acknowledged is paged within a bound of
  * calm time, and a page is given up only by the word of its receiver. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define RECENT_MS (10 * MS_PER_MIN)
 #define BOUND_MS (150 * MS_PER_S) /* lease, next heartbeat, backoff of the receiver */

@@ -1,5 +1,5 @@
 /* I1: what was promised is on the disk when the promise leaves, and reaches every global node. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 struct word { /* the newest row of an alert of a stream, at a node */
     struct {

@@ -1,7 +1,7 @@
 /* The edges of a site agree about each silence in the end: all have the version that was made last,
  * unless the edge that made it has lost its store since, and none has another. An ended silence
  * that comes back is an older version. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 static const struct h_silence *view_of(const struct sim *s, int node, const char *id)
 {

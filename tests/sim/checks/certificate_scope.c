@@ -1,5 +1,5 @@
 /* I12: a certificate speaks for its own site. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 static const char *site_of_stream(const struct sim *s, const char *stream)
 {

@@ -1,7 +1,7 @@
 /* A step pages whoever is on call when it is taken: by the schedule at once, and by an override as
  * soon as the node can know of it. Nobody else, but for a page that somebody is owed since an
  * earlier step, and new alerts for whoever has acknowledged. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define CLOCKS_MS (5 * MS_PER_S) /* that those of two nodes are apart */
 #define CALM_MS (5 * MS_PER_S)   /* until all nodes have an override, when nothing is wrong */

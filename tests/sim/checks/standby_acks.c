@@ -1,7 +1,7 @@
 /* No ack is lost over a cut or its end: once an edge or a global node has answered 200, nobody
  * pages that alert any more before it fires anew. One answered 202 holds when all have heard of it.
  */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define SLACK_MS (8 * MS_PER_S)    /* a send that was under way */
 #define REOPEN_MS (2 * MS_PER_MIN) /* config.c's reopen_window */

@@ -1,6 +1,6 @@
 /* I7: at rest every node shows what fires, no more and no less; an incident is resolved only by its
  * site's own word; nothing is paged for an incident that was over. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 

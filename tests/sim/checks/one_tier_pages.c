@@ -1,7 +1,7 @@
 /* One tier pages at a time: no edge stands by while a global node holds paging duty for its site,
  * and whoever goes on with what the other tier has paged waits for the end of that step, or says
  * why not. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define SLACK_MS (5 * MS_PER_S) /* clocks, and two ways */
 

@@ -5,7 +5,7 @@
  * them, now and then at the other one. In some of these worlds steps name people on call
  * (shifts.c).
  */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 /* Worlds of routes: one site whose edges have a random routing tree, time intervals, an inhibition
  * and silences, with receivers of which some refuse everything. In every fourth of them one edge
  * dies, be it in the middle of a notification. */
-#include "tests/sim/verdicts.h"
+#include "tests/sim/workloads/verdicts.h"
 
 #include "common/base/json/json.h"
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* What is to become of each firing at each receiver, reckoned minute by minute and in the plainest
  * way from the routes, what muted, and when alerts turned: nothing of it is the edge's. */
-#include "tests/sim/verdicts.h"
+#include "tests/sim/workloads/verdicts.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* I4: after an ack was answered 200 no step of that incident is sent any more, unless somebody, or
  * the ack's time-out, took it back. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #define SLACK_MS (8 * MS_PER_S) /* a send that was under way */
 

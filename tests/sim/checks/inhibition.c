@@ -1,7 +1,7 @@
 /* While the source of an inhibition is known to one edge of a site, no edge of it tells what it
  * mutes, and nobody is paged for that. Once the source has ended, both happen: nothing is muted for
  * ever. */
-#include "tests/sim/check.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
