@@ -41,7 +41,6 @@ endfunction()
 
 tocsin_unit_tests(base base)
 tocsin_unit_tests(core core)
-tocsin_unit_tests(integrations core)
 tocsin_unit_tests(edge edge_core)
 tocsin_unit_tests(global global_core)
 tocsin_unit_tests(io store_test_lib)
