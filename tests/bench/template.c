@@ -4,9 +4,9 @@
  *     bench_template [seconds]      for each case, 1 by default
  *
  * "parsed" is a text that was parsed beforehand, "whole" one that is parsed for each message. */
+#include "common/core/template/template.h"
 #include "common/base/text/time_text.h"
 #include "common/core/template/data.h"
-#include "common/core/template/template.h"
 
 #include <stdio.h>
 #include <stdlib.h>

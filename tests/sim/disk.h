@@ -1,6 +1,7 @@
-/* A node's disk in virtual time: rows (kind, key) -> value as in common/io/store/store.h. Transactions
- * commit in order and in groups after a latency. A crash keeps what was reported and some prefix of
- * the rest. A failing disk reports each transaction once, keeps it, and writes it later. */
+/* A node's disk in virtual time: rows (kind, key) -> value as in common/io/store/store.h.
+ * Transactions commit in order and in groups after a latency. A crash keeps what was reported and
+ * some prefix of the rest. A failing disk reports each transaction once, keeps it, and writes it
+ * later. */
 #pragma once
 
 #include "common/base/map.h"

@@ -1,10 +1,10 @@
 /* tocsinctl pki: a private CA for those who have none. The work is done by common/io/pki. */
+#include "common/io/tls/pki.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/admin/pki_renew.h"
 #include "common/cli/lib/cli.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"
-#include "common/io/tls/pki.h"
 
 #include <errno.h>
 #include <stdio.h>

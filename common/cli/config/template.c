@@ -1,9 +1,9 @@
 /* tocsinctl template render: a template over Alertmanager's data, as a notification would be. */
+#include "common/core/template/template.h"
 #include "common/cli/config/template_data.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/text_input.h"
 #include "common/core/template/data.h"
-#include "common/core/template/template.h"
 #include "common/io/sys/clock.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"

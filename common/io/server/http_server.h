@@ -1,7 +1,7 @@
 /* HTTP/1.1 over TCP, with or without TLS, on libevent's bufferevents, reading by
- * common/io/server/http_reader.h. It guards itself: absolute deadlines for everything a client has to do,
- * caps on connections, heads, bodies and the memory of all bodies, a pause when descriptors run
- * out. The time the application takes to answer is the application's affair.
+ * common/io/server/http_reader.h. It guards itself: absolute deadlines for everything a client has
+ * to do, caps on connections, heads, bodies and the memory of all bodies, a pause when descriptors
+ * run out. The time the application takes to answer is the application's affair.
  *
  * One request at a time per connection; pipelined ones wait their turn. A request is named by its
  * id; replying to an id whose client has gone is a no-op, so late answers need no bookkeeping.

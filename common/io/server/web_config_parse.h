@@ -1,4 +1,5 @@
-/* The text of a web.config.file as data; common/io/server/web_config.h describes the format and uses it.
+/* The text of a web.config.file as data; common/io/server/web_config.h describes the format and
+ * uses it.
  */
 #pragma once
 

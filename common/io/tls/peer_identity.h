@@ -1,5 +1,6 @@
-/* From a certificate to the identity it carries (common/core/model/cert_identity.h). Does not verify
- * the chain: call it for a certificate that OpenSSL has verified, or in the verify callback. */
+/* From a certificate to the identity it carries (common/core/model/cert_identity.h). Does not
+ * verify the chain: call it for a certificate that OpenSSL has verified, or in the verify callback.
+ */
 #pragma once
 
 #include "common/core/model/cert_identity.h"

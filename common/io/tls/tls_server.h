@@ -2,10 +2,9 @@
  *
  * Two uses. The federation listener names a trust_domain: TLS 1.3 only, a client certificate is
  * required, verified against ca_file alone and the CRL, and must carry an identity
- * (common/io/tls/peer_identity.h). The web listener follows its web.config.file: TLS 1.2 at least, client
- * certificates as client_auth says.
- * Both: no tickets, no session cache, no early data, no renegotiation, since a resumed session
- * skips the CRL.
+ * (common/io/tls/peer_identity.h). The web listener follows its web.config.file: TLS 1.2 at least,
+ * client certificates as client_auth says. Both: no tickets, no session cache, no early data, no
+ * renegotiation, since a resumed session skips the CRL.
  *
  * Files are looked at every TLS_SERVER_POLL_MS (inode, size, mtime) and on tls_server_reload. A
  * changed set is loaded into a new SSL_CTX and must be whole: key fits certificate, certificate is

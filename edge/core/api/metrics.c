@@ -1,7 +1,7 @@
 /* GET /metrics: the deciding part's. Under Alertmanager's names where they mean the same; counters
  * and gauges are kept as things happen, so that nothing here walks the alerts. */
-#include "common/base/map.h"
 #include "common/core/metrics/metrics.h"
+#include "common/base/map.h"
 #include "edge/core/node/node.h"
 
 /* That have series of their own; the others share one without a name. */

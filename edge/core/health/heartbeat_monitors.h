@@ -1,6 +1,6 @@
-/* An edge's heartbeat monitors (common/core/monitoring/heartbeat_monitors.h): alerts that must keep coming, such as a
- * Watchdog. When none that matches has been refreshed for its interval, an alert takes the ordinary
- * way: routes, and up when forward.matchers say so.
+/* An edge's heartbeat monitors (common/core/monitoring/heartbeat_monitors.h): alerts that must keep
+ * coming, such as a Watchdog. When none that matches has been refreshed for its interval, an alert
+ * takes the ordinary way: routes, and up when forward.matchers say so.
  *
  *   TocsinHeartbeatMissing {name, severity, site}, and the labels of the configuration
  *

@@ -1,5 +1,5 @@
-/* The edge's snitch (common/core/monitoring/snitch.h): it is told that all is well while the store takes rows,
- * receivers take notifications and some global node takes critical alerts. */
+/* The edge's snitch (common/core/monitoring/snitch.h): it is told that all is well while the store
+ * takes rows, receivers take notifications and some global node takes critical alerts. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -46,8 +46,8 @@ struct spool_row { /* lent, until the next change to the spool */
 
 /* A transition to be told. All lent. Rows of another kind than an alert's episode are registers in
  * the same form: fp names what they are about (of another kind: hashed with it), `firing` says that
- * it holds. The kind is a row of the table in global/core/federation/ingest.c, too; a node that does not know
- * it gets voids, and the rows once it does. */
+ * it holds. The kind is a row of the table in global/core/federation/ingest.c, too; a node that
+ * does not know it gets voids, and the rows once it does. */
 struct spool_change {
     struct str kind; /* a-z and _; "": an episode */
     uint64_t fp;

@@ -1,5 +1,5 @@
-#include "common/core/api/overview/overview.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/api/overview/overview.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/paging_duty.h"
 

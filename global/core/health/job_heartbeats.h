@@ -1,5 +1,5 @@
-/* Heartbeats of the global tier (common/core/monitoring/heartbeat_monitors.h): jobs that say over HTTP that they have
- * run. Any node takes their word, and tells the others. Who was not heard of
+/* Heartbeats of the global tier (common/core/monitoring/heartbeat_monitors.h): jobs that say over
+ * HTTP that they have run. Any node takes their word, and tells the others. Who was not heard of
  * for its interval is an incident, TocsinHeartbeatMissing NAME, on all nodes: one of them pages. */
 #pragma once
 

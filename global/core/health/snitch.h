@@ -1,5 +1,6 @@
-/* A global node's snitch (common/core/monitoring/snitch.h): it is told that all is well while the store takes
- * rows, receivers take pages, and some node has paging duty for each site that is heard. */
+/* A global node's snitch (common/core/monitoring/snitch.h): it is told that all is well while the
+ * store takes rows, receivers take pages, and some node has paging duty for each site that is
+ * heard. */
 #pragma once
 
 #include "common/core/engine/engine.h"

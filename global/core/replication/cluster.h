@@ -57,8 +57,8 @@ struct global_cluster {
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out);
 void global_cluster_clear(struct global *g);
 
-/* Around each step, as in common/core/engine/cluster_driver.h. What has become durable is sent at the end of the
- * step in which that is heard: the one in which a claim's pages leave. */
+/* Around each step, as in common/core/engine/cluster_driver.h. What has become durable is sent at
+ * the end of the step in which that is heard: the one in which a claim's pages leave. */
 void global_cluster_begin(struct global *g, struct out *out);
 void global_cluster_input(struct global *g, const struct engine_cluster_input *in);
 void global_cluster_run(struct global *g, struct out *out); /* before the incidents' part */

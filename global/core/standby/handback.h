@@ -1,5 +1,5 @@
-/* Edges that escalate because they reach no global node (edge/core/standby/standby.h): what they have to
- * know of an incident beforehand, and what they did for it meanwhile.
+/* Edges that escalate because they reach no global node (edge/core/standby/standby.h): what they
+ * have to know of an incident beforehand, and what they did for it meanwhile.
  *
  * A site's edges bring that back before they grant the duty (docs/formats/federation.md,
  * "Journal"). It is kept in memory only: to a node that starts anew they bring it again. */

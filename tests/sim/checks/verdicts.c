@@ -1,7 +1,7 @@
 /* The ledger of each edge has one final verdict on each firing of each alert, for each integration
  * that could have been notified of it, and it is the model's. */
-#include "tests/sim/checks/check.h"
 #include "tests/sim/workloads/verdicts.h"
+#include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
