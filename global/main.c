@@ -1,5 +1,5 @@
 /* tocsin-global: options, files, and the global engine in a daemon. */
-#include "common/core/receivers/template_check.h"
+#include "common/core/config/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/version.h"

@@ -8,7 +8,7 @@
 #include "common/core/config/lint.h"
 #include "common/core/config/lint_receivers.h"
 #include "common/core/config/reference_doc.h"
-#include "common/core/receivers/template_check.h"
+#include "common/core/config/template_check.h"
 #include "common/io/sys/clock.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"

@@ -8,7 +8,7 @@
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/redact.h"
 #include "common/cli/lib/table.h"
-#include "common/core/receivers/template_check.h"
+#include "common/core/config/template_check.h"
 #include "common/core/schema/http_config.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"

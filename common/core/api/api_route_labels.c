@@ -2,7 +2,7 @@
  * the group. One that cannot be rendered is left out. */
 #include "common/core/api/api_list.h"
 
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/route_labels.h"
 
 #include <stdlib.h>

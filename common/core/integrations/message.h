@@ -4,7 +4,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 
 #define MESSAGE_BYTES_MAX MIB(64) /* of a request's body */
 

@@ -4,7 +4,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/notify/attempt.h"
 #include "common/core/notify/notifier.h"
 

@@ -1,7 +1,7 @@
 /* What the files standby_told*.c share. */
 #pragma once
 
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/model/reopen.h"
 #include "edge/core/node/node.h"

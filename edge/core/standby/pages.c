@@ -4,7 +4,7 @@
 #include "edge/core/standby/standby.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/model/reopen.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups.h"

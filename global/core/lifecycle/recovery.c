@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/paging/followups.h"

@@ -1,7 +1,7 @@
 #include "global/core/oncall/user_notices.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence.h"
 #include "common/core/notify/attempt.h"

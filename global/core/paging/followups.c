@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/model/reopen.h"

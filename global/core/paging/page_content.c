@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "common/core/model/reopen.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/open_service_pages.h"

@@ -1,7 +1,7 @@
 #include "global/core/paging/responders.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/targets.h"

@@ -2,7 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "common/core/config/am_config.h"
-#include "common/core/receivers/template_check.h"
+#include "common/core/config/template_check.h"
 
 static struct arena *arena;
 static size_t texts_max;

@@ -1,4 +1,4 @@
-#include "common/core/receivers/template_check.h"
+#include "common/core/config/template_check.h"
 
 #include "common/base/map.h"
 #include "common/base/text/time_text.h"

@@ -1,4 +1,4 @@
-#include "common/core/integrations/notice.h"
+#include "common/core/integrations/notice_alerts.h"
 
 #include "common/core/receivers/receivers.h"
 #include "common/core/template/truncate.h"
