@@ -3,6 +3,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"
+#include "common/core/integrations/services/registry.h"
 
 #define STARTS_WALL_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 #define ENDS_WALL_MS (STARTS_WALL_MS + 5 * MS_PER_MIN)

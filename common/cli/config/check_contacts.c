@@ -4,6 +4,7 @@
 #include "common/core/integrations/mail_address.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/paging/contact_status.h"
 

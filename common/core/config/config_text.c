@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/schema_text.h"
 
 /* Older tools than 0.34's, amtool of Debian 12 among them, read this text, too: what they do not

@@ -2,6 +2,7 @@
 
 #include "common/core/config/am_config.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <stdio.h>
 

@@ -10,7 +10,6 @@
 #include "common/core/engine/engine.h"
 #include "common/core/gossip/discovery.h"
 
-struct api_status;
 struct metrics;
 
 struct cluster {
@@ -66,6 +65,4 @@ bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str
 bool cluster_settled(const struct cluster *m); /* true without a cluster */
 /* See discovery.h. */
 bool cluster_found_nobody(const struct cluster *m);
-/* What GET /api/v2/status says of it: nothing is set without a cluster. */
-void cluster_status(const struct cluster *m, struct arena *a, struct api_status *ret);
 void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct arena *a);

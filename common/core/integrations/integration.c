@@ -12,24 +12,6 @@
 #define LONG_TEXT 512
 #define SPREAD_LEAST_MS 2000
 
-#define IN_ORDER(name, place) &integration_##name,
-#define AS_WRITTEN(name, place) [place] = &integration_##name,
-
-static const struct integration *const all[] = {INTEGRATIONS(IN_ORDER)};
-static const struct integration *const written[] = {INTEGRATIONS(AS_WRITTEN)};
-
-const struct integration *const *integrations_all(size_t *ret_n)
-{
-    *ret_n = ARRAY_SIZE(all);
-    return all;
-}
-
-const struct integration *const *integrations_as_written(size_t *ret_n)
-{
-    *ret_n = ARRAY_SIZE(written);
-    return written;
-}
-
 /* ---- what a service takes: the rows of services.h ---- */
 
 static const struct service *find_in(const struct service *rows, const char *name)

@@ -55,7 +55,7 @@ static bool is_body(const struct integration_call *c, const struct config_field 
     static const char *const names[] = {"text", "message", "description", "state_message", "html"};
 
     if (f == NULL)
-        return c->integration == &integration_webhook || c->integration == &integration_request;
+        return c->integration != NULL && c->integration->has_free_form_body;
     for (size_t i = 0; f != NULL && i < ARRAY_SIZE(names); i++) {
         if (strcmp(f->name, names[i]) == 0)
             return true;

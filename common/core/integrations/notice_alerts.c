@@ -1,27 +1,8 @@
 #include "common/core/integrations/notice_alerts.h"
 
-#include "common/core/receivers/receivers.h"
 #include "common/core/template/truncate.h"
 
 #include <assert.h>
-
-const char *notice_event_name(enum notice_event event)
-{
-    static const char *const names[] = {
-        [NOTICE_PAGE] = "page",         [NOTICE_ACKNOWLEDGED] = "acknowledged",
-        [NOTICE_REPLACED] = "replaced", [NOTICE_REASSIGNED] = "reassigned",
-        [NOTICE_RESOLVED] = "resolved", [NOTICE_REOPENED] = "reopened"};
-
-    return names[event];
-}
-
-bool notice_is_wanted(const struct receiver_integration *to, enum notice_event event)
-{
-    if (event == NOTICE_ACKNOWLEDGED ||
-        (event == NOTICE_REASSIGNED && !to->integration->keeps_pages))
-        return to->send_acknowledged;
-    return to->send_resolved;
-}
 
 static struct labels notice_labels(const struct notice_alert *m, bool annotations)
 {

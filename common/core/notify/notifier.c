@@ -3,6 +3,7 @@
 #include "common/core/notify/notifier_dedup.h"
 
 #include "common/core/integrations/route_labels.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <assert.h>
 

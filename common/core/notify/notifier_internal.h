@@ -5,6 +5,7 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/integrations/notice_alerts.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/notify/attempt.h"
 #include "common/core/notify/notifier.h"
 

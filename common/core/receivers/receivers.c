@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/schema_text.h"
 #include "common/core/schema/schema_walk.h"
 
@@ -267,4 +268,12 @@ const struct receiver *receivers_find(const struct receivers *r, struct str name
             from = middle + 1;
     }
     return NULL;
+}
+
+bool notice_is_wanted(const struct receiver_integration *to, enum notice_event event)
+{
+    if (event == NOTICE_ACKNOWLEDGED ||
+        (event == NOTICE_REASSIGNED && !to->integration->keeps_pages))
+        return to->send_acknowledged;
+    return to->send_resolved;
 }

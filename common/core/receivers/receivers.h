@@ -2,6 +2,7 @@
  * order of construction. The same block serves alertmanager.yml and global.yml. */
 #pragma once
 
+#include "common/core/model/notice.h"
 #include "common/core/schema/am_global.h"
 
 struct integration;
@@ -37,3 +38,6 @@ struct receivers {
  * defaults. Everything lies in l's arena. */
 void receivers_load(struct config_loader *l, const struct yaml_node *node, struct receivers *ret);
 const struct receiver *receivers_find(const struct receivers *r, struct str name);
+
+/* Whether the entry is told. What closes a page there is an end, whatever the reason. */
+bool notice_is_wanted(const struct receiver_integration *to, enum notice_event event);

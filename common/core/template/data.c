@@ -2,7 +2,6 @@
 #include "common/core/template/data.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice_alerts.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/funcs.h"
 

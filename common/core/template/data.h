@@ -2,7 +2,7 @@
  * of the notice are lent. */
 #pragma once
 
-#include "common/core/integrations/integration.h"
+#include "common/core/model/notice.h"
 #include "common/core/template/value.h"
 
 /* The dot of a notification: .Receiver (metacharacters of regular expressions escaped, as

@@ -1,6 +1,7 @@
 #include "common/io/sys/aws_env.h"
 
 #include "common/core/integrations/integration.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/receivers/receivers.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"

@@ -1,5 +1,6 @@
 #include "edge/core/cluster/cluster.h"
 
+#include "common/core/api/cluster_status.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"

@@ -5,6 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_v2.h"
+#include "common/core/api/cluster_status.h"
 #include "common/core/api/http.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/web/assets.h"

@@ -4,6 +4,7 @@
 #include "common/core/integrations/mail_address.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/schema/schema_walk.h"
 #include "global/core/node/node.h"

@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"

@@ -5,6 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/api/http.h"
 #include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/integrations/services/twiml.h"
 #include "common/core/receivers/receivers.h"

@@ -2,6 +2,7 @@
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/scalar.h"
 
 /* A message of an incoming webhook with one embed. */

@@ -2,6 +2,7 @@
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
 
@@ -306,6 +307,7 @@ static struct judgement request_judge(struct integration_call *call,
 
 const struct integration integration_request = {
     .name = "request",
+    .has_free_form_body = true,
     .section = {"request_configs", KEYS(fields), .check = check},
     .own = true,
     .build = request_build,

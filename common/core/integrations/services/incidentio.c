@@ -1,4 +1,5 @@
 #include "common/core/integrations/message.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/http_config.h"
 

@@ -1,5 +1,6 @@
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/registry.h"
 
 /* An Adaptive Card for Microsoft Teams' workflows: a heading and a text, over the whole width. */
 

@@ -1,5 +1,6 @@
 #include "common/core/integrations/services/pagerduty_fields.h"
 
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 
 #include <errno.h>

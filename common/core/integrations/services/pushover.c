@@ -3,6 +3,7 @@
 #include "common/core/integrations/page_address.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/service_limits.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
 

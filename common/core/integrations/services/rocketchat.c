@@ -2,6 +2,7 @@
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/registry.h"
 
 /* A message of a user, by chat.postMessage of Rocket.Chat's REST API, with one attachment. */
 

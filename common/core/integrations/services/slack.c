@@ -1,6 +1,7 @@
 #include "common/core/integrations/services/slack.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
 

@@ -1,3 +1,4 @@
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/slack.h"
 
 #include <errno.h>

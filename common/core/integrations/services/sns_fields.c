@@ -1,3 +1,4 @@
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/sns.h"
 
 static int check_sigv4(void *config, struct arena *a UNUSED, struct err *err)

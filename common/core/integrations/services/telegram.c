@@ -1,5 +1,6 @@
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
 

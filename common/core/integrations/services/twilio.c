@@ -4,6 +4,7 @@
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twiml.h"
 
 #include <errno.h>

@@ -1,6 +1,7 @@
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/integrations/service_limits.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/scalar.h"
 

@@ -1,5 +1,6 @@
 #include "common/base/text/time_text.h"
 #include "common/core/integrations/message.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/template/template.h"
 
 #include <errno.h>
@@ -139,6 +140,7 @@ static struct judgement webhook_judge(struct integration_call *c, const struct e
 
 const struct integration integration_webhook = {
     .name = "webhook",
+    .has_free_form_body = true,
     .section = {"webhook_configs", KEYS(webhook_fields), .check = check},
     .is_itemized = true,
     .build = webhook_build,

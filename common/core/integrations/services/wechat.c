@@ -1,5 +1,6 @@
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/service_limits.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/scalar.h"
 

@@ -1,6 +1,7 @@
 /* What services take: messages that are too large, refusals that pass, and how long to wait. */
 #include "common/base/rand.h"
 #include "common/core/integrations/service_limits.h"
+#include "common/core/integrations/services/registry.h"
 #include "tests/lib/sending.h"
 
 #define ALERTS 500

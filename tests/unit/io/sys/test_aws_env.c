@@ -3,6 +3,7 @@
 #include "tests/lib/test.h"
 
 #include "common/core/integrations/integration.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/receivers/receivers.h"
 #include "common/io/sys/aws_env.h"
 #include "common/io/sys/files.h"
