@@ -1,9 +1,12 @@
 # Checks of the sources themselves; tidy_can_fail shows on a broken copy that each one notices.
-foreach(check IN ITEMS purity includes words unbuilt headers format metrics runbooks bugs scripts)
+foreach(check IN ITEMS purity words unbuilt headers format metrics runbooks bugs scripts)
     add_test(NAME tidy_${check}
         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${check} --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
 endforeach()
+add_test(NAME tidy_layers COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/layers.py --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
+add_test(NAME tidy_layers_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_layers.py)
+set_tests_properties(tidy_layers tidy_layers_can_fail PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(tidy_endpoints PROPERTIES LABELS tidy TIMEOUT 60)
 add_test(NAME tidy_can_fail COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tidy.py)

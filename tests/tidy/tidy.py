@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Checks of the sources: layers, purity of the core, banned words, files nobody builds, format, planted bugs, scripts.
+"""Checks of the sources: purity of the core, banned words, files nobody builds, format, planted bugs, scripts.
 
 usage: tidy.py CHECK --source DIR --build DIR
-CHECK: purity includes words unbuilt headers format metrics runbooks bugs scripts clang clang_new
+CHECK: purity words unbuilt headers format metrics runbooks bugs scripts clang clang_new
 Prints each offence as `file:line: text`; exits 1 if there was any. clang runs clang-tidy on all sources except tests, which takes
 many minutes. clang_new runs it on the new files only. Both need the build directory of the preset `clang`.
 """
@@ -36,24 +36,6 @@ ALLOWED_PATTERNS = [
     r"^__cxa_|^__gxx_personality_v0$|^_Unwind_Resume$", r"^_Z(dl|na|da|nw)", r"^_ZN?K?St", r"^_ZT[IVSh]",
     r"^__(asan|ubsan|sanitizer|lsan|sancov)_",
 ]
-
-# A file may include its own layer and those listed for it: base <- core <- io <- daemon.
-LAYERS = {
-    "common/base": {"common/base"},
-    "common/core": {"common/base", "common/core"},
-    "edge/core": {"common/base", "common/core", "edge/core"},
-    "global/core": {"common/base", "common/core", "global/core"},
-    "common/io": {"common/base", "common/core", "common/io"},
-    "common/daemon": {"common/base", "common/core", "common/io", "common/daemon"},
-}
-# Within the core: the way an alert goes. A folder may include those before it.
-CORE_ORDER = ["model", "config", "alerts", "route", "group", "mute", "notify", "integrations", "template",
-              "gossip", "api", "metrics"]
-# The configuration is made of routes, inhibitions, time intervals and integrations' fields; a route has its intervals; a
-# notifier speaks through the one shape of all integrations, which render templates; whoever counts writes its own metrics.
-CORE_EXCEPTIONS = {("config", "route"), ("config", "mute"), ("config", "integrations"), ("route", "mute"),
-                   ("notify", "integrations"), ("integrations", "template")}
-CORE_ANYWHERE = {"metrics"}
 
 BANNED_WORDS = [
     (r"\b(TODO|FIXME|XXX|HACK)\b", "finish it, or write an issue"),
@@ -110,37 +92,6 @@ def check_purity(source, build):
         if symbol in defined or symbol in ALLOWED or any(re.match(p, symbol) for p in ALLOWED_PATTERNS):
             continue
         yield f"{where}: calls {symbol}, which pure code may not"
-
-
-def layer_of(path):
-    return next((layer for layer in LAYERS if path.startswith(layer + "/")), None)
-
-
-def core_folder(path):
-    parts = path.split("/")
-    return parts[2] if len(parts) > 3 else None
-
-
-def core_order_broken(name, target):
-    a, b = core_folder(name), core_folder(target)
-    if a is None or b is None or a == b or b in CORE_ANYWHERE or (a, b) in CORE_EXCEPTIONS:
-        return False
-    return CORE_ORDER.index(b) > CORE_ORDER.index(a)
-
-
-def check_includes(source, build):
-    for name in tracked(source, (".c", ".h", ".cc")):
-        layer = layer_of(name)
-        for number, target in included_by(source, name):
-            to = layer_of(target)
-            if layer is None:
-                continue
-            if to is None:
-                yield f"{name}:{number}: includes {target}: write the path from the top"
-            elif to not in LAYERS[layer]:
-                yield f"{name}:{number}: {layer} must not include {to}"
-            elif layer == to == "common/core" and core_order_broken(name, target):
-                yield f"{name}:{number}: {name} must not include {target}, which comes after it"
 
 
 def check_words(source, build):

@@ -1,0 +1,53 @@
+"""Runs layers.py on small trees that each break one rule."""
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+GOOD = {
+    "global/core/sites/sites.h": "int sites_count(void);\n",
+    "global/core/sites/sites.c": "int sites_count(void) { return 1; }\n",
+    "global/core/paging/pages.h": "int pages_count(void);\n",
+    "global/core/paging/pages.c": '#include "global/core/sites/sites.h"\nint pages_count(void) { return sites_count(); }\n',
+    "common/io/sys/loop.h": "",
+}
+
+
+def run_check(tree, files):
+    commands = []
+    for name, text in files.items():
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).write_text(text)
+    for name in files:
+        if name.endswith(".c"):
+            command = f"gcc -I. -o {name}.o -c {name}"
+            subprocess.run(command.split(), cwd=tree, check=True)
+            commands.append({"file": str(tree / name), "command": command})
+    (tree / "compile_commands.json").write_text(json.dumps(commands))
+    return subprocess.run([sys.executable, Path(__file__).with_name("layers.py"), "--source", tree, "--build", tree],
+                          capture_output=True, text=True, check=False)
+
+
+def test_dependencies_in_the_right_direction_pass(tmp_path):
+    assert run_check(tmp_path, GOOD).returncode == 0
+
+
+@pytest.mark.parametrize("added, message", [
+    ({"global/core/sites/x.h": '#include "global/core/paging/pages.h"\n'}, "x.h: must not include global/core/paging/pages.h"),
+    ({"global/core/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
+    ({"edge/core/x.h": '#include "global/core/sites/sites.h"\n'}, "x.h: must not include global/core/sites/sites.h"),
+    ({"global/core/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
+    ({"global/core/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
+    ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),
+    ({f"global/core/api/x{i}.c": "" for i in range(22)}, "global/core/api: has 22 source files"),
+    ({"global/core/node/state.h": "\nstruct global { int n; };\n",
+      "global/core/node/node.h": '#include "global/core/node/state.h"\n',
+      **{f"global/core/api/x{i}.c": '#include "global/core/node/node.h"\n' for i in range(16)}}, "struct global is visible to 16"),
+])
+def test_violation_is_reported(tmp_path, added, message):
+    result = run_check(tmp_path, GOOD | added)
+    assert result.returncode == 1
+    assert message in result.stdout
+    assert "1 violations" in result.stdout
