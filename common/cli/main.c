@@ -1,4 +1,4 @@
-/* tocsinctl: the operator's tool for edges, the global tier and Alertmanager. */
+/* Entry point of tocsinctl, the command-line tool for edges, the global tier and Alertmanager. */
 #include "common/cli/lib/cli.h"
 #include "common/daemon/version.h"
 

@@ -1,4 +1,5 @@
-/* tocsinctl backup, backup verify, restore: the commands, and how many backups are kept. */
+/* Defines the backup, restore and downgrade commands. Also implements "backup make", including the
+ * naming and rotation of backups in a directory. */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/buf.h"
@@ -16,7 +17,7 @@
 #define KEEP_MAX 100000
 #define ENDING ".tar"
 
-/* Where packages have a daemon's data. */
+/* Default data directories of the packaged daemons. */
 static const char *const usual[] = {"/var/lib/tocsin-edge", "/var/lib/tocsin-global"};
 
 static bool has_store(const char *folder)
@@ -27,7 +28,8 @@ static bool has_store(const char *folder)
     return access(path, F_OK) == 0;
 }
 
-/* NULL, and it has been told: none, or which of two. */
+/* Returns --data, or else the only default data directory that contains a database. Prints an error
+ * and returns NULL if none or both of them do. */
 static const char *find_data(const struct cli_args *a)
 {
     const char *given = cli_get(a, "data"), *found = NULL;
@@ -49,10 +51,10 @@ static const char *find_data(const struct cli_args *a)
     return found;
 }
 
-/* ---- many in one folder ---- */
+/* ---- Multiple backups in one directory ---- */
 
-/* HOST_tocsin-edge_: what all backups of this daemon begin with, in a folder that others may use,
- * too. */
+/* Appends the file name prefix of this daemon's backups, such as "HOST_tocsin-edge_". The prefix
+ * lets several daemons share one backup directory. */
 static void add_series(struct buf *b, const char *data)
 {
     struct str folder = str_from(data), last = folder;
@@ -66,7 +68,7 @@ static void add_series(struct buf *b, const char *data)
     buf_add_fmt(b, "%s_" STR_FMT "_", host, STR_ARG(last));
 }
 
-/* Names are in the order of time. */
+/* Appends a file name with the current UTC time, so that names sort chronologically. */
 static void add_name(struct buf *b, const char *series)
 {
     time_t now = (time_t)(clock_wall_ms() / MS_PER_S);
@@ -96,7 +98,7 @@ static bool is_of_series(const char *name, const char *series)
            str_starts(s, str_from(series)) && str_ends(s, STR(ENDING));
 }
 
-/* Of the series, sorted, so that the newest is the last one. */
+/* Lists the backups whose names start with `series`, sorted from oldest to newest. */
 static int list_backups(const char *folder, const char *series, struct names *ret, struct err *err)
 {
     const struct dirent *e;
@@ -165,7 +167,7 @@ int backup_find(const char *path, const char *data, struct buf *ret, struct err 
     return rc;
 }
 
-/* For the daemon, which says when it was last backed up. */
+/* Touches the marker file from which the daemon reports the time of its last backup. */
 static void note_backup(const char *data)
 {
     struct buf path CLEARED = BUF_EMPTY;
@@ -182,7 +184,7 @@ static void note_backup(const char *data)
         close(fd);
 }
 
-/* ---- the commands ---- */
+/* ---- Commands ---- */
 
 static int run_make(const struct cli_args *a)
 {
@@ -210,7 +212,7 @@ static int run_make(const struct cli_args *a)
         return cli_fail("%s", err.text);
     printf("%s: %s, %llu rows\n", path.p, made.program, (unsigned long long)made.rows);
     if (cli_on(a, "verify") && backup_verify(path.p, true) != 0)
-        return 1; /* and the older ones stay */
+        return 1; /* Keep the older backups if verification fails. */
     note_backup(data);
     if (keep > 0)
         remove_old(to, series.p, (size_t)keep);

@@ -1,11 +1,13 @@
-/* Backups of a daemon's data folder. A backup is a bundle (common/io/sys/tar_bundle.h) of
+/* Creates, checks and restores backups of a daemon's data directory. A backup is a tar bundle
+ * (common/io/sys/tar_bundle.h) with these files:
  *
- *     MANIFEST.json        what it is
- *     tocsin.db            the store, whole, in one file
- *     cluster-NODE.key     of a lone global node: what the edges keep for it was sealed with it
- *     history.db           what happened; may be missing
+ *     MANIFEST.json        description of the backup
+ *     tocsin.db            the complete database in a single file
+ *     cluster-NODE.key     only for a global node without a cluster secret: the key that
+ *                          seals the data that edges keep for that node
+ *     history.db           the history (optional)
  *
- * docs/formats/backup.md has the fields. */
+ * The manifest fields are described in docs/formats/backup.md. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -17,38 +19,44 @@
 #define BACKUP_HISTORY "history.db"
 
 struct backup_manifest {
-    char program[32]; /* tocsin-edge or tocsin-global */
+    char program[32]; /* "tocsin-edge" or "tocsin-global". */
     char version[32], host[256];
     int64_t made_wall_ms;
     uint64_t rows, seq;
-    uint8_t id[STORE_ID_BYTES]; /* of the database */
+    uint8_t id[STORE_ID_BYTES]; /* ID of the database. */
 };
 
-/* Makes one of the data folder, at `path`, which is replaced at the end, or not at all. */
+/* Writes a backup of the data directory to `path`. An existing file is replaced atomically, and
+ * only once the backup is complete. */
 MUST_CHECK int backup_make(const char *data, const char *path, bool with_history,
                            struct backup_manifest *ret, struct err *err);
 
-/* Unpacks it into an empty folder and checks all of it. -EBADMSG when it is damaged, -ENOTSUP when
- * a newer program made it. */
+/* Unpacks the backup into an empty directory and checks its integrity. Returns -EBADMSG if it is
+ * damaged, or -ENOTSUP if a newer version created it. */
 MUST_CHECK int backup_open(const char *path, const char *folder, struct backup_manifest *ret,
                            struct err *err);
 
-/* Of the store of that file, which is checked: the program whose rows these are, their number. */
+/* Checks the database file and fills in the manifest's program name, row count, sequence number and
+ * ID. */
 MUST_CHECK int backup_examine(const char *file, struct backup_manifest *ret, struct err *err);
 
-/* The files of a data folder that belong into a backup besides the databases. */
+/* Returns whether the name is that of a cluster key file. These are the only files besides the
+ * databases that are backed up. */
 bool backup_is_key(const char *name);
 
-/* The path itself, or in a folder the newest backup of that data folder of this host. */
+/* Appends the path of the backup to use. If `path` is a directory, this is the newest backup in it
+ * of this host's data directory `data`. Otherwise it is `path` itself. */
 MUST_CHECK int backup_find(const char *path, const char *data, struct buf *ret, struct err *err);
 
-/* Checks all of it, and starts its daemon aside; says what came of it. An exit status. */
+/* Checks the backup and, if `start` is set, starts its daemon on it in a sandbox. Prints the result
+ * and returns an exit status. */
 int backup_verify(const char *path, bool start);
 
-/* Root has written there, and the daemon is to: its files belong to whom the folder does. */
+/* When running as root, gives the files in the data directory to the directory's owner, so that the
+ * daemon can write to them. */
 void backup_give_to_owner(const char *data);
 
-/* tocsinctl restore, tocsinctl downgrade, tocsinctl backup verify */
+/* Entry points of "tocsinctl restore", "tocsinctl downgrade" and "tocsinctl backup verify". */
 int cli_backup_restore(const struct cli_args *a);
 int cli_downgrade(const struct cli_args *a);
 int cli_backup_verify(const struct cli_args *a);

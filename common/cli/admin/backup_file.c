@@ -1,4 +1,4 @@
-/* What a backup is made of, and how it is opened again. */
+/* Writes and unpacks backup files. The format is described in backup.h. */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/json/json_fields.h"
@@ -26,9 +26,10 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct backup_manifest, "seq", seq),
 };
 
-/* ---- whose store it is ---- */
+/* ---- Identifying the daemon that owns a database ---- */
 
-/* A global node writes this row at its first start; an edge has hashes as keys of that kind. */
+/* Detects a global node's database by the "node" row that it writes at its first start. An edge's
+ * rows of the same kind have hashes as keys, so they never match. */
 static void look_at_row(const struct store_db_row *row, void *arg)
 {
     bool *global = arg;
@@ -60,7 +61,7 @@ bool backup_is_key(const char *name)
     return str_starts(s, STR("cluster-")) && str_ends(s, STR(".key"));
 }
 
-/* ---- making ---- */
+/* ---- Creating a backup ---- */
 
 struct making {
     const char *data, *work;
@@ -105,7 +106,8 @@ static int add_keys(struct making *m, struct err *err)
     return rc;
 }
 
-/* Nothing depends on it: a backup without is better than none. */
+/* Adds the history database. A failure to copy it is only a warning, because nothing depends on the
+ * history and a backup without it is still useful. */
 static int add_history(struct making *m, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
@@ -129,7 +131,8 @@ static int fill(struct making *m, struct err *err)
     int rc;
 
     buf_add_fmt(&store, "%s/" BACKUP_STORE, m->work);
-    m->manifest.made_wall_ms = clock_wall_ms(); /* it has what was there by now */
+    /* The backup contains everything committed before this time. */
+    m->manifest.made_wall_ms = clock_wall_ms();
     rc = store_copy(m->data, store.p, err);
     if (rc == 0)
         rc = backup_examine(store.p, &m->manifest, err);
@@ -183,7 +186,7 @@ int backup_make(const char *data, const char *path, bool with_history, struct ba
     return rc;
 }
 
-/* ---- opening ---- */
+/* ---- Opening a backup ---- */
 
 static int read_manifest(const char *folder, struct backup_manifest *ret, struct err *err)
 {
@@ -215,7 +218,7 @@ int backup_open(const char *path, const char *folder, struct backup_manifest *re
     int rc = bundle_unpack(path, folder, err);
 
     if (rc < 0)
-        return rc; /* it names the file */
+        return rc; /* The error already names the file. */
     buf_add_fmt(&store, "%s/" BACKUP_STORE, folder);
     rc = read_manifest(folder, &said, err);
     if (rc == 0)

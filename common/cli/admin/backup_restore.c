@@ -1,6 +1,7 @@
-/* tocsinctl restore. The backup is unpacked beside the store and checked before anything there is
- * touched. The mark that is written says "rows are missing": the daemon starts as after a loss,
- * raises its epoch, and has the others tell it what it does not know (docs/formats/store.md). */
+/* Implements "tocsinctl restore". The backup is unpacked inside the data directory and checked
+ * before any existing file is touched. The new high-water mark has its `missing` flag set, so the
+ * daemon starts as it would after data loss. It raises its epoch and recovers the missing data from
+ * the other nodes (see docs/formats/store.md). */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/text/time_text.h"
@@ -21,8 +22,8 @@ struct restoring {
     const char *file, *data;
     bool force;
     int lock;
-    char replaced[NAME_MAX_BYTES]; /* where the store went that was there; "" */
-    struct hwm_mark mark;          /* the newest one of that, or zero */
+    char replaced[NAME_MAX_BYTES]; /* Directory to which the previous database was moved, or "". */
+    struct hwm_mark mark; /* Latest high-water mark of the previous database, or all zeros. */
     struct backup_manifest manifest;
 };
 
@@ -45,10 +46,10 @@ static int move(const char *name, const char *from, const char *to, struct err *
     return 0;
 }
 
-/* ---- what is there ---- */
+/* ---- Handling the existing database ---- */
 
-/* A store of the other daemon has been mistaken for this one's. What cannot be read does not speak
- * against it: mostly it is the reason for the restore. */
+/* Rejects restoring an edge's backup over a global node's database, or vice versa. An unreadable
+ * database passes the check, because it is usually the reason for the restore. */
 static int check_program(const struct restoring *r, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
@@ -62,7 +63,9 @@ static int check_program(const struct restoring *r, struct err *err)
                    r->manifest.program, r->data, there.program);
 }
 
-/* The databases and their marks; keys are written over, as the newer store may need them. */
+/* Moves the existing databases and the high-water mark to a new "replaced-…" subdirectory. Key
+ * files stay in place because the restored database may need them, but keys in the backup later
+ * overwrite those with the same name. */
 static int move_away(struct restoring *r, struct err *err)
 {
     static const char *const names[] = {"tocsin.db",  "tocsin.db-wal",  "hwm",
@@ -92,7 +95,7 @@ static bool has_store(const char *data)
     return exists(data, "tocsin.db") || exists(data, "tocsin.db-wal") || exists(data, "hwm");
 }
 
-/* ---- what comes ---- */
+/* ---- Installing the backup ---- */
 
 static int write_mark(const struct restoring *r, const char *folder, struct err *err)
 {
@@ -102,7 +105,7 @@ static int write_mark(const struct restoring *r, const char *folder, struct err 
     bool found;
     int rc;
 
-    /* Numbers go on behind the greatest that was ever given. */
+    /* Sequence numbers must continue after the highest one ever assigned. */
     mark.seq = r->manifest.seq > mark.seq ? r->manifest.seq : mark.seq;
     memcpy(mark.store_id, r->manifest.id, sizeof(mark.store_id));
     mark.clean = false;
@@ -114,7 +117,8 @@ static int write_mark(const struct restoring *r, const char *folder, struct err 
     return rc < 0 ? err_set(err, rc, "%s: %s", path.p, strerror(-rc)) : 0;
 }
 
-/* The store comes last: whoever is interrupted before that finds none, and begins again. */
+/* Moves the unpacked files into the data directory. The database is moved last, so an interrupted
+ * restore leaves no database and can be repeated. */
 static int move_in(const char *work, const char *data, struct err *err)
 {
     DIR *dir = opendir(work);
@@ -169,7 +173,8 @@ static int restore(struct restoring *r, const char *work, struct err *err)
     return rc == 0 ? move_in(work, r->data, err) : rc;
 }
 
-/* Locks the folder as a daemon does, so none runs there, nor starts meanwhile. */
+/* Acquires the same directory lock as the daemon, so that no daemon can run there during the
+ * restore. Fails if a database exists and --force is not given. */
 static int take_data(struct restoring *r, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;

@@ -1,5 +1,5 @@
-/* tocsinctl backup verify: unpacks a backup, checks all of it, starts its daemon aside, and
- * compares what that shows with what the store has. */
+/* Implements "tocsinctl backup verify". It unpacks and checks a backup, starts the daemon on it in
+ * a sandbox, and compares the counts that the daemon reports with the database contents. */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/json/json_fields.h"
@@ -16,16 +16,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What a start has to show. */
+/* Counts from the database that the started daemon is expected to report. */
 struct contents {
     bool global;
     int64_t now_ms;
     struct stored_alerts stored;
-    uint64_t alerts, silences;  /* of an edge */
-    uint64_t incidents, open_n; /* of a global node */
+    uint64_t alerts, silences;  /* Used for an edge. */
+    uint64_t incidents, open_n; /* Used for a global node. */
 };
 
-/* Alerts about the edge itself end when it starts. */
+/* Counts a firing alert. Alerts about the edge itself are skipped because they resolve when the
+ * edge starts. */
 static void count_alert(uint64_t fp, struct alert_row *row, bool logged, void *arg)
 {
     struct contents *c = arg;
@@ -43,7 +44,7 @@ static void count_object(struct contents *c, uint32_t kind, struct str value)
     bool resolved = false;
 
     if (json_parse_object(value, &o, NULL) < 0)
-        return; /* the daemon will say so */
+        return; /* The daemon reports unparsable rows itself. */
     (void)!JSON_GET(o, NULL, INTO("expires_ms", &expires_ms), INTO("resolved", &resolved));
     if (kind == GLOBAL_ROW_INCIDENT && c->global) {
         c->incidents++;
@@ -58,13 +59,13 @@ static void count_row(const struct store_db_row *row, void *arg)
 {
     struct contents *c = arg;
 
-    if (!c->global) /* of a row that cannot be read the daemon will tell */
+    if (!c->global) /* Errors are ignored because the daemon reports unreadable rows itself. */
         (void)!stored_alerts_read(&c->stored, row->kind, row->key, row->value, NULL);
     if (row->kind == (c->global ? (uint32_t)GLOBAL_ROW_INCIDENT : (uint32_t)EDGE_ROW_SILENCE))
         count_object(c, row->kind, row->value);
 }
 
-/* ---- what the daemon says ---- */
+/* ---- Comparing with the running daemon ---- */
 
 static int compare(uint64_t there, uint64_t shown, const char *what, struct err *err)
 {
@@ -99,7 +100,8 @@ static int compare_incidents(const struct aside *a, const char *query, uint64_t 
     return rc == 0 ? compare(there, shown, what, err) : rc;
 }
 
-/* Rows that it cannot use would be left out, and the counts could still be right. */
+/* Compares all counts. Also checks the daemon's count of damaged rows, because it skips such rows
+ * and the other counts could still match. */
 static int compare_all(const struct aside *a, const struct contents *c, struct err *err)
 {
     uint64_t bad = 0;
@@ -155,9 +157,10 @@ static int try_start(const struct backup_manifest *m, const char *folder, struct
     return rc;
 }
 
-/* ---- the command ---- */
+/* ---- The command ---- */
 
-/* Beside the backup, or where TMPDIR says: the unpacked store needs as much room again. */
+/* Appends the path of the temporary directory, which is in TMPDIR if that is set and otherwise next
+ * to the backup. The unpacked database needs as much space as the backup itself. */
 static void add_work_path(struct buf *b, const char *file)
 {
     const char *tmp = getenv("TMPDIR");

@@ -1,6 +1,6 @@
-/* tocsinctl downgrade: makes a stopped daemon's data folder one of store format 1. Each database
- * changes in one transaction, and this program reads either format: it may be interrupted, and run
- * again. */
+/* Implements "tocsinctl downgrade", which converts the data directory of a stopped daemon to
+ * database format 1. The command can safely be interrupted and repeated, because each database is
+ * converted in one transaction and this version reads both formats. */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/vec.h"
@@ -15,7 +15,7 @@
 
 struct unfolding {
     struct stored_alerts stored;
-    struct alerts *table; /* of one: a row is written from there */
+    struct alerts *table; /* Temporarily holds one alert so that it can be serialized as a row. */
     struct arena *arena, *scratch;
     struct {
         struct row_op *v;
@@ -49,7 +49,7 @@ static void unfold_row(const struct store_db_row *row, void *arg)
     struct err err;
 
     if (!row->good)
-        return; /* the daemon sets it aside */
+        return; /* Skip a damaged row, which the daemon quarantines when it starts. */
     if (stored_alerts_read(&u->stored, row->kind, row->key, row->value, &err) < 0)
         cli_warn("alerts are left out: %s", err.text);
     if (row->kind == EDGE_ROW_ALERT_LOG)
@@ -57,7 +57,8 @@ static void unfold_row(const struct store_db_row *row, void *arg)
             .kind = row->kind, .key = arena_str(u->arena, row->key), .remove = true};
 }
 
-/* No number is used up: the mark beside the database goes on speaking for it. */
+/* Applies the collected changes in one transaction. The sequence number does not advance, so the
+ * high-water mark file stays valid for the database. */
 static int rewrite(struct store_db *db, const struct unfolding *u, struct err *err)
 {
     int rc = store_db_begin(db, err);

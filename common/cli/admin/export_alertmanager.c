@@ -1,5 +1,5 @@
-/* tocsinctl export-alertmanager: what a stopped edge knows, as the files of an Alertmanager that
- * takes its place again. */
+/* Implements "tocsinctl export-alertmanager". It writes the silences and the notification log of a
+ * stopped edge in Alertmanager's file formats, for migrating back to Alertmanager. */
 #include "common/base/vec.h"
 #include "common/cli/lib/cli.h"
 #include "common/core/mute/silence_row.h"
@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 #define RETENTION_MS \
-    (5 * MS_PER_DAY) /* as both programs have it; entries say themselves how long */
+    (5 * MS_PER_DAY) /* The default retention of both tocsin and Alertmanager. Stored entries have \
+                        their own expiry time. */
 #define FILE_BYTES_MAX MIB(1024)
 
 struct export
@@ -63,7 +64,7 @@ static void on_entry(struct str key, const struct nflog_entry *entry, void *arg)
     size_t before = x->entries.n;
 
     if (entry->at_wall_ms == 0 || entry->expires_mono_ms <= x->now.mono_ms)
-        return; /* nothing was sent yet, or too long ago */
+        return; /* Skip entries that were never sent or have expired. */
     edge_record_add_entry(&x->entries, key, entry);
     x->entries_n += x->entries.n > before;
 }

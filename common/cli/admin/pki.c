@@ -1,4 +1,5 @@
-/* tocsinctl pki: a private CA for those who have none. The work is done by common/io/pki. */
+/* Implements "tocsinctl pki", a private CA for installations that do not have one. The certificate
+ * handling itself is in common/io/pki. */
 #include "common/io/tls/pki.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/admin/pki_renew.h"
@@ -11,7 +12,7 @@
 #include <time.h>
 
 #define CA_DAYS 3650
-#define LEAF_DAYS 90 /* tocsin warns 30 days before the end */
+#define LEAF_DAYS 90 /* The daemons warn 30 days before a certificate expires. */
 #define USER_DAYS 365
 #define CRL_DAYS 90
 #define DAYS_MAX 36500
@@ -47,7 +48,8 @@ static int get_time(const struct cli_args *a, const char *option, int64_t *ret, 
     return time_arg_utc(str_from(text), ret, err) < 0 ? err_wrap(err, "--%s", option) : 0;
 }
 
-/* --not-before and --not-after, or --days from now on. */
+/* Computes the validity period from --not-before and --not-after. By default it starts slightly in
+ * the past and ends in --days days. */
 static int get_term(const struct cli_args *a, int64_t days, struct pki_term *ret, struct err *err)
 {
     struct pki_term term = {.from_wall_ms = wall_ms() - PKI_BACKDATE_MS};

@@ -1,6 +1,7 @@
-/* Renews what ends soon, and has a command bring it to its node. A file NAME.push beside the
- * certificate says that this is still to be done: it is made before the certificate and goes when
- * the command has succeeded, so the next run makes up for whatever failed here. */
+/* Renews certificates that expire soon and runs a push command to deliver them to their nodes. A
+ * marker file NAME.push next to a certificate means that delivery is pending. The marker is created
+ * before the certificate and removed once the command succeeds, so the next run retries anything
+ * that failed. */
 #include "common/cli/admin/pki_renew.h"
 
 #include "common/base/buf.h"
@@ -15,13 +16,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WITHIN_DAYS 30 /* tocsin warns from then on */
+#define WITHIN_DAYS 30 /* The daemons warn this many days before a certificate expires. */
 #define TERM_DAYS 90
 #define DAYS_MAX 3650
 
 struct renewal {
     const struct cli_args *args;
-    const char *dir, *push; /* push: NULL: nobody does */
+    const char *dir, *push; /* `push` is the --push-command, or NULL. */
     int64_t now_ms, within_ms, term_ms;
     struct pki_index index;
     size_t done, failed;
@@ -38,7 +39,8 @@ static int read_days(const struct cli_args *a, const char *option, int64_t *ret_
     return 0;
 }
 
-/* fra1/e1, g1, ann */
+/* Appends the short name of the identity, such as "fra1/e1" (edge), "g1" (global node) or "ann"
+ * (user). */
 static void add_name(struct buf *b, const struct identity *i)
 {
     if (i->kind == IDENTITY_EDGE)
@@ -46,7 +48,8 @@ static void add_name(struct buf *b, const struct identity *i)
     buf_add_fmt(b, "%s", i->node);
 }
 
-/* The newest of those that were written to this file; older ones are no longer there. */
+/* Returns whether the certificate is neither revoked nor overwritten by a newer one in the same
+ * file. */
 static bool is_in_use(const struct pki_index *x, const struct pki_entry *e)
 {
     for (const struct pki_entry *later = e + 1; later < x->v + x->n; later++) {
@@ -56,7 +59,8 @@ static bool is_in_use(const struct pki_index *x, const struct pki_entry *e)
     return !e->revoked;
 }
 
-/* Of the names given, whatever its end; with --all of every node. */
+/* Returns whether the command line selects the certificate, regardless of its expiry. --all selects
+ * all node certificates, but no user certificates. */
 static bool is_meant(const struct renewal *r, const struct pki_entry *e)
 {
     if (cli_on(r->args, "all"))
@@ -73,7 +77,7 @@ static bool is_due(const struct renewal *r, int64_t until_wall_ms)
     return !cli_on(r->args, "all") || until_wall_ms - r->now_ms <= r->within_ms;
 }
 
-/* ---- the mark ---- */
+/* ---- Marker files for pending pushes ---- */
 
 static void mark_path(struct buf *b, const struct pki_entry *e)
 {
@@ -98,7 +102,7 @@ static int mark(const struct renewal *r, const struct pki_entry *e, struct err *
     return file_write_atomic(path.p, STR_EMPTY, 0644, err);
 }
 
-/* ---- the command ---- */
+/* ---- The push command ---- */
 
 static void put_variable(const char *name, const char *dir, const char *file)
 {
@@ -108,7 +112,7 @@ static void put_variable(const char *name, const char *dir, const char *file)
     (void)setenv(name, path.p, 1);
 }
 
-/* In the child: what the command gets to know. */
+/* Sets the environment variables and executes the push command. Runs in the child process. */
 static _Noreturn void run_push(const struct renewal *r, const struct pki_entry *e)
 {
     struct buf name CLEARED = BUF_EMPTY, key CLEARED = BUF_EMPTY;
@@ -166,7 +170,7 @@ static void push_marked(struct renewal *r)
     }
 }
 
-/* ---- renewing ---- */
+/* ---- Renewal ---- */
 
 static void renew_one(struct renewal *r, const struct pki_entry *old)
 {
@@ -189,7 +193,8 @@ static void renew_one(struct renewal *r, const struct pki_entry *old)
     r->done++;
 }
 
-/* Every node needs the new list. */
+/* Signs a new CRL if it expires soon, and marks every node for a push because they all need the new
+ * list. */
 static void renew_crl(struct renewal *r)
 {
     struct buf path CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;

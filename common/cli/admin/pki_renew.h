@@ -1,4 +1,5 @@
-/* tocsinctl pki renew: what a timer runs, so that no certificate ends. */
+/* Implements "tocsinctl pki renew", which is meant to run from a timer so that certificates are
+ * renewed before they expire. */
 #pragma once
 
 #include "common/cli/lib/cli.h"

@@ -18,13 +18,13 @@
 #define USER "verify"
 #define DOMAIN "aside.invalid"
 #define NODE "aside"
-#define START_MS (10 * MS_PER_MIN) /* a large store takes a while to load */
+#define START_MS (10 * MS_PER_MIN) /* Long because a large database takes a while to load. */
 #define POLL_US 20000
 #define LOG_BYTES_MAX MIB(16)
 #define ARGS_MAX 20
 
-/* There is nobody to tell. A global node wants somebody all the same: it has no paging duty here,
- * and may not send there either. */
+/* Minimal configurations that notify no one. A global node requires a receiver with an integration,
+ * but never uses it, because the node has no paging duty and all receiver networks are denied. */
 static const char edge_config[] = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n";
 static const char global_config[] =
     "retention: 87600h\n"
@@ -32,7 +32,7 @@ static const char global_config[] =
     "teams: [{name: root, escalation_policy: none, roles: {primary: nobody}}]\n"
     "escalation_policies: [{name: none, steps: [{notify: [{role: primary}], delay: 24h}]}]\n";
 
-/* ---- apart from the network ---- */
+/* ---- Network isolation ---- */
 
 static int raise_loopback(void)
 {
@@ -46,8 +46,8 @@ static int raise_loopback(void)
     return rc;
 }
 
-/* This process and those that it starts see a loopback interface and nothing else. Where the system
- * does not allow it, the configuration has to do. */
+/* Moves this process and its future children into a network namespace with only a loopback
+ * interface. If the system does not allow that, isolation relies on the configuration alone. */
 static int leave_network(struct err *err)
 {
     int rc;
@@ -58,7 +58,7 @@ static int leave_network(struct err *err)
     return rc < 0 ? err_set(err, rc, "loopback: %s", strerror(-rc)) : 0;
 }
 
-/* ---- its files ---- */
+/* ---- Generated files and arguments ---- */
 
 struct files {
     struct arena *arena;
@@ -93,7 +93,8 @@ static int make_certificate(const struct files *f, struct err *err)
     return rc;
 }
 
-/* A global node answers only those who log in. */
+/* Creates a user with a random password, because the API of a global node requires
+ * authentication. */
 static int make_login(const struct files *f, struct cli_http *http, struct err *err)
 {
     struct crypt_data data = {0};
@@ -145,7 +146,7 @@ static void make_args(const struct files *f, const char *program, bool global,
     args[n] = NULL;
 }
 
-/* ---- the process ---- */
+/* ---- The daemon process ---- */
 
 static _Noreturn void run(const char *log, const char *beside, const char *const *args)
 {
@@ -159,7 +160,7 @@ static _Noreturn void run(const char *log, const char *beside, const char *const
     _exit(127);
 }
 
-/* Of the program beside this one. */
+/* Returns the path that `program` would have in the directory of the running executable. */
 static const char *find_beside(const struct files *f, const char *program)
 {
     char self[1024];
@@ -174,7 +175,7 @@ static const char *find_beside(const struct files *f, const char *program)
     return arena_fmt(f->arena, "%s/%s", self, program).p;
 }
 
-/* The address in the log, or "" as long as there is none. */
+/* Returns the listen address from the daemon's log, or "" if it has not been logged yet. */
 static struct str find_address(struct str log)
 {
     static const char mark[] = "msg=\"Listening on\" address=";
@@ -189,7 +190,8 @@ static struct str find_address(struct str log)
     return str_sub(rest, 0, str_find_char(str_sub(rest, 0, str_find_char(rest, '\n')), ' '));
 }
 
-/* What it has to say of its end: its last error, or whatever came last. */
+/* Returns the log line that best explains why the daemon exited, which is the last error or else
+ * the last line. */
 static struct str last_words(struct str log)
 {
     struct str rest = str_trim(log), line = STR_EMPTY, found = STR_EMPTY;
@@ -225,7 +227,7 @@ static int wait_for_it(struct aside *a, const char *program, const char *log, st
         int rc;
 
         buf_reset(&text);
-        (void)!file_read(log, LOG_BYTES_MAX, &text, NULL); /* it may not be there yet */
+        (void)!file_read(log, LOG_BYTES_MAX, &text, NULL); /* The log file may not exist yet. */
         address = find_address(buf_str(&text));
         if (address.n > 0) {
             a->http.url = arena_fmt(a->http.arena, "http://" STR_FMT, STR_ARG(address)).p;
@@ -270,7 +272,7 @@ int aside_start(struct aside *ret, const char *program, const char *folder, stru
 void aside_stop(struct aside *a)
 {
     if (a->pid > 0) {
-        (void)kill(a->pid, SIGKILL); /* its data are a copy */
+        (void)kill(a->pid, SIGKILL); /* No clean shutdown is needed because the data is a copy. */
         while (waitpid(a->pid, NULL, 0) < 0 && errno == EINTR)
             ;
     }
@@ -296,9 +298,10 @@ int aside_metric(const struct aside *a, const char *name, uint64_t *ret, struct 
         rest = str_sub(rest, line.n + 1, rest.n);
         if (str_starts(line, str_from(name)) && line.n > n &&
             (line.p[n] == ' ' || line.p[n] == '{')) {
-            while (str_find_char(line, ' ') < line.n) /* labels may have blanks */
+            /* The value follows the last space, as labels may contain spaces. */
+            while (str_find_char(line, ' ') < line.n)
                 line = str_sub(line, str_find_char(line, ' ') + 1, line.n);
-            *ret += strtoull(line.p, NULL, 10); /* a newline follows */
+            *ret += strtoull(line.p, NULL, 10); /* Parsing stops at the newline after the value. */
         }
     }
     cli_answer_clear(&answer);

@@ -1,6 +1,7 @@
-/* A daemon's program on a copy of its data, aside: nobody hears it, and it reaches nobody. It has a
- * configuration of its own with no receiver, peer or other tier, may send to no network, and stands
- * in a network of its own where the system allows that. */
+/* Runs a daemon on a copy of its data in a sandbox, so that it cannot contact other systems. The
+ * daemon gets a generated configuration without real receivers, peers or another tier, and all
+ * receiver networks are denied. If the system allows it, the daemon also runs in a separate network
+ * namespace. */
 #pragma once
 
 #include "common/base/err.h"
@@ -10,15 +11,17 @@
 
 struct aside {
     pid_t pid;
-    struct cli_http http; /* asks it, with credentials */
+    struct cli_http http; /* Client for the daemon's API, including credentials. */
 };
 
-/* program: tocsin-edge or tocsin-global, beside tocsinctl or in PATH; -ENOENT when it is not there.
- * folder: for its files; its data are in folder/data. Returns when it serves. It ends with us. */
+/* Starts `program` (tocsin-edge or tocsin-global) and returns once it is listening. The binary is
+ * looked up next to tocsinctl and then in PATH, and -ENOENT is returned if it is not found.
+ * Generated files are written to `folder`, whose "data" subdirectory must contain the data. The
+ * daemon is killed when this process exits. */
 MUST_CHECK int aside_start(struct aside *ret, const char *program, const char *folder,
                            struct err *err);
 void aside_stop(struct aside *a);
 
-/* The sum of a metric over its labels; 0 when there is none. */
+/* Returns the sum of a metric over all its label sets, or 0 if the metric is absent. */
 MUST_CHECK int aside_metric(const struct aside *a, const char *name, uint64_t *ret,
                             struct err *err);

@@ -1,4 +1,5 @@
-/* tocsinctl alert: amtool's commands for alerts. */
+/* Implements "tocsinctl alert query" and "tocsinctl alert add", which are compatible with
+ * amtool. */
 #include "common/base/ascii.h"
 #include "common/base/json/json.h"
 #include "common/cli/config/label_hints.h"
@@ -10,7 +11,7 @@
 
 #include <stdio.h>
 
-/* --- query --- */
+/* --- alert query --- */
 
 static void add_param(struct buf *path, const char *name, const char *value)
 {
@@ -32,12 +33,12 @@ static void make_query(const struct cli_args *a, struct am *am, struct buf *path
         add_param(path, states[i], cli_on(a, states[i]) || (!any && i == 0) ? "true" : "false");
     if (cli_get(a, "receiver") != NULL && cli_get(a, "receiver")[0] != '\0')
         add_param(path, "receiver", cli_get(a, "receiver"));
-    /* The server reads them: its matcher mode may be another one. */
+    /* Let the server parse the filters, because its matcher mode may differ from the client's. */
     for (size_t i = 0; i < n; i++)
         add_param(path, "filter", filters[i]);
 }
 
-/* name="value" name="value", the values as they are. */
+/* Adds a cell with sorted, space-separated name="value" pairs. The values are not escaped. */
 static void add_labels(const struct am *am, struct tabbed *t, struct json_object *labels)
 {
     bool some = json_object_is_type(labels, json_type_object);
@@ -128,7 +129,7 @@ static int run_query(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* --- add --- */
+/* --- alert add --- */
 
 static int option_labels(const struct cli_args *a, const char *name, const char *what,
                          const struct am *am, struct labels *ret, struct err *err)
@@ -157,8 +158,9 @@ static int put_time(struct json_writer *w, struct arena *arena, const struct cli
     return 0;
 }
 
-/* Alertmanager takes an alert without a start for one that starts at its end: with an end to come
- * it would begin hours from now. */
+/* Writes startsAt. If only a future --end is given, the current time is sent as the start.
+ * Otherwise Alertmanager would set the start equal to the end, and the alert would begin in the
+ * future. */
 static int put_start(struct json_writer *w, struct arena *arena, const struct cli_args *a,
                      struct err *err)
 {

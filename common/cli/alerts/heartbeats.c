@@ -1,4 +1,5 @@
-/* tocsinctl heartbeats: what an edge, or the global tier, waits to hear of. */
+/* Implements "tocsinctl heartbeats", which lists the heartbeat monitors of an edge or a global
+ * node. */
 #include "common/base/json/json.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_lists.h"
@@ -11,7 +12,8 @@ static const struct object_column columns[] = {
 
 static int get(const struct am *am, struct cli_answer *ret, struct err *err)
 {
-    int rc = cli_http_get(&am->http, "/api/tocsin/v1/heartbeats", ret, err); /* an edge's */
+    /* Try the edge's path first, then the global node's. */
+    int rc = cli_http_get(&am->http, "/api/tocsin/v1/heartbeats", ret, err);
 
     if (ret->status != 404)
         return rc;

@@ -1,4 +1,5 @@
-/* tocsinctl maintenance: planned work, announced at the global tier. */
+/* Implements "tocsinctl maintenance", which manages planned maintenance as silences on the global
+ * tier. */
 #include "common/base/ascii.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/alerts/silence_common.h"
@@ -10,7 +11,8 @@
 
 #include <stdio.h>
 
-/* What the server has against it: Alertmanager's paths answer a bare text. */
+/* Returns the server's error message. The Alertmanager-compatible endpoints respond with a bare
+ * JSON string. */
 static const char *words_of(const struct cli_answer *a)
 {
     return json_object_is_type(a->json, json_type_string) ? json_object_get_string(a->json)
@@ -25,7 +27,7 @@ static int call(const struct cli_http *http, const char *method, const char *pat
     return rc == 0 && ret->status != 200 ? err_set(err, -EIO, "%s", words_of(ret)) : rc;
 }
 
-/* ---- add, preview ---- */
+/* ---- maintenance add and preview ---- */
 
 static int read_span(const struct cli_args *a, struct go_time *ret_start, struct go_time *ret_end,
                      struct err *err)
@@ -42,7 +44,8 @@ static int read_span(const struct cli_args *a, struct go_time *ret_start, struct
     zoneinfo_free(zones);
     if (!known)
         return err_set(err, -EINVAL, "--time-zone %s: no such time zone here", span.zone);
-    /* Without --start, an end in the past is reported below, not as a start after the end. */
+    /* Use the zero time as the default start, so that a past --end gets the specific error below
+     * instead of "silence cannot start after it ends". */
     rc = args_span(&span, span.end != NULL ? go_time_zero() : now, ret_start, ret_end, err);
     if (rc == 0 && span.end != NULL && go_time_cmp(*ret_end, now) <= 0)
         return err_set(err, -EINVAL, "--end %s is in the past", span.end);
@@ -137,8 +140,8 @@ static void print_preview(struct json_object *o, FILE *to)
         cli_warn(STR_FMT, STR_ARG(warning));
 }
 
-/* Shows what it does and, to make it, posts it: then the id goes to stdout, for scripts, and the
- * rest to stderr. */
+/* Previews the silence, and also creates it if `make` is true. When creating it, prints only the ID
+ * to stdout, for scripts, and the preview to stderr. */
 static int run(const struct cli_args *a, bool make)
 {
     struct cli_answer preview = {0}, made = {0};
@@ -180,7 +183,7 @@ static int run_add(const struct cli_args *a)
     return run(a, true);
 }
 
-/* ---- list, end ---- */
+/* ---- maintenance list and end ---- */
 
 static int run_list(const struct cli_args *a)
 {
@@ -224,7 +227,7 @@ static int run_end(const struct cli_args *a)
 
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
-    for (size_t i = 0; i < a->args_n; i++) { /* going on after one that fails */
+    for (size_t i = 0; i < a->args_n; i++) { /* Continue with the other IDs if one fails. */
         struct cli_answer answer = {0};
         struct buf path = BUF_EMPTY;
 

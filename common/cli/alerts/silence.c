@@ -1,4 +1,4 @@
-/* tocsinctl silence: amtool's commands for silences. */
+/* Implements the "tocsinctl silence" commands, which are compatible with amtool. */
 #include "common/base/ascii.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/alerts/silence_common.h"
@@ -10,16 +10,17 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* --- query --- */
+/* --- silence query --- */
 
 struct wanted {
     struct go_time now;
     bool expired;
-    int64_t within_ms; /* 0: any time */
+    int64_t within_ms; /* Value of --within, or 0 for no time limit. */
     const char *created_by, *id;
 };
 
-/* As amtool: a silence that ends this very instant is neither expired nor not. */
+/* Returns whether the silence passes the query options. As in amtool, a silence that ends exactly
+ * at w->now is listed both with and without --expired. */
 static bool is_wanted(const struct wanted *w, struct json_object *s)
 {
     struct go_time ends = am_time_of(s, "endsAt");
@@ -48,7 +49,7 @@ static int read_wanted(const struct cli_args *a, struct wanted *ret, struct err 
                            .id = cli_get(a, "id")};
     if (within == NULL || within[0] == '\0')
         return 0;
-    /* Go's way of writing it, as amtool; and that of --duration, with days. */
+    /* Accept Go's duration syntax, as amtool does, and the syntax of --duration, which has days. */
     if ((go_duration_parse(str_from(within), &ret->within_ms, NULL) < 0 &&
          duration_parse(str_from(within), &ret->within_ms, NULL) < 0) ||
         ret->within_ms > INT64_MAX / 1000000)
@@ -95,7 +96,9 @@ static int run_query(const struct cli_args *a)
         return cli_fail("%s", err.text);
     filters = args_plain(a->args, &n, am.mode, am.arena);
     buf_add_str(&path, STR("/silences"));
-    for (size_t i = 0; i < n; i++) { /* the server reads them: its mode may be another */
+    for (size_t i = 0; i < n; i++) {
+        /* Let the server parse the filters, because its matcher mode may differ from the
+         * client's. */
         buf_add_fmt(&path, "%cfilter=", i == 0 ? '?' : '&');
         url_escape(&path, str_from(filters[i]), "");
     }
@@ -112,7 +115,7 @@ static int run_query(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* --- add --- */
+/* --- silence add --- */
 
 void silences_put_matchers(struct json_writer *w, const struct matchers *m)
 {
@@ -168,7 +171,8 @@ static struct args_span span_of(const struct cli_args *a)
                               .duration = text_or_null(cli_get(a, "duration"))};
 }
 
-/* What the silenced alerts have; of a matcher other than = no value. */
+/* Converts the matchers to labels for the typo check. A matcher with an operator other than = gets
+ * an empty value. */
 static struct labels labels_of(const struct matchers *m, struct arena *a)
 {
     struct label *v = ARENA_ARRAY(a, struct label, m->n);
@@ -237,7 +241,7 @@ static int run_add(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* --- update --- */
+/* --- silence update --- */
 
 static void set_text(struct json_object *o, const char *key, struct str text)
 {
@@ -260,7 +264,7 @@ static int change(const struct cli_args *a, const struct am *am, struct json_obj
     return 0;
 }
 
-/* Adds the silence as it is now to `updated`. */
+/* Updates one silence on the server and appends its new version to `updated`. */
 static int update_one(const struct cli_args *a, const struct am *am, const char *id,
                       struct json_object *updated, struct err *err)
 {
@@ -282,7 +286,7 @@ static int update_one(const struct cli_args *a, const struct am *am, const char 
         silences_put_postable(&w, answer.json, am_text_of(answer.json, "id").p);
         rc = silences_post(am, b.p, NULL, &new_id, &status, err);
     }
-    if (rc == 0) { /* an edit that changes too much makes a new silence */
+    if (rc == 0) { /* Some changes make the server create a new silence with a new ID. */
         set_text(answer.json, "id", new_id);
         json_object_array_add(updated, json_object_get(answer.json));
     }
@@ -305,7 +309,7 @@ static int run_update(const struct cli_args *a)
     updated = json_object_new_array();
     for (size_t i = 0; i < a->args_n && rc == 0; i++)
         rc = update_one(a, &am, a->args[i], updated, &err);
-    /* Those done before one that failed are told: amtool leaves one guessing. */
+    /* Unlike amtool, print the silences that were updated before a failure. */
     if (rc == 0 || json_object_array_length(updated) > 0)
         print_chosen(a, &am, updated);
     json_object_put(updated);
@@ -313,7 +317,7 @@ static int run_update(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* --- expire --- */
+/* --- silence expire --- */
 
 static int run_expire(const struct cli_args *a)
 {

@@ -22,7 +22,8 @@ static void add_matcher(struct buf *b, struct json_object *o)
     matcher_add_text(b, &m);
 }
 
-/* a="b" c="d", in the extended form {a="b",c="d"} */
+/* Adds a cell with the matchers, formatted as a="b" c="d", or as {a="b",c="d"} in extended
+ * output. */
 static void add_matchers(struct tabbed *t, struct json_object *matchers, bool extended)
 {
     struct buf b = BUF_EMPTY;
@@ -115,7 +116,7 @@ int silences_post(const struct am *am, const char *body, struct arena *arena, st
             arena_str(arena != NULL ? arena : am->arena, am_text_of(answer.json, "silenceID"));
         if (ret_id->n == 0)
             rc = err_set(err, -EIO, "POST /silences: the answer has no silenceID");
-        if (am_text_of(answer.json, "warning").n > 0) /* a global node's */
+        if (am_text_of(answer.json, "warning").n > 0) /* Only global nodes return a warning. */
             cli_warn(STR_FMT, STR_ARG(am_text_of(answer.json, "warning")));
     }
     cli_answer_clear(&answer);

@@ -1,23 +1,26 @@
-/* What the silence commands share: tables, bodies, posting. */
+/* Helpers shared by the silence commands for printing silences, building request bodies and posting
+ * them. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/cli/lib/am_client.h"
 #include "common/core/model/matcher.h"
 
-/* By --output; of objects as the API shapes them, sorted by their end. */
+/* Prints an array of API silence objects in the --output format. Tables are sorted by end time. */
 void silences_print(const struct am *am, struct json_object *silences);
 
-void silences_put_matchers(struct json_writer *w, const struct matchers *m); /* "matchers" */
-/* Of matchers that are valid, and hardly what was meant: a line each to stderr. */
+/* Writes the "matchers" field of a silence. */
+void silences_put_matchers(struct json_writer *w, const struct matchers *m);
+/* Prints a warning to stderr for each matcher that is valid but probably unintended. */
 void silences_warn(const struct matchers *m);
 
-/* What the API takes of a silence that it gave: all but its state and when it was changed. id NULL:
- * without one. */
+/* Writes a silence that came from the API as a POST body, leaving out the read-only status and
+ * update time. If `id` is NULL, the body has no ID. */
 void silences_put_postable(struct json_writer *w, struct json_object *silence, const char *id);
 
-/* Posts the body; *ret_id (in am's arena when `arena` is NULL) is what the server calls it. When it
- * fails, *ret_status tells how the server answered, 0 for not at all. */
+/* Posts a silence and sets *ret_id to the ID that the server assigned. The ID is allocated in
+ * `arena`, or in am->arena if `arena` is NULL. On failure, *ret_status is the HTTP status, or 0 if
+ * there was no response. */
 MUST_CHECK int silences_post(const struct am *am, const char *body, struct arena *arena,
                              struct str *ret_id, long *ret_status, struct err *err);
 

@@ -1,5 +1,5 @@
-/* silence import: posts many silences, several at the same time, and tells of each in the order of
- * the file. */
+/* Implements "tocsinctl silence import". Worker threads post the silences concurrently, and the
+ * results are printed in file order. */
 #include "common/base/vec.h"
 #include "common/cli/alerts/silence_common.h"
 #include "common/cli/lib/table.h"
@@ -14,7 +14,7 @@
 
 struct job {
     char *body, *body_without_id;
-    char *id; /* as in the file */
+    char *id; /* ID from the input file. */
     struct arena *arena;
     struct str new_id;
     struct err err;
@@ -26,7 +26,7 @@ struct import {
     const struct am *am;
     struct job *jobs;
     size_t n;
-    size_t next; /* not yet taken */
+    size_t next; /* Index of the first job that no worker has started. */
     pthread_mutex_t mutex;
     pthread_cond_t progress;
 };
@@ -36,7 +36,7 @@ static int post(const struct am *am, struct job *j)
     long status;
     int rc = silences_post(am, j->body, j->arena, &j->new_id, &status, &j->err);
 
-    if (rc < 0 && status == 404) /* the server does not know the id: it becomes a new one */
+    if (rc < 0 && status == 404) /* The server does not know the ID, so create a new silence. */
         rc = silences_post(am, j->body_without_id, j->arena, &j->new_id, &status, &j->err);
     return rc;
 }
@@ -59,7 +59,7 @@ static void *work(void *arg)
     return NULL;
 }
 
-/* The number of those that failed. */
+/* Waits for each job in order and prints its result. Returns the number of failed jobs. */
 static size_t tell(struct import *im)
 {
     size_t failed = 0;
@@ -89,7 +89,7 @@ static size_t run(const struct am *am, struct job *jobs, size_t n, size_t worker
 
     pthread_mutex_init(&im.mutex, NULL);
     pthread_cond_init(&im.progress, NULL);
-    curl_global_init(CURL_GLOBAL_DEFAULT); /* before there are threads */
+    curl_global_init(CURL_GLOBAL_DEFAULT); /* Must run before the threads start. */
     while (started < workers && started < n &&
            pthread_create(&threads[started], NULL, work, &im) == 0)
         started++;

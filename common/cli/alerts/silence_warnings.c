@@ -1,9 +1,10 @@
-/* What is told of the matchers of a silence before it is made. */
+/* Warns about suspicious matchers before a silence is created. */
 #include "common/cli/alerts/silence_common.h"
 #include "common/core/model/matcher_suggest.h"
 #include "common/core/model/matcher_warnings.h"
 
-/* What is sent is what was read; what else may have been meant is said. */
+/* Warns about a matcher that the classic and UTF-8 parsers treat differently. The matcher is sent
+ * as parsed, and the warning suggests the likely alternative. */
 static void warn_of_note(const struct matcher *m)
 {
     struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;
@@ -18,8 +19,9 @@ static void warn_of_note(const struct matcher *m)
                  taken.p);
 }
 
-/* A label that an alert lacks counts as empty, which != and !~ are fond of: such matchers silence
- * alerts that have nothing to do with the label. Every alert has an alertname. */
+/* Warns if the silence matches alerts that have none of its labels. A missing label counts as
+ * empty, so != and !~ easily match unrelated alerts. This cannot happen with a matcher on
+ * alertname, because every alert has that label. */
 static void warn_of_absence(const struct matchers *m)
 {
     struct labels none = {0};

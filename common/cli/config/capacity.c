@@ -1,4 +1,5 @@
-/* tocsinctl capacity: reads a planner's load, prints what each daemon needs for it. */
+/* Implements "tocsinctl capacity", which prints the resources that each daemon needs for the load
+ * given in the options. */
 #include "common/cli/config/capacity.h"
 
 #include "common/base/json/json.h"
@@ -8,18 +9,20 @@
 #include <errno.h>
 #include <math.h>
 
-#define ALERTS_MAX 2e6    /* --alerts.max */
-#define EDGES_MAX 4096    /* of all sites */
-#define CPU_BUSY 0.5      /* of the core that a daemon decides on: beyond it answers late */
-#define MEMBERS_MANY 0.75 /* of a global node's table: from here on ended ones go early */
+#define ALERTS_MAX 2e6 /* Default of --alerts.max on an edge. */
+#define EDGES_MAX 4096 /* Total over all sites. */
+#define CPU_BUSY 0.5   /* Fraction of one core above which a daemon's engine thread responds late. \
+                        */
+/* Fill level of a global node's alert table above which resolved alerts are evicted early. */
+#define MEMBERS_MANY 0.75
 
-/* ---- what is asked ---- */
+/* ---- Parsing the load ---- */
 
 static const struct quantity {
-    const char *name, *key; /* of the option, in JSON */
-    size_t offset;          /* of a double in capacity_load */
+    const char *name, *key; /* Option name and JSON key. */
+    size_t offset;          /* Offset of the double in struct capacity_load. */
     double least, most;
-    int64_t unit_ms; /* of a duration; 0: a number */
+    int64_t unit_ms; /* Unit of a duration in milliseconds, or 0 for a plain number. */
 } quantities[] = {
 #define QUANTITY(name, field, ...) \
     { \
@@ -70,7 +73,7 @@ static int read_quantity(const struct quantity *q, const char *text, double *ret
     return 0;
 }
 
-/* What was not given follows from the alerts. */
+/* Derives defaults for the omitted options from the number of alerts. */
 static void fill_in(const struct cli_args *a, struct capacity_load *l)
 {
     if (cli_get(a, "groups") == NULL)
@@ -111,7 +114,7 @@ int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct er
     return 0;
 }
 
-/* ---- what is told ---- */
+/* ---- Output ---- */
 
 static void add_bytes(struct buf *b, double bytes)
 {
@@ -171,7 +174,7 @@ static void warn_of_history(const struct capacity_node *n, const char *who, doub
                  days < 10, days);
 }
 
-/* Limits that the load reaches, each with what can be done. */
+/* Warns about each limit that the load reaches and suggests a remedy. */
 static void warn_of_limits(const struct capacity_load *l, const struct capacity_needs *n)
 {
     struct buf spool CLEARED = BUF_EMPTY;
@@ -232,7 +235,7 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
     json_close_object(&w);
     put_node(&w, "edge", &n->edge);
     put_node(&w, "global", &n->global);
-    json_key_object(&w, "link"); /* of one edge and one global node */
+    json_key_object(&w, "link"); /* Traffic between one edge and one global node. */
     put_bytes(&w, "bytes_hour", n->way_hour);
     put_bytes(&w, "bytes_after_cut", n->way_after);
     json_close_object(&w);

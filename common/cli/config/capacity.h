@@ -1,56 +1,63 @@
-/* What a hierarchy needs for a load. Pure. What one alert, group, … costs is measured, not set:
- * tests/bench/capacity writes capacity_costs.c, and compares what is said here with what daemons
- * take.
+/* Estimates the resources that a deployment needs for a given load. The unit costs (per alert, per
+ * group and so on) are measured by tests/bench/capacity, which generates capacity_costs.c and
+ * compares the estimates with the usage of real daemons.
  *
- * All sites are alike. Numbers are doubles: none can overflow, and none has to be exact. */
+ * The model assumes that all sites are identical. It uses doubles because they cannot overflow here
+ * and the results need not be exact. */
 #pragma once
 
 #include "common/cli/lib/cli.h"
 
-#define CAPACITY_SPOOL_MAX (1024.0 * 1024 * 1024)   /* spool.max_bytes, unless it is set */
-#define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* --history.max-bytes, the same */
-#define CAPACITY_MEMBERS_MAX 200000.0               /* --alerts.max of a global node */
+#define CAPACITY_SPOOL_MAX (1024.0 * 1024 * 1024)   /* Default of spool.max_bytes. */
+#define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* Default of --history.max-bytes. */
+#define CAPACITY_MEMBERS_MAX 200000.0               /* Default of --alerts.max on a global node. */
 #define CAPACITY_INCIDENTS_MAX 100000.0
 
 struct capacity_load {
-    double alerts;    /* that fire at a time in a site */
-    double groups;    /* in which their receivers are notified */
-    double critical;  /* of the alerts: also known to the global tier */
-    double incidents; /* that these make there */
-    double begun;     /* alerts that begin in an hour; as many end */
+    double alerts;    /* Number of alerts firing at the same time in one site. */
+    double groups;    /* Number of notification groups per site. */
+    double critical;  /* Number of a site's alerts that are forwarded to the global tier. */
+    double incidents; /* Number of open incidents that the critical alerts create. */
+    double begun;     /* Alerts per site that start each hour. The same number resolve. */
     double silences;
-    double text_bytes;            /* of an alert: its labels and annotations */
-    double sites, edges, globals; /* edges: of a site */
-    double resend_s;              /* between two POSTs of an alert */
-    double interval_s;            /* group_interval */
-    double cut_h;                 /* for so long no global node is reached */
-    double retention_h;           /* of the history, and of what has ended at a global node */
+    double text_bytes;            /* Size of one alert's labels and annotations. */
+    double sites, edges, globals; /* `edges` is the number of edges per site. */
+    double resend_s;              /* Interval at which Prometheus resends an alert. */
+    double interval_s;            /* The group_interval of the routes. */
+    double cut_h;       /* Longest time during which a site cannot reach any global node. */
+    double retention_h; /* Retention of the history and of resolved incidents on global nodes. */
 };
 
-/* Bytes, or microseconds of CPU. `text`: for each byte of an alert's text. `incident`, of what is
- * done: one that begins or ends; `joined`: another site joins or leaves it. */
+/* Measured unit costs, in bytes or in microseconds of CPU time. The `text` fields are costs per
+ * byte of an alert's labels and annotations. In the CPU, history and network costs, `incident` is
+ * the cost of an incident opening or resolving, and `joined` is the cost of another site joining or
+ * leaving an incident. */
 struct capacity_costs {
     struct capacity_edge_kept {
         double node, alert, text, group, silence;
-        double row, incident; /* of the spool; that it carries from one global node to the others */
+        /* Cost per spool row, and per incident that the edge relays between global nodes. */
+        double row, incident;
     } edge_memory, edge_store;
     struct capacity_edge_done {
-        double second, repeat, change, report; /* report: a change that goes up */
-        double commit, batch;                  /* of changes; of reports */
-        double flush, look;                    /* of a group that is due; at each of its alerts */
-        double message, told;                  /* told: an alert in a message */
-        double incident, joined;               /* what a global node says of it */
+        /* `report` is the cost of a change that is forwarded to the global tier. */
+        double second, repeat, change, report;
+        double commit, batch; /* Cost per commit of changes, and per batch of reports. */
+        double flush, look;   /* Cost per group flush, and per alert examined in a flush. */
+        double message, told; /* Cost per notification, and per alert included in a notification. */
+        double incident, joined; /* Cost of receiving an incident update from a global node. */
     } edge_cpu, edge_history;
     struct capacity_global_kept {
         double node, edge, alert, text, incident;
     } global_memory, global_store;
     struct capacity_global_done {
-        double second, edge, report, batch, incident; /* edge: its second */
+        /* `edge` is the cost per connected edge per second. */
+        double second, edge, report, batch, incident;
     } global_cpu, global_history;
-    struct capacity_way {                   /* between an edge and a global node */
-        double second, report, batch, text; /* batch: of reports */
-        double waited;                      /* a report after a cut */
-        double incident, carried, joined;   /* carried: to each other node */
+    struct capacity_way { /* Network traffic between one edge and one global node. */
+        double second, report, batch, text; /* `batch` is the overhead per batch of reports. */
+        double waited; /* Cost per backlog report sent after a network partition. */
+        /* `carried` is the cost of relaying an update to each other global node. */
+        double incident, carried, joined;
     } way;
 };
 
@@ -58,20 +65,23 @@ extern const struct capacity_costs capacity_costs;
 
 struct capacity_needs {
     struct capacity_node {
-        double memory, store, history; /* bytes; the latter two: on disk */
-        double history_hour;           /* by so much it grows */
-        double cpu;                    /* of a core */
+        double memory, store, history; /* In bytes. `store` and `history` are disk space. */
+        double history_hour;           /* Growth of the history in bytes per hour. */
+        double cpu;                    /* Fraction of one CPU core. */
     } edge, global;
-    double messages_hour;    /* that a site's receivers get */
-    double way_hour;         /* bytes between an edge and a global node */
-    double spool_rows;       /* of an edge, at the end of the cut */
-    double spool, way_after; /* bytes: what these take, and what then goes to each node */
-    double members;          /* alerts that a global node would keep for the whole retention */
-    double members_max;      /* the --alerts.max that it needs; the default at least */
-    double retention_h;      /* of resolved incidents, shortened by CAPACITY_INCIDENTS_MAX */
+    double messages_hour; /* Notifications per hour sent to one site's receivers. */
+    double way_hour;      /* Bytes per hour between one edge and one global node. */
+    double spool_rows;    /* Rows in an edge's spool at the end of the network partition. */
+    /* Size of the spool in bytes, and bytes sent to each global node after the partition. */
+    double spool, way_after;
+    /* Number of alerts that a global node would store over the full retention period. */
+    double members;
+    double members_max; /* Required --alerts.max on global nodes, but at least the default. */
+    /* Effective retention of resolved incidents, which CAPACITY_INCIDENTS_MAX can shorten. */
+    double retention_h;
 };
 
-/* Refuses what is beyond the programs' own limits. */
+/* Parses the load from the command's options. Rejects values that exceed the daemons' limits. */
 MUST_CHECK int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct err *err);
 void capacity_estimate(const struct capacity_load *l, const struct capacity_costs *c,
                        struct capacity_needs *ret);

@@ -4,30 +4,36 @@
 
 #define HOUR_S 3600.0
 #define US 1e6
-#define FIRING_SHARE 0.8 /* of a global node's table: beyond, TocsinAlertTableFills fires */
-/* Prometheus repeats for 15 minutes that an alert has ended, and an edge keeps it for 5 more. */
+/* Fill level of a global node's alert table above which TocsinAlertTableFills fires. */
+#define FIRING_SHARE 0.8
+/* Hours for which an edge holds a resolved alert. Prometheus resends it for 15 minutes, and the
+ * edge keeps it for another 5. */
 #define ENDED_H (20.0 / 60)
 
-/* Changes come at random, so that some groups have several in an interval, and are notified once.
- */
+/* Returns the notifications per hour. Changes arrive at random, so a group can have several in one
+ * group interval, and these produce a single notification. */
 static double messages_hour(const struct capacity_load *l)
 {
     double intervals = HOUR_S / l->interval_s;
-    double changes = 2 * l->begun / l->groups / intervals; /* of a group, in one */
+    /* Mean number of changes per group and interval. */
+    double changes = 2 * l->begun / l->groups / intervals;
 
     return l->groups * intervals * (1 - exp(-changes));
 }
 
-/* How often some of an hour's changes come, which takes one commit or request: those that begin in
- * the same second do so together, and those that end. */
+/* Returns the number of commits or requests needed for the given number of changes per hour. Alerts
+ * that start in the same second share one, and so do alerts that resolve in the same second. */
 static double together(double changes)
 {
     return 2 * HOUR_S * (1 - exp(-changes / 2 / HOUR_S));
 }
 
-/* How many incidents a critical alert begins, and so ends. It may join one that is open: with
- * `each` alerts in an open one on average, which come at random, those that might be open have
- * `all` on average, 0 included, and exp(-all) of them are not. */
+/* Returns the mean number of incidents that one critical alert opens, and later resolves. It is
+ * usually below 1 because the alert may join an open incident.
+ *
+ * The number of alerts per possible incident is modeled as a Poisson distribution. Bisection finds
+ * its mean, `all`, from `each`, the mean among open incidents. The probability that an alert's
+ * incident is not open yet is then exp(-all). */
 static double incidents_begun(const struct capacity_load *l)
 {
     double each, least = 0, most;
@@ -35,7 +41,8 @@ static double incidents_begun(const struct capacity_load *l)
     if (l->critical == 0)
         return 0;
     each = most = l->critical / l->incidents;
-    if (each <= 1) /* sites may have incidents of their own */
+    /* There are more incidents than one site has alerts, so some are specific to a site. */
+    if (each <= 1)
         return 1 / each;
     for (int i = 0; i < 50; i++) {
         double all = (least + most) / 2;
@@ -48,13 +55,14 @@ static double incidents_begun(const struct capacity_load *l)
     return exp(-most);
 }
 
-/* Of all incidents, those that have an alert of one site, at most: its edges hear of no others. */
+/* Returns an upper bound on the fraction of incidents that involve a given site. The site's edges
+ * receive updates only for those incidents. */
 static double share_of_site(const struct capacity_load *l)
 {
     return l->incidents > l->critical ? l->critical / l->incidents : 1;
 }
 
-/* How many other sites such an incident has then. */
+/* Returns the mean number of other sites in an incident that involves a given site. */
 static double sites_joined(const struct capacity_load *l)
 {
     return fmax(l->sites * share_of_site(l) - 1, 0);
@@ -97,7 +105,8 @@ static double global_done(const struct capacity_load *l, const struct capacity_g
            incidents * c->incident;
 }
 
-/* An edge carries what each global node says of an incident of its site to the others. */
+/* Returns the bytes on one link for incident updates. An edge relays each global node's updates
+ * about its site's incidents to the other global nodes. */
 static double way_done(const struct capacity_load *l, const struct capacity_way *c,
                        double incidents)
 {
@@ -114,7 +123,8 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
                        struct capacity_needs *ret)
 {
     double each = incidents_begun(l);
-    double begun = l->begun * l->critical / l->alerts, cut = begun * l->cut_h; /* critical ones */
+    /* Critical alerts that start per hour, and during the partition. */
+    double begun = l->begun * l->critical / l->alerts, cut = begun * l->cut_h;
     double reports = 2 * begun, waited = cut + fmin(cut, l->critical);
     double kept, incidents;
     struct capacity_needs n = {.messages_hour = messages_hour(l)};
@@ -127,7 +137,8 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
     n.edge.history_hour = edge_done(l, &c->edge_history, n.messages_hour, reports, reports * each);
     keep_history(&n.edge, l->retention_h);
 
-    /* Each edge reports all alerts of its site. Those that have ended stay with their incident. */
+    /* Every edge reports all critical alerts of its site. Resolved alerts are kept as long as their
+     * incident. */
     n.members = (l->critical + begun * l->retention_h) * l->sites * l->edges;
     n.members_max =
         fmax(ceil(l->critical * l->sites * l->edges / FIRING_SHARE), CAPACITY_MEMBERS_MAX);

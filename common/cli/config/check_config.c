@@ -1,4 +1,5 @@
-/* check-config: what the daemons would say about their files, without starting one. */
+/* Implements "tocsinctl check-config", which validates configuration files as the daemons would,
+ * without starting one. */
 #include "common/base/vec.h"
 #include "common/cli/config/check_contacts.h"
 #include "common/cli/config/check_postgres.h"
@@ -33,7 +34,7 @@ static bool passes(const struct mistakes *warnings, enum strictness strict)
            warnings->n == (strict == CHECK_PEDANTIC ? 0 : warnings->notes);
 }
 
-/* The mistakes as they are; warnings say so. */
+/* Prints the errors of the report, followed by its warnings, which are labeled as such. */
 static void print_reports(const struct config_report *r)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -57,13 +58,14 @@ static bool read_text(const char *path, struct buf *ret)
     return false;
 }
 
-/* False: with strict it has warnings. Mistakes are the caller's. */
+/* Prints the result line and the report for one file. Returns false if its warnings fail the check
+ * at this strictness. The caller must check for errors separately. */
 static bool print_verdict(const char *path, const struct config_report *r, struct str text,
                           enum config_kind_of kind, enum strictness strict)
 {
     const char *other = r->mistakes.n > 0 ? config_kind_other(text, kind) : NULL;
 
-    /* amtool stops at the first mistake and puts it behind the colon: so does the first of ours. */
+    /* amtool prints its only error directly after "FAILED: ", so our first error goes there too. */
     (void)printf("Checking '%s'  %s", path, r->mistakes.n > 0 ? "FAILED: " : "SUCCESS\n");
     print_reports(r);
     if (other != NULL)
@@ -71,7 +73,8 @@ static bool print_verdict(const char *path, const struct config_report *r, struc
     return passes(&r->warnings, strict);
 }
 
-/* As amtool: templates are parsed with a verdict of their own. NULL when that was a mistake. */
+/* Loads the templates and prints a separate result for them, as amtool does. Returns NULL on
+ * error. */
 static struct template_set *print_templates(struct str_list patterns)
 {
     struct template_set *set = NULL;
@@ -89,7 +92,8 @@ static struct template_set *print_templates(struct str_list patterns)
     return set;
 }
 
-/* What is valid and hardly meant: a warning, with strict a mistake. Clears found. */
+/* Prints findings that are valid but probably unintended, and clears `found`. Returns false if they
+ * fail the check at this strictness. */
 static bool print_doubts(const char *path, struct mistakes *found, enum strictness strict)
 {
     bool good = passes(found, strict);
@@ -116,7 +120,8 @@ static bool print_lints(const char *path, const struct am_config *c, bool federa
     return print_doubts(path, &found, strict);
 }
 
-/* Parses the files and tries all texts; s has everything but the templates and the world. */
+/* Parses the template files and test-renders every templated field. The caller fills in `s` except
+ * for the templates, the time zones and the current time. */
 static bool check_templates(const char *path, struct str_list patterns, struct template_subject s,
                             enum strictness strict)
 {
@@ -156,7 +161,8 @@ static bool check_locations(const struct edge_config *c, struct config_report *r
     return good;
 }
 
-/* What is true only with the flags that the edge is started with. False: there is a warning. */
+/* Prints a warning and returns false if the file expects peers but an empty
+ * --cluster.listen-address disables clustering. */
 static bool print_peers(const char *path, const struct federation_config *f,
                         const char *cluster_address)
 {
@@ -168,9 +174,11 @@ static bool print_peers(const char *path, const struct federation_config *f,
     return false;
 }
 
-enum logins { LOGINS_UNKNOWN, LOGINS_NONE, LOGINS_SOME }; /* in the --web.config.file */
+/* Whether --web.config.file defines a way to log in. */
+enum logins { LOGINS_UNKNOWN, LOGINS_NONE, LOGINS_SOME };
 
-/* Whether any user can acknowledge an incident at an edge on standby. */
+/* Warns if standby is configured but no user can log in to acknowledge incidents at the edge.
+ * Returns false if the warning fails the check. */
 static bool check_acts(const char *path, const struct federation_config *f, enum logins logins,
                        enum strictness strict)
 {
@@ -193,7 +201,7 @@ static bool print_receiver_lints(const char *path, const struct receivers *all,
     return print_doubts(path, &found, strict);
 }
 
-/* The federation file's own receivers. */
+/* Checks the receivers defined in the federation file. */
 static bool check_own_receivers(const char *path, const struct edge_config *c, struct str text,
                                 enum strictness strict)
 {
@@ -208,9 +216,11 @@ static bool check_own_receivers(const char *path, const struct edge_config *c, s
 }
 
 struct edge_check {
-    const char *federation;      /* path; NULL: none */
-    const char *heartbeats;      /* the same, without a federation */
-    const char *cluster_address; /* NULL: not said */
+    const char *federation; /* Path of the federation file, or NULL. */
+    /* Path of the heartbeats file of an edge without federation, or NULL. */
+    const char *heartbeats;
+    /* Value of --cluster.listen-address, or NULL if it is not given. */
+    const char *cluster_address;
     enum logins logins;
     enum matcher_mode mode;
     enum strictness strict;
@@ -224,7 +234,7 @@ static void print_watch(const struct watch_config *w)
         (void)printf(" - a snitch\n");
 }
 
-/* The file of --heartbeats.config, read into the edge's configuration. */
+/* Checks the --heartbeats.config file by loading it into the edge's configuration. */
 static bool check_watch(const char *path, struct edge_config *c, const struct edge_check *check)
 {
     struct config_report report;
@@ -246,7 +256,8 @@ static bool check_watch(const char *path, struct edge_config *c, const struct ed
     return good && praised;
 }
 
-/* One of Alertmanager's files, alone or together with the federation's. */
+/* Checks a file in Alertmanager's format, together with the federation or heartbeats file if there
+ * is one. */
 static bool check_edge(const char *path, const struct edge_check *check)
 {
     const char *federation_path = check->federation;
@@ -317,8 +328,8 @@ static bool print_coverage(const char *path, const struct global_config *c, stru
     return print_doubts(path, &found, strict);
 }
 
-/* 'receiver "mail": email[0]: to: user ann has no contact email', without the template's own words
- * for where it stands. */
+/* Adds a missing-contact finding with the template position removed from the message. The result
+ * looks like 'receiver "mail": email[0]: to: user ann has no contact email'. */
 static void add_lacking(const struct person *p, const char *text, const char *lacking,
                         struct mistakes *ret)
 {
@@ -333,8 +344,8 @@ static void add_lacking(const struct person *p, const char *text, const char *la
         mistakes_add(ret, p->line, "%s", text);
 }
 
-/* Contacts that a user's own receivers need and the user lacks. What fails for everybody has been
- * told. */
+/* Finds contacts that the user's receivers need but the user does not have. Other template errors
+ * affect every user and have already been reported. */
 static void find_lacking(const struct person *p, struct template_subject s, struct mistakes *ret)
 {
     struct receiver own[USER_RULES_MAX];
@@ -444,7 +455,8 @@ static bool check_listener(const char *path, enum config_kind_of kind, struct ed
     struct buf text;
     bool good;
 
-    if (kind == CONFIG_OF_WEB && path[0] == '\0') { /* as for the daemons, this means no file */
+    if (kind == CONFIG_OF_WEB && path[0] == '\0') {
+        /* As in the daemons, an empty path means no file. */
         check->logins = LOGINS_NONE;
         return true;
     }
@@ -465,7 +477,8 @@ static bool check_listener(const char *path, enum config_kind_of kind, struct ed
     return good;
 }
 
-/* amtool knows only Alertmanager's format, and a pipe cannot be read twice. */
+/* Detects the kind of a configuration file from its keys. Assumes Alertmanager's format when
+ * running as amtool, which supports no other, and for a pipe, which cannot be read twice. */
 static enum config_kind_of detect_kind(const char *path)
 {
     struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
@@ -503,7 +516,7 @@ static void sort_files(const struct cli_args *a, struct paths ret[CONFIG_KINDS])
     }
 }
 
-/* Returns how many checks failed. */
+/* Checks all edge configurations and returns the number of failed checks. */
 static size_t check_edges(const struct paths files[CONFIG_KINDS], struct edge_check check)
 {
     const struct paths *edges = &files[CONFIG_OF_EDGE], *watches = &files[CONFIG_OF_WATCH],

@@ -1,5 +1,5 @@
-/* Finds the phone numbers and email addresses of a user that the user's receivers cannot send to.
- */
+/* Finds the phone numbers and email addresses of a user that the user's receivers cannot send
+ * to. */
 #pragma once
 
 #include "common/base/err.h"

@@ -10,7 +10,8 @@ bool check_postgres(const struct postgres_config *c, const char *config_file,
     if (postgres_dsn_read(c, &dsn, err) < 0) {
         if (err->code == -EINVAL)
             return false;
-        mistakes_add(doubts, c->line, "%s", err->text); /* perhaps it is only on the node */
+        /* Only a warning, because the DSN file may exist only on the node. */
+        mistakes_add(doubts, c->line, "%s", err->text);
     } else if (postgres_dsn_is_public(c, buf_str(&dsn), config_file)) {
         mistakes_add(doubts, c->line,
                      "the password for PostgreSQL stands in a file that everybody on this machine "

@@ -1,9 +1,10 @@
-/* What check-config says of the history's way to PostgreSQL, without going there. */
+/* Checks the settings for exporting the history to PostgreSQL, without connecting to the server. */
 #pragma once
 
 #include "common/base/err.h"
 #include "global/core/config/history_config.h"
 
-/* False: no connection can come of it; *err says why. What is only doubtful goes to *doubts. */
+/* Returns false and sets *err if the settings cannot result in a connection. Adds warnings to
+ * *doubts. */
 MUST_CHECK bool check_postgres(const struct postgres_config *c, const char *config_file,
                                struct mistakes *doubts, struct err *err);

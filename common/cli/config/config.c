@@ -1,4 +1,5 @@
-/* tocsinctl config and cluster: what a running edge or Alertmanager says of itself. */
+/* Implements the "tocsinctl config" and "tocsinctl cluster" commands, which show the configuration
+ * and cluster status of a running edge or Alertmanager. */
 #include "common/cli/config/routes.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_columns.h"
@@ -10,7 +11,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
-/* GET /status, printed by `print`. */
+/* Fetches /status and passes the response to `print`. */
 static int run_status(const struct cli_args *a,
                       int (*print)(const struct am *am, struct json_object *status,
                                    struct err *err))
@@ -123,7 +124,8 @@ struct peer {
     size_t at;
 };
 
-/* "127.0.0.1:9094", "[::1]:9094": IPv4 as IPv6 has it; what is no address comes first. */
+/* Parses an address such as "127.0.0.1:9094" or "[::1]:9094" into a sort key. IPv4 addresses are
+ * mapped to IPv6. An invalid address stays zero, so it sorts first. */
 static void read_address(struct str text, struct peer *ret)
 {
     char host[INET6_ADDRSTRLEN + 2] = "";
@@ -182,7 +184,8 @@ static void add_peers(struct tabbed *t, struct json_object *peers)
     free(v);
 }
 
-/* What an edge says that knows how many of its site there should be; others say nothing of it. */
+/* Adds the numbers of expected and missing edges. Only an edge that is configured with its site's
+ * expected size reports them. */
 static void add_expected(struct tabbed *t, struct json_object *cluster)
 {
     struct json_object *expected = NULL, *missing = NULL;
@@ -198,7 +201,7 @@ static void add_expected(struct tabbed *t, struct json_object *cluster)
     tabbed_end(t, str_from(text));
 }
 
-/* The global nodes that an edge reports to. */
+/* Adds the status of each global node that the edge reports to. */
 static void add_global_nodes(struct tabbed *t, struct json_object *cluster)
 {
     struct json_object *nodes = NULL;

@@ -1,5 +1,5 @@
-/* Which of tocsin's files a file is, by the keys that it has: people name one where another is
- * asked for, and then every line of it seems wrong. */
+/* Detects the kind of a tocsin configuration file from its top-level keys. Users sometimes pass one
+ * kind where another is expected, which would otherwise only produce an error for every line. */
 #pragma once
 
 #include "common/base/str.h"
@@ -14,8 +14,9 @@ enum config_kind_of {
     CONFIG_KINDS
 };
 
-/* The kind that knows most of the file's top-level keys. If there is a tie, `expected` wins. */
+/* Returns the kind that recognizes the most top-level keys of the file. `expected` wins a tie. */
 enum config_kind_of config_kind_detect(struct str text, enum config_kind_of expected);
 
-/* How a file is checked that is another one than the one asked for; NULL: it may well be that. */
+/* If the file appears to be of a different kind than `asked`, returns a description of that kind
+ * and how to check it. Otherwise returns NULL. */
 const char *config_kind_other(struct str text, enum config_kind_of asked);

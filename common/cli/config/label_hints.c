@@ -8,16 +8,16 @@
 #include "common/core/model/matcher_warnings.h"
 #include "common/core/model/regex_prefixes.h"
 
-/* What the configuration has of one label. */
+/* State of the search for one label in the configuration. */
 struct search {
     const struct label *l;
     struct arena *arena;
     struct literal *words;
     bool name_known, value_known;
-    struct str name, value; /* near ones; empty: none */
+    struct str name, value; /* Similar name and value found in the configuration, or empty. */
 };
 
-/* ---- the configuration's words ---- */
+/* ---- Searching the configuration ---- */
 
 static void look_at_name(struct search *s, struct str name)
 {
@@ -59,7 +59,8 @@ static void look_at_names(struct search *s, const struct str *v, size_t n)
         look_at_name(s, v[i]);
 }
 
-static void look_at_route(struct search *s, const struct route *r) /* as deep as ROUTE_DEPTH_MAX */
+/* The recursion depth is limited by ROUTE_DEPTH_MAX. */
+static void look_at_route(struct search *s, const struct route *r)
 {
     look_at_matchers(s, &r->matchers);
     look_at_names(s, r->group_by, r->group_by_n);
@@ -79,7 +80,7 @@ static void look(struct search *s, const struct am_config *c)
     }
 }
 
-/* ---- what is said ---- */
+/* ---- Warnings ---- */
 
 static bool is_wrapped(struct str s)
 {
@@ -130,7 +131,8 @@ void label_hints_near(struct buf *b, const struct am_config *c, struct labels l)
         add_near(b, c, l, &l.v[i]);
 }
 
-/* A first argument without an operator is the alertname: "severity: critical", too. */
+/* Warns if the alertname looks like a mistyped matcher. Any first argument without an operator
+ * becomes the alertname, even "severity: critical". */
 static void add_misnamed(struct buf *b, struct labels l)
 {
     struct str name = labels_get(l, STR("alertname"));
@@ -171,7 +173,8 @@ int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l
     return 0;
 }
 
-/* False when it was read as it was meant. */
+/* Appends a suggestion and returns true if the matcher was probably parsed differently than
+ * intended. */
 static bool add_other(struct buf *b, const struct matcher *m)
 {
     struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;

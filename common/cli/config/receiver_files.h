@@ -1,4 +1,5 @@
-/* The files that a receiver's entries name, read once. */
+/* Reads the files, such as secrets, that a receiver's integrations refer to. The files are read
+ * once and not watched. */
 #pragma once
 
 #include "common/core/integrations/secret_files.h"

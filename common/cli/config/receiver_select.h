@@ -1,5 +1,5 @@
-/* What `tocsinctl receivers test` tries: a receiver of one of the configuration files, or those by
- * which a user is paged. */
+/* Loads the configuration for "tocsinctl receivers test" and selects what to test. This is either a
+ * named receiver or all receivers that page a given user. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -10,19 +10,22 @@
 struct edge_config;
 
 struct receiver_subject {
-    struct edge_config *edge; /* one of both */
+    struct edge_config *edge; /* Exactly one of `edge` and `global` is set. */
     struct global_config *global;
     const struct template_set *templates;
-    const struct receiver *receiver; /* NULL: those of the person's rules */
-    const struct person *person;     /* NULL: nobody in particular */
-    bool pages;                      /* it is for pages */
-    const char *path;                /* of the file that has the receivers, and its text */
+    /* If NULL, the receivers of the person's notification rules are tested. */
+    const struct receiver *receiver;
+    const struct person *person; /* The user given by --user, or NULL. */
+    bool pages;       /* Whether the receiver is sent pages instead of ordinary notifications. */
+    const char *path; /* Path of the file that defines the receivers. `text` is its content. */
     struct buf text;
 };
 
-/* args[0] is the receiver, unless it is a label; then --user says whose. */
+/* Returns whether the first argument is a receiver name rather than a label. Without a name, --user
+ * selects the receivers. */
 bool receiver_subject_is_named(const struct cli_args *a);
-/* To be cleared, whatever is returned. */
+/* Loads the configuration and selects the receivers. Call receiver_subject_clear afterwards, even
+ * on failure. */
 MUST_CHECK int receiver_subject_load(const struct cli_args *a, struct receiver_subject *ret,
                                      struct err *err);
 void receiver_subject_clear(struct receiver_subject *s);

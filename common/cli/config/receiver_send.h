@@ -1,7 +1,8 @@
-/* One request to a receiver, as the daemons send it; waits for the answer. */
+/* Sends one request to a receiver with the same client as the daemons, and waits for the
+ * response. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
-/* *ret and its texts lie in the arena. */
+/* Sends the request and stores the outcome in *ret. Its strings are allocated in the arena. */
 void receiver_send(const struct engine_send *s, struct arena *a, struct engine_delivery *ret);

@@ -1,4 +1,5 @@
-/* tocsinctl receivers test: what a receiver would be sent, and whether it takes it. */
+/* Implements "tocsinctl receivers test", which shows the requests that a receiver would get and
+ * optionally sends them. */
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/config/receiver_files.h"
@@ -19,11 +20,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define REQUESTS_MAX 10 /* of one attempt */
+#define REQUESTS_MAX 10 /* Maximum number of requests in one delivery attempt. */
 
-/* ---- what is said ---- */
+/* ---- Building the test notification ---- */
 
-/* Where links lead: to the web page that the file names, unless somebody says otherwise. */
+/* Returns the base URL for links. An explicit --external.url takes precedence over web_url in the
+ * global configuration, which takes precedence over the option's default. */
 static struct str link_of(const struct cli_args *a, const struct receiver_subject *s)
 {
     return s->global != NULL && s->global->web_url.n > 0 && cli_get_given(a, "external.url") == NULL
@@ -31,7 +33,8 @@ static struct str link_of(const struct cli_args *a, const struct receiver_subjec
                : str_from(cli_get(a, "external.url"));
 }
 
-/* Times are shown by the clock of whoever is paged. */
+/* Sets the page's time zone to that of the paged user, or else to the global configuration's time
+ * zone. */
 static void set_clock(const struct receiver_subject *s, struct zoneinfo *zones,
                       struct notice_page *p, struct arena *a)
 {
@@ -133,7 +136,7 @@ static int make_notice(const struct cli_args *a, const struct receiver_subject *
     return 0;
 }
 
-/* ---- the attempt ---- */
+/* ---- Printing and sending the requests ---- */
 
 static void print_http(const struct http_config *c)
 {
@@ -203,7 +206,8 @@ static bool print_verdict(const struct judgement *j, const struct redact *r, str
     struct str error = redact_text(r, j->error, a);
     struct buf clean CLEARED = BUF_EMPTY;
 
-    table_add_clean(&clean, error); /* it quotes the service's response */
+    /* Sanitize the error because it quotes the service's response. */
+    table_add_clean(&clean, error);
     if (j->verdict == VERDICT_SENT)
         (void)printf("=> %ssent%s\n\n", cli_colour(CLI_GREEN), cli_colour(CLI_PLAIN));
     else
@@ -214,7 +218,8 @@ static bool print_verdict(const struct judgement *j, const struct redact *r, str
     return j->verdict == VERDICT_SENT;
 }
 
-/* What a template said that fails; the message leaves without it. */
+/* Prints the error of a failed template, if any, and returns whether there was one. The message is
+ * still sent, without that template's output. */
 static bool print_ignored(struct str ignored, const struct redact *r, struct arena *a)
 {
     if (ignored.n > 0)
@@ -223,8 +228,8 @@ static bool print_ignored(struct str ignored, const struct redact *r, struct are
     return ignored.n > 0;
 }
 
-/* One entry of the receiver; false when a template fails, when it can't be built or, with --send,
- * was not accepted. */
+/* Tests one integration of the receiver. Returns false if a template fails, if the request cannot
+ * be built, or if the service does not accept it with --send. */
 static bool try_entry(const struct receiver_integration *to, struct integration_call *call,
                       const struct cli_args *a)
 {
@@ -262,7 +267,8 @@ static bool try_entry(const struct receiver_integration *to, struct integration_
     return print_verdict(&j, r, call->arena) && whole;
 }
 
-/* What check-config says about the receiver: other alerts than this one may find more. */
+/* Prints the template warnings that check-config would give for the receiver. They cover problems
+ * that only other alerts than the test alert would trigger. */
 static void print_faults(const struct receiver_subject *s, const struct receivers *only,
                          struct zoneinfo *zones)
 {
@@ -334,7 +340,8 @@ static int try_receiver(const struct cli_args *a, const struct receiver_subject 
     return rc;
 }
 
-/* By each of the rules, without their delays. */
+/* Tests the receiver of each of the user's notification rules, without waiting for the rules'
+ * delays. */
 static int try_rules(const struct cli_args *a, const struct receiver_subject *s, struct err *err)
 {
     const struct person *p = s->person;
@@ -354,7 +361,8 @@ static int try_rules(const struct cli_args *a, const struct receiver_subject *s,
     return ret;
 }
 
-/* Texts that name a user's contacts would silently be empty. */
+/* Warns if the receiver pages users but --user is missing, because templates that use a user's
+ * contacts would silently render as empty. */
 static void warn_of_nobody(const struct receiver_subject *s)
 {
     const struct global_config *c = s->person == NULL ? s->global : NULL;

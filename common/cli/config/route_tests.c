@@ -7,18 +7,19 @@
 struct route_case {
     struct str name;
     struct labels labels;
-    int64_t at_wall_ms; /* WALL_ABSENT: at no time in particular, so nothing is muted */
-    struct str at_text; /* as written */
+    int64_t at_wall_ms; /* WALL_ABSENT if the case has no time, in which case no route is muted. */
+    struct str at_text; /* The time as written in the file. */
     struct str_list receivers;
     struct groups {
         struct labels *v;
         size_t n;
         bool given;
-    } group, groups; /* of all receivers; of each */
+    } group, groups; /* Expected group labels. `group` applies to all receivers, and `groups` has
+                        one entry per receiver. */
     int line;
 };
 
-/* --- Reading --- */
+/* --- Parsing the test file --- */
 
 static struct labels load_labels(struct config_loader *l, const struct yaml_node *n,
                                  const char *what)
@@ -110,13 +111,14 @@ static struct route_case *load(struct config_loader *l, const struct yaml_node *
     return v;
 }
 
-/* --- Trying --- */
+/* --- Routing a case --- */
 
-/* What became of one case. */
+/* The result of routing one case. */
 struct outcome {
-    const struct route **v; /* those that notify */
+    const struct route **v; /* Matching routes that are not muted. */
     size_t n;
-    struct buf muted; /* a line for each that is muted then */
+    /* One output line for each matching route that is muted at the case's time. */
+    struct buf muted;
 };
 
 static void note_muted(struct outcome *o, const struct route *r, const struct str_list *names)
@@ -155,7 +157,7 @@ static bool receivers_differ(const struct route_case *k, const struct outcome *o
     return false;
 }
 
-/* NULL: the case says nothing of it. */
+/* Returns the expected group labels for receiver i, or NULL if the case does not specify them. */
 static const struct labels *expected_group(const struct route_case *k, size_t i)
 {
     if (k->group.given)
@@ -163,7 +165,7 @@ static const struct labels *expected_group(const struct route_case *k, size_t i)
     return k->groups.given && i < k->groups.n ? &k->groups.v[i] : NULL;
 }
 
-/* --- Telling --- */
+/* --- Reporting results --- */
 
 static void add_receivers_diff(struct buf *b, const struct am_config *c, const struct route_case *k,
                                const struct outcome *o)
@@ -203,7 +205,7 @@ static void add_head(struct buf *b, const struct route_tests *t, const struct ro
         buf_add_fmt(b, "  time       " STR_FMT "\n", STR_ARG(k->at_text));
 }
 
-/* Whether it turned out as expected; otherwise *out has got the difference. */
+/* Runs one case and returns whether it passed. If it failed, appends the diff to *out. */
 static bool judge(const struct route_tests *t, const struct am_config *c,
                   const struct route_case *k, struct arena *a, struct buf *out)
 {

@@ -1,6 +1,6 @@
-/* A file of cases for the routing tree: which labels, at which time, go to which receivers in which
- * group. Routed by the code that routes alerts. Pure. The file's format:
- * docs/operate/route-tests.md. */
+/* Runs a file of test cases against the routing tree. Each case gives labels, an optional time, and
+ * the expected receivers and groups. Cases are routed by the same code as real alerts. The file
+ * format is described in docs/operate/route-tests.md. */
 #pragma once
 
 #include "common/core/config/am_config.h"
@@ -8,12 +8,13 @@
 #define ROUTE_CASES_MAX 100000
 
 struct route_tests {
-    struct str name; /* of the file, for messages */
+    struct str name; /* Name of the test file, used in messages. */
     struct interval_zones zones;
-    bool (*known)(struct str location, void *arg); /* of zones, with its arg */
+    /* Returns whether a time zone name exists. It is called with zones.arg. */
+    bool (*known)(struct str location, void *arg);
 };
 
-/* Tries every case; *out gets a difference for each that turns out otherwise, then a line that
- * counts. 0: all did as expected; 1: some did not; -EINVAL: the file is no such file. */
+/* Runs every case. Appends a diff for each failed case to *out, followed by a summary line. Returns
+ * 0 if all cases pass, 1 if any fails, or -EINVAL if the test file is invalid. */
 MUST_CHECK int route_tests_run(const struct route_tests *t, struct str text,
                                const struct am_config *c, struct buf *out, struct err *err);

@@ -1,4 +1,4 @@
-/* config routes show and test. */
+/* Implements "tocsinctl config routes show" and "tocsinctl config routes test". */
 #include "common/cli/config/routes.h"
 
 #include "common/cli/config/route_tests.h"
@@ -88,9 +88,10 @@ int routes_load(const struct cli_args *a, struct am *am, struct am_config **ret,
     return load_file(file, am->mode, ret, err);
 }
 
-/* --- The tree --- */
+/* --- Drawing the tree --- */
 
-/* For an alert's way only its last routes show their receiver, and none `continue`. */
+/* Appends the line for one route. When drawing an alert's path through the tree, callers show the
+ * receiver only for the final routes and never show `continue`. */
 static void add_route(struct buf *b, const struct route *r, bool show_continue, bool show_receiver)
 {
     if (r->matchers.n == 0)
@@ -111,7 +112,8 @@ static bool is_taken(const struct route *r, const struct labels *labels)
     return labels == NULL || matchers_match(&r->matchers, *labels);
 }
 
-/* The next child to be drawn from `from` on; children_n when there is none. */
+/* Returns the index of the next child to draw, starting at `from`, or children_n if there is
+ * none. */
 static size_t next_child(const struct route *r, const struct labels *labels, size_t from)
 {
     if (labels != NULL && from > 0 && is_taken(r->children[from - 1], labels) &&
@@ -131,7 +133,8 @@ static void add_branch(struct buf *b, const struct route *r, const struct labels
     buf_add_str(b, buf_str(indent));
     buf_add_str(b, last ? STR("└── ") : STR("├── "));
     add_route(b, r, labels == NULL, labels == NULL || child == r->children_n);
-    buf_add_str(indent, last ? STR("    ") : STR("│\u00a0\u00a0 ")); /* no-break spaces */
+    /* U+00A0 is a no-break space. */
+    buf_add_str(indent, last ? STR("    ") : STR("│\u00a0\u00a0 "));
     while (child < r->children_n) {
         size_t next = next_child(r, labels, child + 1);
 
@@ -179,7 +182,7 @@ int routes_run_show(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* --- Trying it --- */
+/* --- Testing the tree --- */
 
 static int try_labels(const struct cli_args *a, const struct am *am, const struct am_config *c,
                       struct err *err)
@@ -196,7 +199,8 @@ static int try_labels(const struct cli_args *a, const struct am *am, const struc
     if (args_labels(args, n, "labels", am->mode, am->arena, &labels, err) < 0)
         return err_wrap(err, "Failed to parse labels");
     memcpy(v, labels.v, labels.n * sizeof(*v));
-    labels = (struct labels){.v = v, .n = labels_sort(v, labels.n)}; /* "" is as good as absent */
+    /* Drops labels with empty values, which count as absent. */
+    labels = (struct labels){.v = v, .n = labels_sort(v, labels.n)};
     if (cli_on(a, "tree")) {
         printf("Matching routes:\n");
         print_tree(c->root, &labels);

@@ -1,4 +1,5 @@
-/* tocsinctl template render: a template over Alertmanager's data, as a notification would be. */
+/* Implements "tocsinctl template render", which renders a template with Alertmanager's notification
+ * data. */
 #include "common/core/template/template.h"
 #include "common/cli/config/template_data.h"
 #include "common/cli/lib/am_client.h"
@@ -39,7 +40,8 @@ static int render(const struct cli_args *a, enum template_mode mode, const struc
 
     if (rc == 0) {
         env.route_labels = data.fields[DATA_ROUTE_LABELS];
-        env.raw_route_labels = true; /* as amtool: they may be written as a route has them */
+        /* As in amtool, route labels may be given unrendered, as they appear in a route. */
+        env.raw_route_labels = true;
         rc = template_execute(set, mode, str_from(cli_get(a, "template.text")), data, &env, arena,
                               &out, err);
     }
@@ -49,7 +51,8 @@ static int render(const struct cli_args *a, enum template_mode mode, const struc
     return rc;
 }
 
-/* Of patterns nothing is said: the option has to be there, with or without files. */
+/* Warns about suspicious template files. Patterns that match no file are not reported, because
+ * --template.glob is required even if no files are needed. */
 static void warn_of_files(const struct template_set *s)
 {
     size_t n;

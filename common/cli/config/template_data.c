@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-/* Of what type a field is; its names stand in the type's row. */
+/* Type of each field, in the order of the field names that tv_row returns. */
 static const enum tv_type data_types[DATA_FIELDS] = {
     TVT_STRING, TVT_STRING, TVT_ALERTS, TVT_STRING, TVT_KV, TVT_KV, TVT_KV, TVT_KV, TVT_STRING};
 static const enum tv_type alert_types[DATA_ALERT_FIELDS] = {
@@ -125,7 +125,7 @@ int template_data_read(struct arena *a, struct str json, struct tv *ret, struct 
     return rc;
 }
 
-/* --- The sample --- */
+/* --- Sample data --- */
 
 #define COMMON_LABELS \
     {STR_INIT("commonlabelkey1"), STR_INIT("commonlabelvalue1")}, \
@@ -146,7 +146,7 @@ static const struct label group_labels[] = {
 static const struct label common_labels[] = {COMMON_LABELS};
 static const struct label common_annotations[] = {COMMON_ANNOTATIONS};
 
-/* One after the other; sorted by data_kv. */
+/* Labels of the two sample alerts. They need not be in order because data_kv sorts them. */
 static const struct label labels[2][5] = {
     {{STR_INIT("label1"), STR_INIT("value1")},
      {STR_INIT("label2"), STR_INIT("value2")},

@@ -1,4 +1,5 @@
-/* tocsinctl duplicates: who was notified twice of the same, and why. */
+/* Implements "tocsinctl duplicates", which finds receivers that were notified more than once of the
+ * same firing of an alert, and explains why. */
 #include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/vec.h"
@@ -11,11 +12,11 @@
 
 struct alert_state {
     uint64_t fp;
-    unsigned episode; /* of its firing */
+    unsigned episode; /* Incremented each time the alert resolves. */
     UT_hash_handle hh;
 };
 
-struct heard { /* what an entry of a receiver knows of an alert */
+struct heard { /* The last notification that one integration received for one alert. */
     uint64_t key;
     unsigned episode;
     const struct history_event *last;
@@ -24,23 +25,25 @@ struct heard { /* what an entry of a receiver knows of an alert */
 
 struct duplicate {
     const struct history_event *event;
-    const struct history_event *before; /* NULL: its answer was lost, or it was too long ago */
+    /* The earlier notification. NULL if its response was lost or it predates the queried period. */
+    const struct history_event *before;
     const char *why;
-    size_t alerts_n; /* known before */
-    uint64_t fp;     /* one of them */
+    size_t alerts_n; /* Number of alerts that the receiver had already been notified of. */
+    uint64_t fp;     /* Fingerprint of one of the duplicated alerts. */
 };
 
 struct counting {
     const struct history_events *events;
     struct alert_state *alerts;
     struct heard *heard;
-    struct duplicate *v; /* the oldest first */
+    struct duplicate *v; /* Oldest first. */
     size_t n, cap;
     size_t notifications;
-    size_t again; /* of these: told of an alert that had ended in between, so no duplicates */
+    /* Notifications for an alert that resolved and fired again, which are not duplicates. */
+    size_t again;
 };
 
-/* ---- why ---- */
+/* ---- Explaining a duplicate ---- */
 
 static bool same_alerts(const struct history_event *a, const struct history_event *b)
 {
@@ -48,7 +51,9 @@ static bool same_alerts(const struct history_event *a, const struct history_even
            memcmp(a->alerts, b->alerts, a->alerts_n * sizeof(*a->alerts)) == 0;
 }
 
-/* "{}/{severity="page"}" of the group key "{}/{severity="page"}:{alertname="DiskFull"}". */
+/* Returns the part of a group key that identifies the route, which is everything before "}:{". For
+ * example, the key {}/{severity="page"}:{alertname="DiskFull"} belongs to the route
+ * {}/{severity="page"}. */
 static struct str route_of(struct str group)
 {
     static const char mark[] = "}:{";
@@ -94,7 +99,7 @@ static const char *why(const struct history_event *now, const struct history_eve
     return "other alerts of its group began or ended";
 }
 
-/* ---- counting ---- */
+/* ---- Finding duplicates ---- */
 
 static struct alert_state *state_of(struct counting *c, uint64_t fp)
 {
@@ -167,14 +172,14 @@ static void count(struct counting *c)
     }
 }
 
-/* ---- what is printed ---- */
+/* ---- Output ---- */
 
 static struct str edge_name(const struct counting *c, const struct history_event *ev)
 {
     return c->events->edges[ev->edge].name;
 }
 
-/* By receiver and reason. */
+/* Prints the number of duplicates for each combination of receiver and reason. */
 static void print_sums(const struct counting *c)
 {
     static const char *const columns[] = {"Times", "Receiver", "Why"};
@@ -255,7 +260,8 @@ static void print_json(const struct counting *c, size_t limit)
     history_events_end_json(c->events, &w, &b);
 }
 
-/* Who does not hear of ends takes these for duplicates. */
+/* Prints the number of notifications for alerts that fired again. They look like duplicates to a
+ * recipient who does not get resolved notifications. */
 static void print_again(const struct counting *c)
 {
     if (c->again > 0)

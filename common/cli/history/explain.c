@@ -1,4 +1,5 @@
-/* tocsinctl explain: why somebody was notified of an alert or paged for it, or why nobody was. */
+/* Implements "tocsinctl explain", which explains why an alert did or did not result in a
+ * notification or a page. */
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/history/explain_facts.h"
@@ -10,11 +11,13 @@
 
 #include <stdio.h>
 
-#define ALERTS_MAX 3 /* that are explained at once */
-#define LINES_MAX 10 /* behind the reasons, of all of them together */
+#define ALERTS_MAX 3 /* Maximum number of alerts explained in one run. */
+/* Maximum number of history lines printed after the explanations, over all alerts. */
+#define LINES_MAX 10
 #define READ_MAX 1000
 #define SINCE_MS (7 * MS_PER_DAY)
-#define SAME_MS (10 * MS_PER_S) /* in which several nodes say the same */
+/* Identical lines from several nodes within this time are printed once. */
+#define SAME_MS (10 * MS_PER_S)
 
 static const struct cli_option options[] = {
     {.name = "at", .value = "TIME", .help = "as it was then; default: now"},
@@ -23,7 +26,7 @@ static const struct cli_option options[] = {
     {.name = "global.url", .value = "URL", .help = "a global node, as https://g1:9193"},
 };
 
-/* ---- what is printed ---- */
+/* ---- Output ---- */
 
 static void print_state(const struct firing *f)
 {
@@ -45,7 +48,8 @@ static void print_state(const struct firing *f)
     table_print_clean("", buf_str(&b));
 }
 
-/* None of those who would know has answered, or it is none of their affairs. */
+/* Prints the fallback when there is no explanation, either because the relevant nodes did not
+ * respond or because the alert never reached the global tier. */
 static void print_unknown(const struct story *s)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -65,7 +69,8 @@ static void print_unknown(const struct story *s)
     table_print_clean("  ", buf_str(&b));
 }
 
-/* What nobody was told of comes first, then pages. */
+/* Prints the explanations for pages and for edge notifications. Pages come first, unless only the
+ * edge's explanation is about a missing notification. */
 static void print_reasons(const struct story *s, const struct firing *f)
 {
     struct buf paged CLEARED = BUF_EMPTY, notified CLEARED = BUF_EMPTY;
@@ -89,7 +94,8 @@ static void print_reasons(const struct story *s, const struct firing *f)
         table_print_clean("  ", buf_str(&paged_hint));
 }
 
-/* Each node has its own line of what all of them have heard. */
+/* Returns whether line `at` should be skipped because it repeats another line. Every node records
+ * its own line for an event that all of them observe. */
 static bool is_said(const struct story *s, const struct firing *f, size_t at, struct str text)
 {
     struct json_object *line = f->lines.v[at];
@@ -161,9 +167,9 @@ static void print_silent(const struct witnesses *w)
     }
 }
 
-/* ---- no such alert ---- */
+/* ---- No matching alert ---- */
 
-/* What the alert has in place of what was asked for. */
+/* Appends the value that the alert has for the label of the failed matcher. */
 static void add_difference(struct buf *b, const struct matcher *m, struct labels l)
 {
     struct str value = labels_get(l, m->name);
@@ -176,7 +182,8 @@ static void add_difference(struct buf *b, const struct matcher *m, struct labels
         buf_add_str(b, STR(" is missing"));
 }
 
-/* The newest alert that all matchers fit but one. */
+/* Prints the newest alert that satisfies all matchers except the one at index `left_out`. Returns
+ * false if there is none. */
 static bool print_near(const struct story *s, const struct history_wanted *q, size_t left_out)
 {
     const char **others = ARENA_ARRAY(s->arena, const char *, q->filters_n);
@@ -235,7 +242,7 @@ static void print_closest(const struct story *s, const struct history_wanted *q)
         printf("  nor one that is like it: its Prometheus has not sent it, or elsewhere\n");
 }
 
-/* ---- the command ---- */
+/* ---- The command ---- */
 
 static void print_json(const struct story *s)
 {
@@ -248,8 +255,9 @@ static void print_json(const struct story *s)
     json_object_put(o);
 }
 
-/* What has been so for longer than SINCE_MS has no line since; what no history has any more may
- * still fire. */
+/* Widens the search when the last SINCE_MS had no results. First queries the whole history, because
+ * an alert that has not changed for longer has no recent lines. Then queries the firing alerts,
+ * because an alert can outlive its history. */
 static void find_older(struct story *s, const struct history_wanted *q, struct testimony *told,
                        struct firings *all)
 {

@@ -1,10 +1,11 @@
-/* What fires now, as the edge's API has it, in the words of a history. */
+/* Reads the currently firing alerts from the edge's API and converts them to history lines for
+ * "tocsinctl explain". */
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/history/explain_facts.h"
 
-#define TAKEN_MAX 100 /* alerts: more than explain tells of */
+#define TAKEN_MAX 100 /* Maximum number of alerts to convert. This is more than explain prints. */
 
 static void put(struct json_object *line, const char *key, struct str text)
 {
@@ -24,7 +25,8 @@ static struct json_object *add_line(const struct story *s, struct testimony *tol
     return line;
 }
 
-/* Since when it is muted, the API does not say. */
+/* Adds a "muted" line if the alert is suppressed. The line has no time, because the API does not
+ * report when the suppression began. */
 static void add_mutes(const struct story *s, struct json_object *status, struct str fp,
                       struct testimony *told)
 {
@@ -64,7 +66,8 @@ static void add_alert(const struct story *s, struct json_object *alert, struct t
     (void)add_line(s, told, "fires", fp, starts_ms);
 }
 
-/* By groups: only there it is said which time intervals mute an alert. */
+/* Fetches the matching alerts from /alerts/groups, because only that endpoint reports which time
+ * intervals mute an alert. */
 static int get_groups(const struct story *s, const char *const *filters, size_t n,
                       struct cli_answer *ret)
 {
@@ -115,7 +118,8 @@ bool story_is_muted(const struct story *s, const struct firing *f)
     if (!s->now || f->over_ms != 0 || s->witnesses->am->http.url == NULL)
         return true;
     LABELS_EACH (&f->labels, it) {
-        if (!str_eq_c(it->name, "site")) /* it may be the global tier's */
+        /* Skip the site label, because the global tier may have added it. */
+        if (!str_eq_c(it->name, "site"))
             v[own.n++] = *it;
     }
     if (get_groups(s, filters_of(own, s->arena), own.n, &answer) == 0) {

@@ -5,7 +5,8 @@
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
 
-#define TOGETHER_MS MS_PER_MIN /* in which all edges of a site hear of an alert */
+/* Time within which all edges of a site are expected to receive an alert. */
+#define TOGETHER_MS MS_PER_MIN
 
 bool line_is(struct json_object *line, const char *what)
 {
@@ -20,7 +21,7 @@ int64_t line_time(struct json_object *line, const char *key)
     return at_ms;
 }
 
-/* ---- which alerts there are ---- */
+/* ---- Identifying the alerts ---- */
 
 static bool is_state(struct json_object *line)
 {
@@ -35,7 +36,8 @@ static bool labels_of(const struct story *s, struct str fp, struct labels *ret)
            labels_read_json(o, s->arena, ret, NULL) == 0;
 }
 
-/* An edge may not know the site's name, and the global tier does. */
+/* Compares two label sets, ignoring the site label if only one of them has it. The global tier
+ * always knows the site's name, but an edge may not. */
 static bool is_same(struct labels a, struct labels b)
 {
     size_t i = 0, k = 0;
@@ -97,7 +99,7 @@ static void find_alert(const struct story *s, struct firings *all, struct str fp
     *VEC_PUSH(&f->fps) = fp;
 }
 
-/* ---- what happened to one ---- */
+/* ---- Collecting the lines of one firing ---- */
 
 bool line_names(const struct firing *f, struct json_object *line, const char *key)
 {
@@ -118,7 +120,8 @@ static bool is_about(const struct firing *f, struct json_object *line)
            line_names(f, line, "ended");
 }
 
-/* Into what is known of the firing. False: it is of an earlier one. */
+/* Updates the firing's start or end from a state-change line. Lines are processed newest first.
+ * Returns false if the line belongs to an earlier firing. */
 static bool take_state(struct firing *f, struct json_object *line)
 {
     int64_t at_ms = line_time(line, "at_ms"), starts_ms = line_time(line, "starts_at_ms");
@@ -132,8 +135,9 @@ static bool take_state(struct firing *f, struct json_object *line)
     }
     if (f->begun_ms != 0)
         return at_ms >= f->begun_ms;
+    /* This is the end of an earlier firing, and the start of the current one is unknown. */
     if (f->over_ms != 0 && at_ms < f->over_ms - TOGETHER_MS)
-        return false; /* the end of one whose beginning nobody knows */
+        return false;
     f->over_ms = at_ms;
     f->ends_ms = line_time(line, "ends_at_ms");
     f->starts_ms = starts_ms;
@@ -156,8 +160,9 @@ static void read_firing(const struct story *s, struct firing *f)
         if (about && !earlier && is_state(it.o))
             earlier = !take_state(f, it.o);
         else if (about && f->begun_ms != 0 && line_time(it.o, "at_ms") < f->begun_ms - TOGETHER_MS)
-            continue; /* of the firing before */
-        /* What was done before it joined its incident is part of the reason. */
+            continue; /* The line belongs to the previous firing. */
+        /* Include all lines of the incident, even from before the alert joined it, because they are
+         * part of the explanation. */
         if (about ? !earlier : incident.n > 0 && str_eq(incident, f->incident))
             *VEC_PUSH(&f->lines) = it.o;
     }
@@ -216,7 +221,7 @@ bool story_edge_has(const struct story *s, const char *receiver)
     return found;
 }
 
-/* ---- texts ---- */
+/* ---- Formatting ---- */
 
 const char *const *filters_of(struct labels l, struct arena *a)
 {

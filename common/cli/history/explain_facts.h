@@ -1,5 +1,5 @@
-/* What is known of one alert's firing, for the sentences that tell why somebody was notified of it,
- * or nobody was. */
+/* Collects the known facts about one firing of an alert, from which "tocsinctl explain" builds its
+ * explanation of why notifications and pages were or were not sent. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -10,13 +10,14 @@ struct story {
     struct witnesses *witnesses;
     const struct testimony *told;
     struct arena *arena;
-    const char *receiver, *user; /* only about these; NULL: about whoever it was */
-    bool now;                    /* not about a time that is over */
-    int64_t at_ms;               /* the time that it is about */
+    /* Values of --receiver and --user, which restrict the explanation. NULL if not given. */
+    const char *receiver, *user;
+    bool now;      /* True if the query is about the present, that is, without --at. */
+    int64_t at_ms; /* The point in time being explained. */
 };
 
-/* The present firing of an alert, or its last one. Edges and global nodes know it by other
- * fingerprints, as these give it the label `site`. */
+/* The current or most recent firing of an alert. It can have several fingerprints, because global
+ * nodes add the `site` label and edges may not. */
 struct firing {
     struct labels labels;
     struct {
@@ -26,12 +27,13 @@ struct firing {
     struct {
         struct json_object **v;
         size_t n, cap;
-    } lines;             /* about it, newest first */
-    struct str incident; /* id; "": the global tier has none */
-    int64_t begun_ms;    /* when the first of them heard of it; 0: none has seen it begin */
-    int64_t starts_ms;   /* as its source says */
-    int64_t over_ms;     /* 0: it fires */
-    int64_t ends_ms;     /* as its source says */
+    } lines;             /* History lines about this firing, newest first. */
+    struct str incident; /* Incident ID, or "" if the global tier has no incident for the alert. */
+    /* Time when the first node received the alert, or 0 if no node recorded the start. */
+    int64_t begun_ms;
+    int64_t starts_ms; /* startsAt as reported by the sender. */
+    int64_t over_ms; /* Time when the alert was recorded as resolved, or 0 if it is still firing. */
+    int64_t ends_ms; /* endsAt as reported by the sender. */
     bool timed_out;
 };
 
@@ -40,64 +42,74 @@ struct firings {
     size_t n, cap;
 };
 
-/* In the order of what happened last. */
+/* Groups the history lines into one firing per alert, with the most recently changed alert
+ * first. */
 void story_read(const struct story *s, struct firings *ret);
 void firings_clear(struct firings *f);
 
 bool line_is(struct json_object *line, const char *what);
-int64_t line_time(struct json_object *line, const char *key); /* 0: it has none */
-/* The alert is among those of a notification that fired then (key "alerts") or had ended. */
+/* Returns the integer field `key` of the line, usually a time, or 0 if it is missing. */
+int64_t line_time(struct json_object *line, const char *key);
+/* Returns whether the notification line lists this alert under `key`, which is "alerts" for firing
+ * alerts or "ended" for resolved ones. */
 bool line_names(const struct firing *f, struct json_object *line, const char *key);
-/* The newest such line; NULL. */
+/* Returns the firing's newest line of type `what`, or NULL. */
 struct json_object *firing_last(const struct firing *f, const char *what);
 
 bool firing_has(const struct firing *f, struct str fp);
-/* An edge remembers something of it: those of another site do not, and none may have answered. */
+/* Returns whether any line of the firing came from an edge. There is none if the alert belongs to
+ * another site or no edge responded. */
 bool firing_edge_knows(const struct firing *f);
 
-/* Alerts that fire now, though nobody who was asked remembers them: they began before that, or the
- * history was lost. Their edge still has them: they are added to *told, as lines that have no time
- * where that is not known. False: there are none. */
+/* Adds history lines to *told for the matching alerts that are firing at the edge. This finds
+ * alerts that are in no node's history because they started too long ago or the history was lost.
+ * Lines with an unknown time get the time 0. Returns false if there are no such alerts. */
 bool story_add_present(const struct story *s, const struct history_wanted *q,
                        struct testimony *told);
 
-/* Whether its edge mutes it at present. True when nobody can say: then what it has said last
- * counts.
- */
+/* Returns whether the edge currently mutes the alert. Returns true if that cannot be determined, so
+ * that the last "muted" line in the history still applies. */
 bool story_is_muted(const struct story *s, const struct firing *f);
 
-/* Whether the edges know a receiver of that name; global nodes have others. */
+/* Returns whether the edge's configuration has a receiver with this name. Global nodes have
+ * separate receivers. */
 bool story_edge_has(const struct story *s, const char *receiver);
 
-/* `instance="db1"` for each of them. */
+/* Returns one equality matcher per label, such as instance="db1". */
 const char *const *filters_of(struct labels l, struct arena *a);
-/* ", 30s after it fired": b gets nothing when that is not known. */
+/* Appends the time from the start of the firing to `at_ms`, such as ", 30s after it fired". Appends
+ * nothing if the start is unknown. */
 void add_delay(struct buf *b, const struct firing *f, int64_t at_ms, const char *after);
 
-/* ---- sentences, without a line's end ---- */
+/* ---- Explanations, appended without a trailing newline ---- */
 
-enum verdict { VERDICT_NONE, VERDICT_NO, VERDICT_YES }; /* nothing to say; nobody was told; … */
+/* Result of an explanation. VERDICT_NONE means there is nothing to report, VERDICT_NO explains why
+ * nothing was sent, and VERDICT_YES describes what was sent. */
+enum verdict { VERDICT_NONE, VERDICT_NO, VERDICT_YES };
 
-/* Who was notified by the site's own edges; explain_notified.c. hint: what would have to be
- * different, or nothing. */
+/* Explains which receivers the site's edges notified, or why they did not (explain_notified.c). May
+ * append advice on how to change the outcome to `hint`. */
 enum verdict explain_notified(const struct story *s, const struct firing *f, struct buf *b,
                               struct buf *hint);
-/* "silence 3e5d… of bob ("new disks") silences it, since 03:01", by a line that says `muted`. */
+/* Explains a "muted" history line, for example: silence 3e5d… of bob ("new disks") silences it,
+ * since 03:01. */
 void explain_mute(const struct story *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint);
-/* Whom the global tier has paged; explain_paged.c. */
+/* Explains who was paged by the global tier, or why no page was sent (explain_paged.c). */
 enum verdict explain_paged(const struct story *s, const struct firing *f, struct buf *b,
                            struct buf *hint);
 
-/* ---- explain_global.c ---- */
+/* ---- Current state of the global tier (explain_global.c) ---- */
 
-/* Gets the path from the first global node that has it. *ret must be zeroed, and cleared later. */
+/* Fetches `path` from the first global node that responds with 200 and JSON. Returns false if none
+ * does. The caller must zero *ret beforehand and clear it afterwards. */
 bool story_ask_global(const struct story *s, const char *path, struct cli_answer *ret);
-/* Names the global silences that suppress the incident, which may be NULL, and how to end them.
- * Returns false if there are none. */
+/* Appends the global silences that suppress the incident to `b`, and the command that expires them
+ * to `hint`. Returns false if there are none or `incident` is NULL. */
 bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint);
-/* How to end a silence at an edge, which may be the copy of a global one. */
+/* Appends advice on how to expire an edge's silence. If it is a copy of a global silence, the
+ * advice refers to the original. */
 void explain_silence_end(const struct story *s, struct str id, struct buf *hint);
-/* Prints the state of the global heartbeats that the query names. Returns false if it names none.
- */
+/* Prints the state of the global heartbeat monitors that the query names. Returns false if it names
+ * none. */
 bool explain_heartbeats(const struct story *s, const struct history_wanted *q);

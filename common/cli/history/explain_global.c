@@ -1,4 +1,5 @@
-/* The current state of the global tier, which no history records: silences and heartbeats. */
+/* Explains the parts of the global tier's current state that the history does not record, namely
+ * global silences and heartbeats. */
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
@@ -23,7 +24,7 @@ bool story_ask_global(const struct story *s, const char *path, struct cli_answer
     return false;
 }
 
-/* ---- silences ---- */
+/* ---- Silences ---- */
 
 bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint)
 {
@@ -45,7 +46,8 @@ bool explain_global_silences(struct json_object *incident, struct buf *b, struct
     return n > 0;
 }
 
-/* The id of a copy cannot be traced back, but a copy has these fields of its original. */
+/* Returns whether an edge's silence is a copy of the global silence. The copy's ID does not reveal
+ * the original, so this compares the fields that are copied unchanged. */
 static bool is_copy_of(struct json_object *copy, struct json_object *original)
 {
     static const char *const keys[] = {"createdBy", "comment", "startsAt", "endsAt", "updatedAt"};
@@ -89,7 +91,7 @@ void explain_silence_end(const struct story *s, struct str id, struct buf *hint)
                               "tocsinctl maintenance list, and end it there"));
 }
 
-/* ---- heartbeats ---- */
+/* ---- Heartbeats ---- */
 
 static bool is_named(const struct story *s, const struct history_wanted *q, struct str name)
 {

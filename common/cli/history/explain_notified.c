@@ -1,4 +1,5 @@
-/* Who was notified of an alert by the edges of its site, or why nobody was. */
+/* Explains which receivers the edges of a site notified of an alert, or why they sent no
+ * notification. */
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/json/json_fields.h"
@@ -9,11 +10,12 @@
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
 
-#define CLOCK_MS MS_PER_MIN /* a sender's clock that is wrong by less does no harm */
+#define CLOCK_MS MS_PER_MIN /* A sender's clock skew below this value is considered harmless. */
 #define WAITED_MS (2 * MS_PER_S)
-#define DUE_MS (5 * MS_PER_S) /* what may lie between a group's turn and the receiver's answer */
+/* Normal delay between a group becoming due and the receiver's response. */
+#define DUE_MS (5 * MS_PER_S)
 
-/* ---- by the edge's configuration ---- */
+/* ---- Looking up the edge's configuration ---- */
 
 static const struct route *route_of(const struct story *s, const struct firing *f)
 {
@@ -28,9 +30,10 @@ static void add_setting(struct buf *b, const char *name, int64_t ms)
     duration_add(b, ms);
 }
 
-/* ---- lines ---- */
+/* ---- Finding history lines ---- */
 
-/* Entries are named "team/webhook[0]". */
+/* Returns whether the line is about `receiver`, or true if that is NULL. The line's "to" field
+ * names an integration, such as "team/webhook[0]". */
 static bool is_for(struct json_object *line, const char *receiver)
 {
     struct str to = am_text_of(line, "to"), name = str_from(receiver);
@@ -63,9 +66,10 @@ static void add_node(const struct story *s, struct json_object *line, struct buf
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(am_text_of(line, "node")));
 }
 
-/* ---- muted ---- */
+/* ---- Muted alerts ---- */
 
-/* As the history has it, else as the edge does. */
+/* Looks up the silence in the history, or else fetches it from the edge into *answer. Returns NULL
+ * if it is not found. */
 static struct json_object *find_silence(const struct story *s, struct str id,
                                         struct cli_answer *answer)
 {
@@ -94,7 +98,8 @@ static void add_silence(const struct story *s, struct str id, struct buf *b)
     cli_answer_clear(&answer);
 }
 
-/* When the alert that inhibits was over: 0 while it fires, or when nobody knows. */
+/* Returns the time when the inhibiting alert resolved, or 0 if it is still firing or the time is
+ * unknown. */
 static int64_t end_of(const struct story *s, struct str fp, int64_t since_ms)
 {
     struct history_wanted q = {.limit = 50, .since_wall_ms = since_ms};
@@ -120,7 +125,7 @@ static int64_t end_of(const struct story *s, struct str fp, int64_t since_ms)
     return over_ms;
 }
 
-/* What its route says of the next notification. */
+/* Appends a hint about when the next notification is due, based on the route's intervals. */
 static void add_next(const struct story *s, const struct firing *f, struct buf *hint)
 {
     const struct route *r = route_of(s, f);
@@ -135,7 +140,8 @@ static void add_next(const struct story *s, const struct firing *f, struct buf *
                 again ? r->repeat_interval_ms : r->group_interval_ms);
 }
 
-/* " silences it, since 03:01", or " silenced it, from 03:01 on; that is over". */
+/* Appends the verb phrase and start time of a suppression. The result is like " silences it, since
+ * 03:01" while it is active, and " silenced it, from 03:01 on; that is over" afterwards. */
 static void add_span(struct json_object *line, const char *now, const char *then, bool over,
                      struct buf *b)
 {
@@ -165,7 +171,8 @@ static void add_inhibition(const struct story *s, struct json_object *line, stru
     history_add_clock(b, over_ms);
 }
 
-/* A mute has a line when it begins, and none when it ends: the edge knows whether it still does. */
+/* The history records when a suppression starts but not when it ends, so this function asks the
+ * edge whether it is still active. */
 void explain_mute(const struct story *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint)
 {
@@ -192,10 +199,10 @@ void explain_mute(const struct story *s, const struct firing *f, struct json_obj
         add_next(s, f, hint);
 }
 
-/* ---- notified ---- */
+/* ---- Alerts that were notified ---- */
 
-/* Others that came with it, so that its name may not have stood in the first line of the message.
- */
+/* Mentions the other alerts in the same notification, because this alert's name may not have
+ * appeared in the first line of the message. */
 static void add_others(const struct story *s, const struct firing *f, struct json_object *line,
                        struct buf *b)
 {
@@ -220,7 +227,8 @@ static void add_others(const struct story *s, const struct firing *f, struct jso
     }
 }
 
-/* What the clock has to do with it: the time from the alert to its notification, and why. */
+/* Appends the reason for the notification, its delay after the alert fired, and the setting that
+ * caused the delay. */
 static void add_reckoning(const struct story *s, const struct firing *f, struct json_object *line,
                           struct buf *b)
 {
@@ -258,7 +266,7 @@ static void add_twice(struct json_object *line, struct buf *b)
         buf_add_fmt(b, "; perhaps a second time, as %s", history_twice_text(twice));
 }
 
-/* A receiver that has refused, and who was notified in its place. */
+/* Appends the receiver that rejected the notification and its error. */
 static void add_failure(struct json_object *line, struct buf *b)
 {
     buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(am_text_of(line, "to")),
@@ -280,7 +288,8 @@ static void add_notified(const struct story *s, const struct firing *f, struct j
     add_twice(line, b);
 }
 
-/* A route that was probably meant: the alert's label differs from it by a letter. */
+/* Suggests a likely typo if a label of the alert differs by one letter from a label in the
+ * routes. */
 static void add_near(const struct story *s, const struct firing *f, struct buf *b)
 {
     struct buf near CLEARED = BUF_EMPTY;
@@ -293,9 +302,11 @@ static void add_near(const struct story *s, const struct firing *f, struct buf *
                     STR_ARG(str_sub(buf_str(&near), 0, str_find_char(buf_str(&near), '\n'))));
 }
 
-/* ---- not notified ---- */
+/* ---- Alerts that were not notified ---- */
 
-/* The matchers of the receiver's routes that do not match; the route with the fewest of them. */
+/* Finds the route to `receiver` with the fewest failing matchers and writes that route's failing
+ * matchers to `ret`. `above` counts the failing matchers of the parent routes, and `best` is the
+ * lowest count so far. Returns the new lowest count. */
 static size_t find_mismatch(const struct route *r, const char *receiver, struct labels l,
                             size_t above, size_t best, struct buf *ret)
 {
@@ -324,7 +335,8 @@ static size_t find_mismatch(const struct route *r, const char *receiver, struct 
     return best;
 }
 
-/* The receiver that was asked for is none of this alert's. */
+/* Returns true and appends the reason if the alert is not routed to the receiver given by
+ * --receiver. */
 static bool is_not_routed(const struct story *s, const struct firing *f, struct buf *b)
 {
     const struct am_config *c = s->witnesses->config;
@@ -367,7 +379,9 @@ static void add_too_late(const struct firing *f, struct buf *b)
                        : STR(" before that"));
 }
 
-/* Of other alerts of its group, which it joined later: the newest before it fired. */
+/* Looks for the last notification that the alert's group sent within one group_interval before the
+ * alert fired. Returns its time and appends its integration to `to`, or returns 0 if there is
+ * none. */
 static int64_t find_joined(const struct story *s, const struct firing *f, const struct route *r,
                            struct buf *to)
 {
@@ -394,8 +408,8 @@ static int64_t find_joined(const struct story *s, const struct firing *f, const 
     return at_ms;
 }
 
-/* Its turn has come, and nobody has written down what came of it: that is no proof that nobody was
- * notified. */
+/* Reports that the group was due but no result is recorded. This does not prove that no
+ * notification was sent. */
 static void add_overdue(const struct story *s, const struct route *r, int64_t due_ms, struct buf *b)
 {
     buf_reset(b);
@@ -405,7 +419,7 @@ static void add_overdue(const struct story *s, const struct route *r, int64_t du
                 STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
 }
 
-/* It has ended, or waits still. */
+/* Explains an alert that resolved before its group was due, or that is still waiting for it. */
 static void add_waiting(const struct story *s, const struct firing *f, struct buf *b,
                         struct buf *hint)
 {
@@ -449,7 +463,8 @@ static void add_waiting(const struct story *s, const struct firing *f, struct bu
     }
 }
 
-/* As those named "null" that many configurations have. */
+/* Returns true and appends the reason if the alert only goes to receivers without integrations,
+ * such as the common "null" receiver. */
 static bool is_for_nobody(const struct story *s, const struct firing *f, struct buf *b)
 {
     const struct am_config *c = s->witnesses->config;
@@ -469,7 +484,8 @@ static bool is_for_nobody(const struct story *s, const struct firing *f, struct 
     return routes.n > 0;
 }
 
-/* It has ended, and must have fired here before: its end came by itself, or was told. */
+/* Returns whether the history has the end of the firing but has lost its start. The alert must have
+ * fired here if it timed out or a resolved notification was sent. */
 static bool is_forgotten(const struct firing *f)
 {
     bool told = f->timed_out;
@@ -503,7 +519,7 @@ enum verdict explain_notified(const struct story *s, const struct firing *f, str
     struct json_object *refused = firing_last(f, "refused");
 
     if (told == NULL && s->receiver != NULL && f->incident.n > 0 && !story_edge_has(s, s->receiver))
-        return VERDICT_NONE; /* it is a global node's */
+        return VERDICT_NONE; /* The receiver belongs to the global tier. */
     if (!firing_edge_knows(f))
         return VERDICT_NONE;
     if (told == NULL && is_not_routed(s, f, b))

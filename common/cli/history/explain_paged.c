@@ -1,4 +1,5 @@
-/* Whom the global tier has paged for an alert's incident, or why it has paged nobody (any more). */
+/* Explains who the global tier paged for an alert's incident, or why it did not page or stopped
+ * paging. */
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/json/json.h"
@@ -7,9 +8,11 @@
 #include "common/cli/history/history_text.h"
 
 #define SHORT_ID_N 8
-#define LATE_MS MS_PER_MIN /* from the site's edges to the global tier */
+/* A longer delay from the site's edges to the global tier is reported as late. */
+#define LATE_MS MS_PER_MIN
 
-/* "pager" or "ann/sms" of the integration "ann/sms/webhook[0]". */
+/* Returns the target of a page, such as "pager" or "ann/sms", by removing the integration from a
+ * name like "ann/sms/webhook[0]". */
 static struct str target_of(struct json_object *line)
 {
     struct str to = am_text_of(line, "to");
@@ -47,7 +50,7 @@ static struct json_object *find(const struct story *s, const struct firing *f, c
     return newest;
 }
 
-/* The newest line before that one, in time. */
+/* Returns the newest line of type `what` that is not newer than `line`, or NULL. */
 static struct json_object *before(const struct firing *f, struct json_object *line,
                                   const char *what)
 {
@@ -61,7 +64,8 @@ static struct json_object *before(const struct firing *f, struct json_object *li
     return NULL;
 }
 
-/* The step by which it came, and whoever did not wait for it. */
+/* Appends the escalation step that caused the page, and the user who escalated manually if there
+ * was one. */
 static void add_step(const struct firing *f, struct json_object *line, struct buf *b)
 {
     struct json_object *step = before(f, line, "step"), *deed = before(f, line, "escalated");
@@ -111,7 +115,7 @@ static void add_cause(const struct firing *f, struct json_object *line, struct b
         add_step(f, line, b);
 }
 
-/* The global tier heard of it long after the edges did. */
+/* Appends a note if the global tier received the alert much later than the edges did. */
 static void add_late(const struct firing *f, struct buf *b)
 {
     int64_t first_ms = 0;
@@ -142,7 +146,8 @@ static void add_page(const struct firing *f, struct json_object *line, size_t n,
         buf_add_fmt(b, ", after %zu other page%s", n - 1, n > 2 ? "s" : "");
 }
 
-/* Who has it, unless they have given it back. */
+/* Returns the line of the active acknowledgement, or NULL if there is none or the incident was
+ * since unacknowledged or reopened. */
 static struct json_object *find_ack(const struct firing *f)
 {
     VEC_EACH (&f->lines, struct json_object *const, line) {
@@ -178,9 +183,10 @@ static void add_incident(const struct firing *f, struct buf *b)
     buf_add_char(b, ']');
 }
 
-/* ---- nobody, or not the one who was asked for ---- */
+/* ---- No page, or none to the requested user or receiver ---- */
 
-/* False: the site's edges have said why already. */
+/* Appends the reason why no page was sent. Returns false if the explanation for the site's edges
+ * already gives the same reason. */
 static bool add_reason(const struct story *s, const struct firing *f, struct json_object *ack,
                        struct buf *b, struct buf *hint)
 {
@@ -214,7 +220,8 @@ static bool add_reason(const struct story *s, const struct firing *f, struct jso
     return true;
 }
 
-/* By default critical alerts go up. */
+/* Explains a missing incident by a network partition between the site and the global tier. This
+ * assumes the default configuration, in which only critical alerts are forwarded. */
 static enum verdict explain_cut(const struct story *s, const struct firing *f, struct buf *b)
 {
     if (s->witnesses->cut.n == 0 || f->over_ms != 0 ||
@@ -227,7 +234,8 @@ static enum verdict explain_cut(const struct story *s, const struct firing *f, s
     return VERDICT_NO;
 }
 
-/* Describes the next escalation step. A suppressed incident has no next_step_at. */
+/* Appends the targets and time of the next escalation step. Appends nothing for a suppressed
+ * incident, which has no next_step_at. */
 static void add_next(struct json_object *incident, struct buf *hint)
 {
     struct json_object *next = NULL;
@@ -252,7 +260,8 @@ static void add_suppression(struct json_object *incident, struct buf *b, struct 
         buf_add_fmt(b, "it is " STR_FMT " at its site", STR_ARG(how));
 }
 
-/* `incident` is the API's current view of it, or NULL. */
+/* Explains the pages of the firing's incident. `incident` is its current state from the API, or
+ * NULL if unavailable. */
 static enum verdict explain_incident(const struct story *s, const struct firing *f,
                                      struct json_object *incident, struct buf *b, struct buf *hint)
 {
@@ -268,7 +277,8 @@ static enum verdict explain_incident(const struct story *s, const struct firing 
     add_suppression(incident, &suppression, hint);
     if (page == NULL) {
         buf_add_fmt(b, "%s was %spaged: ", who != NULL ? who : "nobody", who != NULL ? "not " : "");
-        if (hint->n > 0) /* a global silence, of which no history has a line */
+        /* A hint here means a global silence, which the history does not record. */
+        if (hint->n > 0)
             buf_add_str(b, buf_str(&suppression));
         else
             stands = add_reason(s, f, ack, b, hint);

@@ -1,4 +1,4 @@
-/* tocsinctl history: what happened to alerts, as an edge remembers it. */
+/* Implements "tocsinctl history", which prints the events that a node has recorded for alerts. */
 #include "common/cli/history/history.h"
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
@@ -18,7 +18,8 @@
 #define PATH "/api/tocsin/v1/history"
 #define PLACE_CHARS 48
 #define FOLLOW_MS MS_PER_S
-#define FOLLOW_REST 4 /* times as long as the edge has searched for the last answer */
+#define FOLLOW_REST 4 /* With --follow, wait at least this multiple of the last query's duration. \
+                       */
 
 static const struct cli_option options[] = {
     {.name = "since",
@@ -30,7 +31,7 @@ static const struct cli_option options[] = {
     {.name = "follow", .help = "go on with what happens; the newest comes last then"},
 };
 
-/* Of duplicates and latency. */
+/* Options of the duplicates and latency commands. */
 static const struct cli_option counting_options[] = {
     {.name = "since",
      .value = "TIME",
@@ -43,7 +44,6 @@ static const struct cli_option counting_options[] = {
     {.name = "limit", .value = "N", .help = "notifications that are listed", .fallback = "10"},
 };
 
-/* A span back from now, a time of day, or a time. */
 int history_time(const char *name, const char *text, int64_t *ret_wall_ms, struct err *err)
 {
     struct time_context c = {.flag = name, .past = true, .now_wall_ms = clock_wall_ms()};
@@ -144,9 +144,10 @@ static void print(const struct am *am, const struct told *t, bool newest_last)
         print_lines(am, t, newest_last);
 }
 
-/* ---- --follow ---- */
+/* ---- Polling for --follow ---- */
 
-/* An answer begins with the newest lines: those before them are read and shown first. */
+/* Prints the lines of a query, oldest first. A response holds only the newest lines, so if `older`
+ * is set, the earlier ones are fetched recursively and printed first. */
 static int print_since(const struct am *am, const struct history_wanted *q, bool older,
                        struct told *ret, struct err *err)
 {
@@ -164,7 +165,8 @@ static int print_since(const struct am *am, const struct history_wanted *q, bool
     return rc;
 }
 
-/* What has come since, with memory and a time of its own. */
+/* Prints the new lines and updates the cursor `place`. Each call uses a fresh arena and
+ * deadline. */
 static int print_news(const struct am *am, const struct history_wanted *q, bool first,
                       char place[PLACE_CHARS], struct err *err)
 {
@@ -189,7 +191,8 @@ static void wait_ms(int64_t ms)
     (void)nanosleep(&t, NULL);
 }
 
-/* Until somebody ends it. An edge that has to search for long is asked less often. */
+/* Polls for new lines until the process is interrupted. The polling slows down if the edge's
+ * queries take long. */
 static int follow(const struct am *am, struct history_wanted *q, struct err *err)
 {
     char place[PLACE_CHARS] = "";
@@ -203,7 +206,7 @@ static int follow(const struct am *am, struct history_wanted *q, struct err *err
         int64_t began_ms = clock_mono_ms();
         struct err why = {0};
 
-        /* "0.0": the edge has begun another history. */
+        /* The cursor "0.0" means that the edge has started a new history. */
         q->after = strcmp(place, "0.0") != 0 ? place : NULL;
         rc = print_news(am, q, false, place, &why);
         if (rc < 0 && answers)

@@ -1,24 +1,26 @@
-/* Questions to an edge's history. */
+/* Queries the history API of an edge or a global node. */
 #pragma once
 
 #include "common/cli/lib/am_client.h"
 
 struct history_wanted {
-    const char *const *filters; /* matchers */
+    const char *const *filters; /* Matchers that the alerts must satisfy. */
     size_t filters_n;
-    int64_t since_wall_ms, until_wall_ms; /* until 0: now */
-    const char *after, *before;           /* places that an answer has named; NULL: none */
+    int64_t since_wall_ms, until_wall_ms; /* An until_wall_ms of 0 means the current time. */
+    const char *after, *before; /* Pagination cursors from an earlier response, or NULL. */
     unsigned limit;
-    unsigned names; /* alerts that a line names; 0: a few */
+    /* Maximum number of alerts listed per line, or 0 for the server's small default. */
+    unsigned names;
 };
 
-/* cli_answer_clear afterwards, on failure too. */
+/* Sends one history query. Call cli_answer_clear afterwards, even on failure. */
 MUST_CHECK int history_get(const struct am *am, const struct history_wanted *q,
                            struct cli_answer *ret, struct err *err);
-/* "3h", so long ago, or a time. text NULL leaves *ret. */
+/* Parses the value of the time option `name`. A duration such as "3h" means that long ago. If
+ * `text` is NULL, *ret_wall_ms is left unchanged. */
 MUST_CHECK int history_time(const char *name, const char *text, int64_t *ret_wall_ms,
                             struct err *err);
 
-/* Commands of their own files; their options are in history.c. */
+/* Entry points in duplicates.c and latency.c. Their options are defined in history.c. */
 int duplicates_run(const struct cli_args *a);
 int latency_run(const struct cli_args *a);

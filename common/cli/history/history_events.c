@@ -11,18 +11,18 @@
 
 #include <errno.h>
 
-#define PAGES_MAX 200 /* answers that are read of an edge */
+#define PAGES_MAX 200 /* Maximum number of responses read from one node. */
 
 struct range_wanted {
-    const char *const *filters; /* matchers */
+    const char *const *filters; /* Matchers that the alerts must satisfy. */
     size_t filters_n;
     int64_t since_wall_ms;
-    bool cluster; /* its other edges, and global nodes, too */
+    bool cluster; /* Whether to also query the edge's peers and the global nodes. */
 };
 
-/* ---- lines ---- */
+/* ---- Converting history lines to events ---- */
 
-/* An incident stands like an alert of its title. */
+/* Represents an incident as a pseudo-alert whose alertname is the incident's title. */
 static void add_incident(struct history_events *e, struct history_event *ev, struct str id,
                          struct str title)
 {
@@ -113,7 +113,7 @@ static void take_labels(struct history_events *e, struct json_object *alerts)
     }
 }
 
-/* ---- nodes ---- */
+/* ---- Querying the nodes ---- */
 
 static int take_page(struct history_events *e, unsigned edge, const struct am *am,
                      struct history_wanted *q, bool *ret_more, struct err *err)
@@ -160,7 +160,8 @@ static int ask_edge(struct history_events *e, unsigned edge, const struct am *am
     return rc;
 }
 
-/* Nobody knows a node by a name that it has drawn, which is a ULID. */
+/* Returns the node's display name. An edge with an auto-generated name (a ULID) is shown by its
+ * address, because users would not recognize the name. */
 static struct str name_of(struct history_events *e, const struct witness *w)
 {
     size_t ulid = str_find_char(w->name, ' ') + 1;
@@ -194,7 +195,8 @@ static int ask_all(struct history_events *e, const struct witnesses *w,
         struct err why = {0};
 
         there.http = x->http;
-        there.http.deadline_mono_ms = 0; /* --timeout is for each answer: there may be many */
+        /* Apply --timeout to each request, because there may be many. */
+        there.http.deadline_mono_ms = 0;
         e->edges[i] = (struct history_edge){.name = name_of(e, x), .error = x->silent};
         if (x->silent.n == 0 && ask_edge(e, i, &there, wanted, &why) < 0)
             e->edges[i].error = arena_str(e->arena, str_from(why.text));
@@ -226,7 +228,7 @@ static int ask(const struct cli_args *a, struct am *am, struct history_events *r
     return rc;
 }
 
-/* Of nodes that could not be asked, or not for all. */
+/* Warns about nodes that could not be queried or were only partly read. */
 static void warn(const struct history_events *e)
 {
     struct buf b CLEARED = BUF_EMPTY;

@@ -1,51 +1,60 @@
-/* What the edges of a cluster and the global nodes remember, as one list: for what counts and
- * compares. */
+/* Merges the histories of a cluster's edges and of the global nodes into one list of events, for
+ * the duplicates and latency commands. */
 #pragma once
 
 #include "common/cli/lib/am_client.h"
 
-struct json_writer; /* common/base/json/json.h */
+struct json_writer; /* Defined in common/base/json/json.h. */
 
 struct history_event {
-    bool page; /* of an incident, which stands for its alerts */
+    /* Whether the event is about an incident, which is then treated like a single alert. */
+    bool page;
     enum history_event_kind {
-        HISTORY_STARTED, /* the edge */
+        HISTORY_STARTED, /* The edge process started. */
         HISTORY_FIRES,
         HISTORY_ENDED,
         HISTORY_MUTED,
         HISTORY_TOLD
     } kind;
     int64_t at_ms;
-    unsigned edge; /* in history_events.edges */
-    size_t order;  /* of those at the same time */
+    unsigned edge; /* Index of the reporting node in history_events.edges. */
+    size_t order;  /* Tie-breaker for events with the same time. */
     struct str to, group, cause;
-    struct str twice;     /* HISTORY_TOLD: why it may be a second one; "": it is not known to be */
-    int64_t starts_at_ms; /* HISTORY_FIRES */
-    int64_t flushed_at_ms, begun_at_ms; /* HISTORY_TOLD; 0: an older edge does not say */
+    /* For HISTORY_TOLD, the reason why the notification may be a duplicate, or "". */
+    struct str twice;
+    int64_t starts_at_ms; /* For HISTORY_FIRES, the alert's startsAt. */
+    /* For HISTORY_TOLD, when the group was flushed and when sending began. Both are 0 for older
+     * edges, which do not record them. */
+    int64_t flushed_at_ms, begun_at_ms;
     int64_t tries;
-    uint64_t *alerts; /* HISTORY_TOLD: those that fire; else one */
+    /* Fingerprints of the firing alerts for HISTORY_TOLD, and otherwise of the event's single
+     * alert. */
+    uint64_t *alerts;
     size_t alerts_n;
 };
 
 struct history_events {
-    struct history_event *v; /* the oldest first */
+    struct history_event *v; /* Oldest first. */
     size_t n, cap;
     struct history_edge {
-        struct str name;  /* "edge e1", "global node g1" */
-        struct str error; /* why it could not be asked */
-        int64_t from_ms;  /* there was more than is read; 0: this is all */
+        struct str name;  /* Display name, such as "edge e1" or "global node g1". */
+        struct str error; /* Reason why the query to this node failed, or "". */
+        /* If the node's history was too long to read fully, the time of the oldest event read.
+         * Otherwise 0. */
+        int64_t from_ms;
     } * edges;
     size_t edges_n;
-    struct json_object *labels; /* by fingerprint */
-    struct arena *arena;        /* lent: am's */
+    struct json_object *labels; /* Alert labels, keyed by fingerprint. */
+    struct arena *arena;        /* Borrowed from the API client (struct am). */
 };
 
-/* A command: has `tell` print what it makes of the events that --since, --cluster and the matchers
- * choose, with at most --limit of them one by one. Fails when not one node answers, and warns of
- * those that could not be asked, or not for all. */
+/* Runs a command that analyzes the history. Collects the events selected by --since, --cluster and
+ * the matchers, and passes them to `tell`, which lists at most --limit items individually. Fails if
+ * no node responds, and warns about nodes that failed or were only partly read. */
 int history_events_run(const struct cli_args *a,
                        void (*tell)(const struct history_events *e, bool json, size_t limit));
-/* Ends what tell has begun by json_begin, with the labels of the alerts, and prints it. */
+/* Adds the alert labels to a JSON object that was started with json_begin, then closes and prints
+ * it. */
 void history_events_end_json(const struct history_events *e, struct json_writer *w, struct buf *b);
-/* "DiskFull{instance="db1"}" */
+/* Appends the alert's name and labels, such as DiskFull{instance="db1"}. */
 void history_events_add_alert(const struct history_events *e, uint64_t fp, struct buf *b);

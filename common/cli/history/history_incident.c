@@ -4,10 +4,12 @@
 
 #define SHORT_ID_N 8
 
-/* `who` stands before a sentence that begins with a blank, else behind it. */
+/* The sentence for each line type. If it starts with a space, its subject (a target, site, team or
+ * user) is prepended. Otherwise the subject is appended after "by". */
 static const struct {
     const char *what, *sentence;
-    bool goes_on; /* `text` belongs to it; else it is a remark */
+    /* If true, the line's text follows after a colon. Otherwise it is shown in parentheses. */
+    bool goes_on;
 } kinds[] = {
     {"opened", "an incident begins"},
     {"reopened", "the incident goes on, as it fires again"},
@@ -72,7 +74,7 @@ bool history_add_incident(struct buf *b, struct json_object *line)
         else if (text.n > 0 && !str_eq(text, title))
             buf_add_fmt(b, " (" STR_FMT ")", STR_ARG(text));
     }
-    if (!told) /* of a later version */
+    if (!told) /* Unknown line type from a newer version. */
         buf_add_fmt(b, STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(what), STR_ARG(who), STR_ARG(text));
     buf_add_fmt(b, " [" STR_FMT " " STR_FMT "]", STR_ARG(str_sub(id, 0, SHORT_ID_N)),
                 STR_ARG(title));

@@ -1,9 +1,10 @@
-/* Lines of a global node's history about an incident, as sentences. Pure. */
+/* Formats the incident lines of a global node's history as sentences. */
 #pragma once
 
 #include "common/base/buf.h"
 
 struct json_object;
 
-/* "ann/sms paged (step) [4f1c2d3e DiskFull]". False: the line is about something else. */
+/* Appends a sentence such as "ann/sms paged (step) [4f1c2d3e DiskFull]". Returns false if the line
+ * is about neither an incident nor a site. */
 bool history_add_incident(struct buf *b, struct json_object *line);

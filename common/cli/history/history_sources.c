@@ -6,9 +6,10 @@
 
 #include <errno.h>
 
-#define OTHERS_MS (5 * MS_PER_S) /* for one that nobody has named: it may be gone */
+/* Short timeout for automatically discovered nodes, because they may no longer exist. */
+#define OTHERS_MS (5 * MS_PER_S)
 
-/* ---- who they are ---- */
+/* ---- Discovering the nodes ---- */
 
 static struct witness *add(struct witnesses *w, bool global, struct str name,
                            const struct cli_http *http)
@@ -21,8 +22,8 @@ static struct witness *add(struct witnesses *w, bool global, struct str name,
     return x;
 }
 
-/* Another node of a tier, where one of them says that it is. Credentials go along, so never from
- * https to http. */
+/* Adds a node at the URL that another node of its tier reported. It is never queried over http if
+ * the first node uses https, because the same credentials are sent. */
 static void add_other(struct witnesses *w, bool global, struct str name, struct str url,
                       const struct cli_http *first)
 {
@@ -55,7 +56,8 @@ static void add_peers(struct witnesses *w, struct json_object *status)
     }
 }
 
-/* Whether a global tier is there at all, and is reached. */
+/* Returns whether the edge has global nodes configured, and sets w->cut if it reaches none of
+ * them. */
 static bool read_uplink(struct witnesses *w, struct json_object *status)
 {
     struct json_object *cluster = NULL, *nodes = NULL;
@@ -122,7 +124,8 @@ int witnesses_find(const struct cli_args *a, struct am *am, struct witnesses *re
     bool has_edge = edge != NULL && edge[0] != '\0', uplink = false;
     struct cli_http global;
     struct err why = {0};
-    int rc = am_connect(a, am, false, err); /* without an edge it says which option is missing */
+    /* Without an edge URL, this sets an error that names the missing option. */
+    int rc = am_connect(a, am, false, err);
 
     if (rc < 0 && (has_edge || cli_http_timeout(cli_get(a, "timeout"), &am->http.timeout_ms, err)))
         return rc;
@@ -151,12 +154,12 @@ void witnesses_clear(struct witnesses *w)
     VEC_CLEAR(&w->all);
 }
 
-/* ---- what they say ---- */
+/* ---- Querying and merging ---- */
 
 struct said {
     struct json_object *line;
     int64_t at_ms;
-    size_t n; /* as they came: one node's lines keep their order */
+    size_t n; /* Original index, so that each node's lines keep their order. */
 };
 
 static int newest_first(const void *a, const void *b)

@@ -1,4 +1,5 @@
-/* Whoever remembers what happened to an alert: an edge and its peers, and the global nodes. */
+/* Discovers and queries the nodes that may have history for an alert. These are an edge, its peers
+ * and the global nodes. */
 #pragma once
 
 #include "common/cli/history/history.h"
@@ -7,10 +8,10 @@
 struct am_config;
 
 struct witness {
-    struct str name; /* "edge e1", "global node g1" */
+    struct str name; /* Display name, such as "edge e1" or "global node g1". */
     bool global;
     struct cli_http http;
-    struct str silent; /* why it has not answered; "": it has, or was not asked yet */
+    struct str silent; /* Reason why the node is unavailable, or "" if no query to it has failed. */
 };
 
 struct witnesses {
@@ -18,24 +19,27 @@ struct witnesses {
     struct {
         struct witness *v;
         size_t n, cap;
-    } all;                    /* an edge comes first, if one is asked */
-    struct am_config *config; /* that edge's; NULL: it can't be read */
-    struct str cut;           /* why it reaches no global node now; "": it does, or has none */
+    } all; /* The edge given on the command line, if any, comes first. */
+    /* Configuration of the edge given on the command line, or NULL if unavailable. */
+    struct am_config *config;
+    /* Reason why the edge cannot reach any global node, or "" if it can or has none configured. */
+    struct str cut;
 };
 
-/* What they say together. */
+/* The merged history of all nodes. */
 struct testimony {
-    struct json_object *lines;  /* newest first; each has the `node` that says it */
-    struct json_object *alerts; /* labels by fingerprint */
+    struct json_object *lines;  /* Newest first. The "node" field of each line names its source. */
+    struct json_object *alerts; /* Alert labels, keyed by fingerprint. */
 };
 
-/* Finds them by what the edge knows of its peers, and a global node of the others. Fails when there
- * is nobody to be asked at all. To be cleared, on success only. */
+/* Discovers the nodes by asking the edge for its peers and one global node for the other global
+ * nodes. Fails if there is no node to query. Call witnesses_clear only if this succeeds. */
 MUST_CHECK int witnesses_find(const struct cli_args *a, struct am *am, struct witnesses *ret,
                               struct err *err);
 void witnesses_clear(struct witnesses *w);
 
-/* Fails when none of them answers. To be cleared, whatever is returned. */
+/* Sends the query to every available node and merges the results. Fails if no node responds. Call
+ * testimony_clear afterwards, even on failure. */
 MUST_CHECK int witnesses_ask(struct witnesses *w, const struct history_wanted *q,
                              struct testimony *ret, struct err *err);
 void testimony_clear(struct testimony *t);

@@ -6,8 +6,8 @@
 
 #include <time.h>
 
-#define NAMED_MAX 3         /* alerts of a notification */
-#define VALUE_BYTES_MAX 200 /* of a label: a line is to be read */
+#define NAMED_MAX 3         /* Maximum number of alerts listed for one notification. */
+#define VALUE_BYTES_MAX 200 /* Longer label values are truncated to keep the line readable. */
 
 void history_add_clock(struct buf *b, int64_t wall_ms)
 {
@@ -114,7 +114,7 @@ const char *history_twice_text(struct str cause)
     return "another edge may have sent it";
 }
 
-/* ---- lines about several alerts, or none ---- */
+/* ---- Lines that are not about a single alert ---- */
 
 struct line {
     struct str what, fp, to, cause, by, from, id, hash, created_by, comment, matchers, twice;
@@ -203,7 +203,7 @@ static const struct {
     {"duty", add_duty},
 };
 
-/* ---- all lines ---- */
+/* ---- Alert state changes and dispatch ---- */
 
 static void add_change(struct buf *b, const struct line *l)
 {

@@ -1,4 +1,4 @@
-/* Lines of the history as sentences. Pure. */
+/* Formats history lines as sentences. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -7,14 +7,18 @@
 
 struct json_object;
 
-void history_add_clock(struct buf *b, int64_t wall_ms);         /* "2026-01-02 03:04:05", local */
-void history_add_time(struct buf *b, struct json_object *line); /* the same of a line, two blanks */
-/* "DiskFull{instance="db1"}"; of very long values the beginning. */
+/* Appends the local time, such as "2026-01-02 03:04:05". */
+void history_add_clock(struct buf *b, int64_t wall_ms);
+/* Appends the line's local time followed by two spaces. */
+void history_add_time(struct buf *b, struct json_object *line);
+/* Appends the labels in the form DiskFull{instance="db1"}. Very long values are truncated. */
 void history_add_labels(struct buf *b, struct labels l);
-/* The same by fingerprint. */
+/* Appends the labels of the alert with fingerprint `fp`, or just the fingerprint if it is not in
+ * `alerts`. */
 void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts, struct arena *a);
-/* "DiskFull{instance="db1"} fires". alerts: labels by fingerprint. */
+/* Appends the sentence for a line, such as 'DiskFull{instance="db1"} fires'. `alerts` maps
+ * fingerprints to labels. */
 void history_add_text(struct buf *b, struct json_object *line, struct json_object *alerts,
                       struct arena *a);
-/* Why a notification may be a second one, in words. */
+/* Returns a readable explanation of why a notification may be a duplicate. */
 const char *history_twice_text(struct str cause);

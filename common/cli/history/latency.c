@@ -1,5 +1,5 @@
-/* tocsinctl latency: from the time at which Prometheus saw an alert begin to the notification, by
- * stage. */
+/* Implements "tocsinctl latency", which breaks down the time from an alert's startsAt to its
+ * notification into stages. */
 #include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/text/time_text.h"
@@ -20,33 +20,34 @@ static const char *const stage_texts[STAGES] = {"from startsAt to the edge",
                                                 "there, until it was sent",
                                                 "until the receiver had taken it", "all"};
 
-struct firing { /* one alert, until it ends */
+struct firing { /* State of one alert from when it fires until it resolves. */
     uint64_t fp;
     bool fires;
     int64_t starts_at_ms, received_ms;
-    struct str muted_by; /* "": it was not */
-    struct str told[8];  /* receivers' entries */
+    struct str muted_by; /* Cause of the suppression, or "" if the alert was not muted. */
+    struct str told[8];  /* Integrations that have been notified of this firing. */
     size_t told_n;
     UT_hash_handle hh;
 };
 
-struct way { /* of one alert to one receiver */
+struct way { /* The latency of one alert's first notification to one integration. */
     uint64_t fp;
     const struct history_event *told;
     int64_t ms[STAGES];
     struct str muted_by;
-    bool edge_began; /* it waits for its cluster then */
+    /* Whether the edge had just started, in which case it waits for its cluster to settle. */
+    bool edge_began;
 };
 
 struct measuring {
     const struct history_events *events;
-    int64_t *started_ms; /* each edge, last */
+    int64_t *started_ms; /* Most recent start time of each node. */
     struct firing *firing;
     struct way *v;
     size_t n, cap;
 };
 
-/* ---- measuring ---- */
+/* ---- Measuring ---- */
 
 static struct firing *firing_of(struct measuring *m, uint64_t fp)
 {
@@ -61,7 +62,8 @@ static struct firing *firing_of(struct measuring *m, uint64_t fp)
     return f;
 }
 
-/* The first time in this firing. */
+/* Returns true, and records the integration, if this is its first notification in the current
+ * firing. */
 static bool is_news(struct firing *f, struct str to)
 {
     for (size_t i = 0; i < f->told_n; i++) {
@@ -99,7 +101,8 @@ static void take(struct measuring *m, const struct history_event *ev)
         case HISTORY_STARTED:
             break;
         case HISTORY_FIRES:
-            if (!f->fires) /* else another edge has it, too */
+            /* If the alert is already firing, this is another edge's record of the same start. */
+            if (!f->fires)
                 *f = (struct firing){.fp = f->fp,
                                      .fires = true,
                                      .starts_at_ms = ev->starts_at_ms,
@@ -120,7 +123,7 @@ static void take(struct measuring *m, const struct history_event *ev)
     }
 }
 
-/* ---- why it took so long ---- */
+/* ---- Explaining the delay ---- */
 
 static void add_span(struct buf *b, int64_t ms)
 {
@@ -168,7 +171,7 @@ static void add_why(const struct way *w, struct buf *b)
         buf_add_str(b, STR("until the receiver answered"));
 }
 
-/* ---- what is printed ---- */
+/* ---- Output ---- */
 
 static int by_number(const void *a, const void *b)
 {
@@ -186,7 +189,7 @@ static int slowest_first(const void *a, const void *b)
 
 static const unsigned percents[] = {50, 90, 99, 100};
 
-/* The smallest one that so many are not above. */
+/* Computes the stage's percentiles with the nearest-rank method. */
 static void percentiles(const struct measuring *m, enum stage s, int64_t *ret)
 {
     int64_t *v = ARENA_ARRAY(m->events->arena, int64_t, m->n);

@@ -1,5 +1,5 @@
-/* tocsinctl incidents ack, resolve, note …: what one does about incidents that are named, or about
- * all that match. */
+/* Implements the "tocsinctl incidents" commands that change incidents, such as ack, resolve and
+ * note. They act either on the given IDs or on all incidents that match a filter. */
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/cli/incidents/incidents.h"
@@ -10,17 +10,18 @@
 #include <unistd.h>
 
 #define API "/api/v1/incidents"
-#define ID_MIN 6 /* digits by which the server finds an incident */
+#define ID_MIN 6 /* Minimum number of hex digits that the server needs to find an incident. */
 
 struct verb {
-    const char *name; /* of the endpoint */
+    const char *name; /* Last path segment of the API endpoint. */
     const char *done, *question;
 };
 
-/* ---- one incident ---- */
+/* ---- Acting on one incident ---- */
 
-/* What options say; a switch is true. As --user says whose password it is, and --team which
- * incidents, "user" and "team" are --to-user and --to-team. */
+/* Writes the command's own options as a JSON object, with enabled switches as true. The fields
+ * "user" and "team" come from --to-user and --to-team, because --user is the login name and --team
+ * filters incidents. */
 static void put_options(struct json_writer *w, const struct cli_args *a)
 {
     const struct cli_option_set *own = &a->command->sets[0];
@@ -38,7 +39,8 @@ static void put_options(struct json_writer *w, const struct cli_args *a)
     json_close_object(w);
 }
 
-/* "ams1, fra1"; empty: every site knows. */
+/* Appends the unreachable sites that the action has not been delivered to, such as "ams1, fra1".
+ * Appends nothing if there are none. */
 static void add_cut_off(struct buf *b, struct json_object *answer)
 {
     struct json_object *sites = NULL;
@@ -49,7 +51,7 @@ static void add_cut_off(struct buf *b, struct json_object *answer)
         buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", json_object_get_string(it.o));
 }
 
-/* What the answer means for the person who asked. */
+/* Prints the result of an action on one incident and returns the exit status. */
 static int tell(const char *id, const struct verb *v, const struct cli_answer *answer)
 {
     struct buf cut_off CLEARED = BUF_EMPTY;
@@ -71,7 +73,8 @@ static int tell(const char *id, const struct verb *v, const struct cli_answer *a
                strcmp(v->name, "ack") == 0 ? "; a step may still be sent" : "");
         return 0;
     }
-    /* The server speaks of force where it would help: not when the incident is resolved already. */
+    /* Suggest --force only if the server's error mentions it. It would not help if the incident is
+     * already resolved. */
     if (answer->status == 409 && strcmp(v->name, "resolve") == 0 &&
         strstr(cli_answer_error(answer), "force") != NULL)
         return cli_fail("incident %s: %s (give --force)", id, cli_answer_error(answer));
@@ -101,7 +104,7 @@ static int change_one(const struct cli_http *http, const char *id, const struct 
     return rc;
 }
 
-/* ---- all that match ---- */
+/* ---- Acting on all matching incidents ---- */
 
 static bool is_matcher(const char *text)
 {
@@ -117,7 +120,8 @@ static bool wants_matching(const struct cli_args *a, size_t args_n)
     return cli_get(a, "team") != NULL || cli_get(a, "site") != NULL;
 }
 
-/* only: those that were shown; NULL: before that, or nobody is asked. */
+/* Builds the body of a bulk request. `only` restricts the request to the incidents that the user
+ * confirmed. It is NULL for the dry run and with --yes. */
 static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
                          const struct verb *v, const char *with, struct json_object *only,
                          bool dry_run)
@@ -171,12 +175,15 @@ static bool confirm(const struct verb *v, size_t n)
 {
     char line[16] = "";
 
-    (void)fflush(stdout); /* they come first, also in a file */
+    /* Print the incident list before the prompt, even if the output is redirected. */
+    (void)fflush(stdout);
     (void)fprintf(stderr, "%s %zu incident%s? [y/N] ", v->question, n, n == 1 ? "" : "s");
     return fgets(line, sizeof(line), stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
 }
 
-/* Some acts are for the node that pages to decide: they are sent there, one by one. */
+/* Prints the result for each incident of a bulk response. Some actions can only be decided by the
+ * node that pages for the incident. Those are sent again individually, which follows the redirect
+ * to that node. */
 static int tell_all(const struct cli_http *http, const struct verb *v, struct json_object *list,
                     const char *with)
 {
@@ -201,7 +208,8 @@ static int tell_all(const struct cli_http *http, const struct verb *v, struct js
     return rc;
 }
 
-/* Shows them and asks, then takes those and no others. */
+/* Applies the action to all matching incidents. Unless --yes is given, first lists them and asks
+ * for confirmation, and then acts only on the listed ones. */
 static int change_matching(const struct cli_http *http, const struct cli_args *a, size_t args_n,
                            const struct verb *v, const char *with)
 {
@@ -242,9 +250,9 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }
 
-/* ---- commands ---- */
+/* ---- Commands ---- */
 
-/* An id, or a beginning of it: at least `least` digits. */
+/* Returns whether the text is an incident ID or ID prefix of at least `least` hex digits. */
 static bool is_id(const char *text, size_t least)
 {
     size_t n = strspn(text, "0123456789abcdefABCDEF");
@@ -252,7 +260,8 @@ static bool is_id(const char *text, size_t least)
     return n >= least && text[n] == '\0';
 }
 
-/* Before anything is done: a note whose text has no quotes would say its last word about some. */
+/* Checks that all arguments look like IDs before any request is sent. Otherwise a note with
+ * unquoted text would attach only its last word, and the other words would be treated as IDs. */
 static int check_ids(const struct cli_args *a, size_t args_n, const struct verb *v)
 {
     bool notes = strcmp(v->name, "note") == 0;
@@ -271,7 +280,8 @@ static int check_ids(const struct cli_args *a, size_t args_n, const struct verb 
     return 0;
 }
 
-/* All incidents named, going on after one that fails. */
+/* Applies the action to the incidents selected by the arguments. Continues with the other incidents
+ * if one fails. */
 static int change(const struct cli_args *a, size_t args_n, const struct verb *v, const char *with)
 {
     struct cli_http http;

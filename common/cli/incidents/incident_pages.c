@@ -1,4 +1,5 @@
-/* tocsinctl incidents pages: who was paged for what, and who took it, over all incidents. */
+/* Implements "tocsinctl incidents pages", which lists the pages and acknowledgements of all
+ * incidents. */
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
@@ -8,7 +9,8 @@
 
 #define INCIDENTS "/api/v1/incidents"
 
-/* Times of the API are of one form, so their texts compare as they do. */
+/* Returns whether the time under `key` is at or after `since`. All API times have the same format,
+ * so they can be compared as strings. */
 static bool is_since(struct json_object *o, const char *key, struct str since)
 {
     struct str at = STR_EMPTY;
@@ -16,8 +18,9 @@ static bool is_since(struct json_object *o, const char *key, struct str since)
     return json_get_str(o, key, &at, NULL) == 0 && str_cmp(at, since) >= 0;
 }
 
-/* What the timeline says of people; its other rows are steps, sites and alerts. Acks are known to
- * every node, so one of them tells of them. */
+/* Returns whether the timeline entry is a page or, if `acks` is set, an acknowledgement change.
+ * Other entries describe steps, sites and alerts. Every node knows all acknowledgements, so they
+ * are collected from one node only. */
 static bool is_about_people(struct json_object *entry, bool acks)
 {
     static const char *const kinds[] = {"paged", "page refused", "acknowledged", "unacknowledged"};
@@ -39,7 +42,8 @@ static void copy_field(struct json_object *to, const char *name, struct json_obj
         json_object_object_add(to, name, json_object_get(v));
 }
 
-/* A page's reason is mostly that a step was due: say which one, as the row before it does. */
+/* If the page's reason is the generic "step", replaces it with `step`, the description from the
+ * preceding step entry of the timeline. */
 static void explain(struct json_object *row, struct str step)
 {
     struct str why = STR_EMPTY;
@@ -66,7 +70,8 @@ static bool is_same(struct json_object *a, struct json_object *b, const char *ke
            str_eq(x, y);
 }
 
-/* All global nodes tell it, but for what has not come to them yet. */
+/* Returns whether `rows` already contains the timeline entry. Entries are replicated, so every
+ * global node that has received an entry returns it. */
 static bool is_told(struct json_object *rows, struct json_object *entry,
                     struct json_object *incident)
 {
@@ -107,8 +112,8 @@ static void add_rows(struct json_object *rows, struct json_object *answer, struc
         for (size_t k = 0; k < ARRAY_SIZE(keys); k++)
             copy_field(row, keys[k], entry, keys[k]);
         copy_field(row, "incident", incident, "id");
-        copy_field(row, "incident", entry,
-                   "incident"); /* the id in the page, if that was another */
+        /* Prefer the incident ID that the page itself showed, if it differs. */
+        copy_field(row, "incident", entry, "incident");
         copy_field(row, "title", incident, "title");
         explain(row, step);
         json_object_array_add(rows, row);
@@ -125,7 +130,7 @@ static int add_incident(const struct cli_http *http, struct json_object *listed,
 
     if (rc < 0)
         return rc;
-    /* What was over before has no page since. */
+    /* An incident resolved before `since` has no pages in the period. */
     if (json_object_object_get_ex(listed, "resolved_at", NULL) &&
         !is_since(listed, "resolved_at", since))
         return 0;
@@ -138,7 +143,8 @@ static int add_incident(const struct cli_http *http, struct json_object *listed,
     return rc;
 }
 
-/* ret_list: the node's answer, for whom else to ask; NULL: it is one of those. */
+/* Adds the rows from one node. For the first node, pass `ret_list` to receive its incident list
+ * response, which names the other global nodes. For those other nodes, pass NULL. */
 static int collect(const struct cli_http *http, struct str since, struct json_object *rows,
                    struct cli_answer *ret_list, struct err *err)
 {
@@ -158,8 +164,8 @@ static int collect(const struct cli_http *http, struct str since, struct json_ob
     return rc;
 }
 
-/* What happened last may not have come to the first one. False: one could not be asked, which has
- * been told. */
+/* Queries the other global nodes, because the latest pages may not have been replicated to the
+ * first node yet. Prints a warning and returns false if a node could not be queried. */
 static bool collect_others(const struct cli_http *http, struct json_object *first, struct str since,
                            struct json_object *rows)
 {
@@ -168,7 +174,7 @@ static bool collect_others(const struct cli_http *http, struct json_object *firs
     bool all = true;
 
     if (JSON_GET(first, NULL, INTO("node", &self), INTO_ARRAY("globals", &globals)) < 0)
-        return true; /* of a version that does not say */
+        return true; /* Older versions do not list the global nodes. */
     JSON_EACH (globals, it) {
         struct str name = STR_EMPTY, url = STR_EMPTY;
         struct cli_http other = *http;
@@ -178,7 +184,7 @@ static bool collect_others(const struct cli_http *http, struct json_object *firs
         if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
             continue;
         other.url = arena_str(http->arena, url).p;
-        /* Never from https to http: credentials go along. */
+        /* Never switch from https to http, because the request carries the credentials. */
         if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://")))
             rc = err_set(&err, -EINVAL, "its URL in `globals` is not https");
         else
@@ -237,7 +243,8 @@ static int run_pages(const struct cli_args *a)
     if (rc == 0)
         all = collect_others(&http, first.json, since, rows);
     in_order = sorted(rows);
-    /* What the others of its site have paged comes to the global nodes only. */
+    /* An edge knows only its own pages, because the other edges of its site report theirs only to
+     * the global nodes. */
     edge = rc == 0 && json_object_object_get_ex(first.json, "standby", NULL);
     if (edge)
         cli_warn("this edge tells what it has paged itself: ask the others of the site, too");

@@ -1,4 +1,5 @@
-/* tocsinctl incidents: what is wrong. What one does about it: incident_acts.c. */
+/* Implements "tocsinctl incidents list" and "tocsinctl incidents show". The commands that change
+ * incidents are in incident_actions.c. */
 #include "common/cli/incidents/incidents.h"
 #include "common/base/ascii.h"
 #include "common/base/json/json.h"
@@ -8,7 +9,8 @@
 
 #define API "/api/v1/incidents"
 
-/* An edge that does not stand by says so. */
+/* Prints the "idle" field as a warning. An edge uses that field to explain why it is not on
+ * standby. */
 static void warn_of_idle(struct json_object *answer)
 {
     struct str idle = STR_EMPTY;
@@ -79,7 +81,8 @@ static int run_list(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* Counted from zero, for programs, or said by the timeline in people's words. */
+/* Removes fields that are not useful to a reader. These are zero-based counters, values meant for
+ * programs, facts that the timeline already describes, and counts that are 0. */
 static void drop_details(struct json_object *o)
 {
     static const char *const details[] = {"dedup_key", "phase",   "round", "step",
@@ -108,7 +111,8 @@ static void print_list_of(const char *key, struct json_object *list)
     objects_print_table(list, known ? timeline : NULL, known ? ARRAY_SIZE(timeline) : 0, "");
 }
 
-/* The API has a row for each edge that reports an alert. */
+/* Removes duplicate members so that each alert is shown once. The API returns one member for each
+ * edge that reports the alert. */
 static void drop_duplicate_members(struct json_object *o)
 {
     struct json_object *members = NULL;

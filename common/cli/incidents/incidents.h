@@ -1,6 +1,7 @@
-/* What the commands about incidents share. */
+/* Output helpers shared by the incident commands. */
 #pragma once
 
 #include <json-c/json.h>
 
-void incidents_print(struct json_object *list); /* a table, as of `incidents list` */
+/* Prints the incidents in the table format of "incidents list". */
+void incidents_print(struct json_object *list);

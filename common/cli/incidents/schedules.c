@@ -1,4 +1,5 @@
-/* tocsinctl oncall, schedule: who is on call, and who takes over. */
+/* Implements "tocsinctl oncall" and the "tocsinctl schedule" commands, which show who is on call
+ * and manage overrides. */
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/json_print.h"
@@ -10,7 +11,7 @@
 
 #define API "/api/v1/schedules"
 
-/* Appends name=value to the query; value NULL: nothing. */
+/* Appends name=value to the query string, unless `value` is NULL. */
 static void add_param(struct buf *path, const char *name, const char *value)
 {
     if (value == NULL)
@@ -25,7 +26,7 @@ static void add_name(struct buf *path, const char *name)
     url_escape(path, str_from(name), "");
 }
 
-/* ---- reading ---- */
+/* ---- Showing schedules ---- */
 
 typedef void (*print_fn)(struct json_object *answer);
 
@@ -72,7 +73,7 @@ static void print_on_call(struct json_object *answer)
         {"ON CALL", {"user", "receiver"}, "NOBODY"},
         {"UNTIL", {"until"}},
         {"SCHEDULE", {"schedule"}},
-        {"WARNING", {"warning"}}, /* shown only if a row has one */
+        {"WARNING", {"warning"}}, /* This column is shown only if a row has a warning. */
     };
     struct json_object *list = list_of(answer, "oncall");
 
@@ -100,7 +101,8 @@ static int run_on_call(const struct cli_args *a)
     return get(a, path.p, print_on_call);
 }
 
-/* If the zone cannot be looked up, the command's own request reports the error. */
+/* Prints a note that the time is interpreted in the schedule's time zone. Lookup errors are
+ * ignored, because the command's main request reports them. */
 static void print_zone(const struct cli_args *a, const char *flag, const char *time)
 {
     struct buf path CLEARED = BUF_EMPTY;
@@ -121,7 +123,8 @@ static void print_zone(const struct cli_args *a, const char *flag, const char *t
     cli_http_close(&http);
 }
 
-/* Reads --from or --until into ret, which stays empty without the flag. Prints the error. */
+/* Parses --from or --until into `ret`, which stays empty if the option is absent. Prints an error
+ * and returns false if the time is invalid. */
 static bool read_time(const struct cli_args *a, const char *flag, struct buf *ret)
 {
     struct time_context c = {.flag = flag, .now_wall_ms = clock_wall_ms()};
@@ -151,7 +154,8 @@ static void print_schedules(struct json_object *answer)
                         "global.yml has no schedules");
 }
 
-/* In words, and nothing about what is as usual. */
+/* Prepares an override for display. Describes a swap as "swaps with USER", and removes the
+ * "cancelled" field if it is false. */
 static void put_override(struct json_object *o)
 {
     struct str with = STR_EMPTY;
@@ -231,7 +235,7 @@ static int run_calendar(const struct cli_args *a)
     return get(a, path.p, print_address);
 }
 
-/* ---- overrides ---- */
+/* ---- Overrides ---- */
 
 static int call(const struct cli_args *a, const char *method, const char *path, const char *body,
                 const char *done)
@@ -306,7 +310,7 @@ static int run_cancel(const struct cli_args *a)
     return call(a, "DELETE", path.p, NULL, "taken back");
 }
 
-/* ---- the table ---- */
+/* ---- Command table ---- */
 
 #define TIMES \
     "TIME is 2026-12-24 09:00 or 09:00, by the schedule's own clock, or has an offset: " \

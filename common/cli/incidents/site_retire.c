@@ -1,5 +1,6 @@
-/* Each global node forgets by itself, so all of them are asked. One that has forgotten already, in
- * an earlier run, says 404; that is as good, unless all do. */
+/* Each global node deletes the site independently, so the request is sent to all of them. A node
+ * that already deleted it in an earlier run responds with 404. That counts as success unless every
+ * node responds with 404. */
 #include "common/cli/incidents/site_retire.h"
 
 #include "common/base/json/json_fields.h"
@@ -42,7 +43,7 @@ static void ask_others(const struct cli_http *http, struct json_object *globals,
 
         if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
             continue;
-        /* Never from https to http: credentials go along. */
+        /* Never switch from https to http, because the request carries the credentials. */
         if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://"))) {
             (void)cli_fail(STR_FMT ": its URL in `globals` is not https", STR_ARG(name));
             r->failed++;

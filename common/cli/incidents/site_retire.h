@@ -1,4 +1,5 @@
-/* tocsinctl sites retire: a datacenter is gone for good. */
+/* Implements "tocsinctl sites retire", which removes a permanently decommissioned datacenter from
+ * the global tier. */
 #pragma once
 
 #include "common/cli/lib/cli.h"

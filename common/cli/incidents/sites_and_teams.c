@@ -1,11 +1,13 @@
-/* tocsinctl sites and teams: what the global tier knows of both. */
+/* Implements "tocsinctl sites" and "tocsinctl teams", which list the sites and teams known to the
+ * global tier. */
 #include "common/base/json/json.h"
 #include "common/cli/incidents/site_retire.h"
 #include "common/cli/lib/json_print.h"
 
 #include <stdio.h>
 
-/* GET path; the named list is printed as a table, or the answer passed through. */
+/* Fetches `path` and prints the array named `list` as a table. With -o json, prints the response
+ * unchanged. */
 static int run_get(const struct cli_args *a, const char *path, const char *list,
                    void (*print)(struct json_object *list))
 {
@@ -29,8 +31,8 @@ static int run_get(const struct cli_args *a, const char *path, const char *list,
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-/* A row for each stream, with its site's name and state in front; a site without streams has one
- * row of its own. The rows are new objects that borrow the values. */
+/* Returns one row per stream, combining the fields of the site and the stream. A site without
+ * streams gets a single row. The rows are new objects that share their values with `sites`. */
 static struct json_object *flatten(struct json_object *sites)
 {
     struct json_object *rows = json_object_new_array();

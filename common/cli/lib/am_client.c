@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <time.h>
 
-/* Edges of earlier releases report this version, and their API is the same. */
+/* Edges of earlier releases report this version. Their API is compatible, so it does not trigger
+ * the version warning. */
 #define EARLIER_API_VERSION "0.34"
 
 const struct cli_option am_options[AM_OPTIONS_N] = {
@@ -102,7 +103,7 @@ void am_close(struct am *am)
     *am = (struct am){0};
 }
 
-/* "localhost:9093" will do; amtool wants the scheme. */
+/* Prepends http:// if the URL has no scheme. Unlike amtool, we accept a plain "localhost:9093". */
 static struct str with_scheme(struct arena *a, const char *url)
 {
     if (strstr(url, "://") != NULL)
@@ -110,8 +111,10 @@ static struct str with_scheme(struct arena *a, const char *url)
     return arena_fmt(a, "http://%s", url);
 }
 
-/* What global nodes answer as edges do needs no second address of theirs. Other commands have to be
- * told: a silence that is meant for one edge is not to reach the whole organisation. */
+/* Returns the server URL. Commands that global nodes serve in the same way as edges fall back to
+ * the global URL, so that it need not be configured twice. Other commands require
+ * --alertmanager.url, because a silence meant for one edge must not be applied to the whole
+ * organization. */
 static const char *url_of(const struct cli_args *a)
 {
     static const char *const of_both[] = {"config files", "heartbeats"};
@@ -151,7 +154,7 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
     if (check_version && cli_on(a, "version-check")) {
         struct cli_answer status;
 
-        /* Who cannot tell its version is asked all the same. */
+        /* If the status request fails, skip the version check and run the command anyway. */
         if (am_get(am, "/status", json_type_object, &status, NULL) == 0)
             am_check_version(a, status.json);
         cli_answer_clear(&status);
@@ -195,7 +198,8 @@ void am_check_version(const struct cli_args *a, struct json_object *status)
 
 /* --- Requests --- */
 
-/* What the server says is wrong: handlers answer a JSON string, its framework an object. */
+/* Returns the error message for a failed response. Alertmanager's handlers respond with a JSON
+ * string, whereas its API framework responds with an object that has a "message". */
 static struct str words_of(const struct cli_answer *a)
 {
     struct str message = STR_EMPTY;
@@ -256,9 +260,10 @@ int am_time_parse(struct str text, struct go_time *ret, struct err *err)
     if (rc < 0)
         return rc;
     sec = (time_t)t.sec;
+    /* tm_zone stays valid until the process changes its time zone. */
     if (!str_ends(text, STR("Z")) && localtime_r(&sec, &local) != NULL &&
         local.tm_gmtoff == t.offset_s)
-        t.zone = str_from(local.tm_zone); /* lives as long as the zone is not set anew */
+        t.zone = str_from(local.tm_zone);
     *ret = t;
     return 0;
 }
@@ -307,7 +312,7 @@ void am_put_json(struct json_writer *w, struct json_object *v)
         json_close_object(w);
         return;
     }
-    default: /* null, true, numbers: no character that could need an escape */
+    default: /* Null, booleans and numbers contain no characters that need escaping. */
         json_add_raw(w, str_from(json_object_to_json_string_ext(v, JSON_C_TO_STRING_PLAIN)));
     }
 }

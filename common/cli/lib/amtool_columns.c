@@ -44,7 +44,8 @@ void tabbed_end(struct tabbed *t, struct str tail)
     t->open = 0;
 }
 
-/* The column's cells of the lines [from, to) get the width of the widest. */
+/* Sets the width of the column's cells in lines [from, to) to that of the widest one, plus
+ * padding. */
 static void widen(struct tabbed *t, size_t column, size_t from, size_t to)
 {
     size_t widest = 0;

@@ -1,6 +1,7 @@
-/* Text in columns, laid out as amtool's: a cell is as wide as the widest of its column, plus two
- * spaces, the last cell of a line too. A column reaches over neighbouring lines that have a cell
- * there; a line's tail belongs to no column. Widths count runes. */
+/* Lays out text in columns in the same way as amtool. Every cell, including the last one of a line,
+ * is padded to the widest cell of its column plus two spaces. A column spans adjacent lines that
+ * have a cell at that position. The tail of a line is not part of any column. Widths are measured
+ * in Unicode code points. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -8,7 +9,7 @@
 
 struct tabbed {
     struct tabbed_line {
-        size_t first, n; /* of the cells */
+        size_t first, n; /* Range of this line's cells in `cells`. */
         char *tail;
     } * v;
     size_t n, cap;
@@ -20,14 +21,15 @@ struct tabbed {
         } * v;
         size_t n, cap;
     } cells;
-    size_t open; /* cells of the line that has not ended */
+    size_t open; /* Number of cells in the unfinished line. */
 };
 
 void tabbed_init(struct tabbed *t);
 void tabbed_clear(struct tabbed *t);
-/* Copies. Control characters are shown as '?': a label's value drives no terminal, breaks no line.
- */
+/* Adds a copy of the cell to the current line. Control characters are replaced with '?', so that a
+ * label value cannot control the terminal or break the line. */
 void tabbed_add(struct tabbed *t, struct str cell, enum cli_colour colour);
-void tabbed_end(struct tabbed *t, struct str tail); /* ends the line */
+/* Ends the current line with the unaligned text `tail`. */
+void tabbed_end(struct tabbed *t, struct str tail);
 void tabbed_write(struct tabbed *t, struct buf *out);
-void tabbed_print(struct tabbed *t); /* to stdout */
+void tabbed_print(struct tabbed *t); /* Writes the lines to stdout. */

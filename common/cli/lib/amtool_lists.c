@@ -7,7 +7,7 @@
 struct entry {
     struct json_object *o;
     struct go_time t;
-    size_t at; /* for qsort is not stable */
+    size_t at; /* Original index, used as a tie-breaker because qsort is not stable. */
 };
 
 static int by_time(const void *a, const void *b)

@@ -1,14 +1,14 @@
-/* Lists of the API as amtool shows them. */
+/* Helpers that sort and print lists from the API in the same way as amtool. */
 #pragma once
 
 #include "common/base/str.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_columns.h"
 
-/* The objects of an array by the time under that key; equal ones keep their order. The caller frees
- * the list; the objects are lent. */
+/* Returns the objects of the array, sorted stably by the time stored under `key`. The caller frees
+ * the list. The objects are borrowed from the array. */
 struct json_object **list_by_time(struct json_object *array, const char *key);
-void list_sort_strs(struct str *v, size_t n); /* byte order */
-void list_print_json(struct json_object *v);  /* to stdout, as one line */
-/* A cell with the time under that key. */
+void list_sort_strs(struct str *v, size_t n); /* Sorts the strings in byte order. */
+void list_print_json(struct json_object *v);  /* Prints the value to stdout as one line of JSON. */
+/* Adds a cell that shows the time stored under `key`. */
 void list_add_date(const struct am *am, struct tabbed *t, struct json_object *o, const char *key);

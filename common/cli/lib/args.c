@@ -1,4 +1,5 @@
-/* Options and arguments of a command line, and what commands ask of them. */
+/* Parses the options and arguments of a command line, and looks up option values for the
+ * commands. */
 #include "common/base/text/typo.h"
 #include "common/cli/lib/cli.h"
 #include "common/cli/lib/settings.h"
@@ -53,7 +54,8 @@ bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, cons
         struct str name = str_from(text + 2);
 
         o = find_in_group(tables, tables_n, group, name, '\0');
-        return o != NULL && o->value != NULL; /* --name=value is found under no name */
+        /* --name=value matches no option name, so it yields false. */
+        return o != NULL && o->value != NULL;
     }
     for (const char *letter = text + 1; *letter != '\0'; letter++) {
         o = find_in_group(tables, tables_n, group, STR_EMPTY, *letter);
@@ -104,7 +106,8 @@ static bool unknown_option(const struct cli_args *a, const char *text)
     return false;
 }
 
-/* value: what stands behind = or the letter; NULL: then it is the next argument. */
+/* Records an option with its value. `value` is the text after "=" or after the short option's
+ * letter. If it is NULL, the next argument is consumed instead. */
 static bool add_value(struct cli_args *a, const struct cli_option *o, const char *value, int argc,
                       char *const *argv, int *at)
 {
@@ -140,7 +143,7 @@ static bool parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
     return false;
 }
 
-/* -q, -sq, -o json, -ojson */
+/* Parses short options such as -q, -sq, -o json and -ojson. */
 static bool parse_letters(struct cli_args *a, int argc, char *const *argv, int *at)
 {
     const char *text = argv[*at];
@@ -158,7 +161,8 @@ static bool parse_letters(struct cli_args *a, int argc, char *const *argv, int *
     return true;
 }
 
-/* What only the whole line can tell: options that are missing, settings that are no truth value. */
+/* Runs the checks that need the complete command line. Required options must be present, and
+ * switches from the settings files must have a boolean value. */
 static bool check_options(const struct cli_args *a)
 {
     for (size_t s = 0; s < CLI_SETS_MAX; s++) {
@@ -206,7 +210,7 @@ bool cli_parse(struct cli_args *a, int argc, char *const *argv)
     return check_options(a);
 }
 
-/* --- What the commands ask --- */
+/* --- Option lookup --- */
 
 static const char *next_given(const struct cli_args *a, const char *name, size_t *at)
 {
@@ -233,7 +237,7 @@ const char *cli_next(const struct cli_args *a, const char *name, size_t *at)
     const char *value = next_given(a, name, at);
 
     if (value == NULL && first) {
-        *at = a->given_n + 1; /* once */
+        *at = a->given_n + 1; /* Return the default only once. */
         value = default_of(a, name);
     }
     return value;

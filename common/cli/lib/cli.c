@@ -13,7 +13,8 @@
 
 /* --- Output --- */
 
-/* Scripts that call us by the name of amtool look for its words. */
+/* Whether the binary was invoked as amtool. If so, the output imitates amtool's because scripts
+ * match on it. */
 static bool called_amtool;
 
 static void take_name(const char *path)
@@ -32,7 +33,8 @@ int cli_fail(const char *fmt, ...)
 {
     va_list ap;
 
-    fflush(stdout); /* so that on one terminal or pipe the order holds */
+    /* Preserve the order of output if stdout and stderr share a terminal or pipe. */
+    fflush(stdout);
     va_start(ap, fmt);
     fprintf(stderr, "%s: error: ", cli_program());
     table_vprint_clean(stderr, fmt, ap);
@@ -65,16 +67,18 @@ const char *cli_colour(enum cli_colour c)
     return codes[c];
 }
 
-/* --- Which command --- */
+/* --- Finding the command --- */
 
-/* argv without the words of the command's name, which may stand among options. */
+/* A command line, split into the command name and the remaining arguments. The words of the name
+ * can be interleaved with options. */
 struct line {
     const struct cli_table *const *tables;
     size_t tables_n;
-    char name[NAME_BYTES_MAX]; /* the words found, perhaps a group's only */
+    /* Words of the command name found so far. They may name only a group. */
+    char name[NAME_BYTES_MAX];
     char **rest;
     int rest_n;
-    const char *word; /* the first argument that is no option and not of the name; or NULL */
+    const char *word; /* First argument that is neither an option nor part of the name, or NULL. */
     bool help, version;
     const char *commit;
 };
@@ -88,7 +92,8 @@ static const struct cli_command *find_exact(const struct line *l)
     return NULL;
 }
 
-/* The command of the group that stands for it: its name has one word more. */
+/* Returns the default command of the group l->name, or NULL. That command's name has exactly one
+ * more word than the group's. */
 static const struct cli_command *find_standing(const struct line *l)
 {
     size_t n = strlen(l->name);
@@ -105,7 +110,8 @@ static const struct cli_command *find_standing(const struct line *l)
     return NULL;
 }
 
-/* Takes the word when with it the name still begins a command's. */
+/* Appends `word` to the name and returns true if the result is a command name or the leading words
+ * of one. */
 static bool take_word(struct line *l, const char *word)
 {
     char longer[NAME_BYTES_MAX];
@@ -127,7 +133,8 @@ static bool take_word(struct line *l, const char *word)
     return false;
 }
 
-/* --help and --version wherever options stand; help and version in place of a command. */
+/* Recognizes --help, -h and --version in any option position, and "help" and "version" in place of
+ * a command. Returns whether `text` was one of them. */
 static bool take_wish(struct line *l, const char *text, bool naming)
 {
     bool word = naming && l->name[0] == '\0';
@@ -142,7 +149,9 @@ static bool take_wish(struct line *l, const char *text, bool naming)
 
 static void read_line(struct line *l, int argc, char **argv)
 {
-    bool naming = true, options = true; /* words may still be the name's; dashes mean options */
+    /* `naming` is true while words can still extend the command name. `options` is true until "--"
+     * is seen. */
+    bool naming = true, options = true;
 
     for (int i = 0; i < argc; i++) {
         const char *text = argv[i];
@@ -167,7 +176,7 @@ static void read_line(struct line *l, int argc, char **argv)
 static int run_command(const struct cli_command *c, const struct line *l,
                        int (*run)(const struct cli_args *a))
 {
-    static struct cli_args a; /* large */
+    static struct cli_args a; /* Static because the struct is large. */
     struct settings *settings = NULL;
     struct err err;
     int status;
@@ -183,8 +192,8 @@ static int run_command(const struct cli_command *c, const struct line *l,
     return status;
 }
 
-/* The command, or the group of some, that the word probably means: as many words as there are with
- * it. */
+/* Suggests a correction for the mistyped l->word. Returns a command or group name up to and
+ * including the corrected word, or an empty string. */
 static struct str find_near(const struct line *l)
 {
     size_t begin = strlen(l->name) + (l->name[0] != '\0');
@@ -226,7 +235,8 @@ static int no_command(const struct line *l)
                                      : cli_help_all(l->tables, l->tables_n);
 }
 
-/* "silence list" is silence query for the alertname list, as in amtool. */
+/* Warns if the first argument looks like a subcommand. As in amtool, "silence list" runs "silence
+ * query" with alertname="list", which is rarely what the user wants. */
 static void warn_of_verb(const struct line *l, const struct cli_command *c)
 {
     static const char *const verbs[] = {"list",   "ls",     "show", "get",    "all",
@@ -268,7 +278,8 @@ static int complete_ids(const struct cli_args *a)
     return 0;
 }
 
-/* The word that is being written stands for the id. Nobody wants to read of mistakes meanwhile. */
+/* Prints ID completions if the command takes an ID. The partial word is passed as the ID argument
+ * so that parsing succeeds. Errors are discarded because they would disturb the user's typing. */
 static void offer_ids(struct line *l, char *word)
 {
     const struct cli_command *c = find_exact(l);
@@ -280,7 +291,8 @@ static void offer_ids(struct line *l, char *word)
     (void)run_command(c, l, complete_ids);
 }
 
-/* argv: the words up to the cursor; the last one, perhaps empty, is being written. */
+/* Prints completion candidates. `argv` holds the words up to the cursor. The last word is the one
+ * being completed and may be empty. */
 static int complete(struct line *l, int argc, char **argv)
 {
     const char *word = argc > 0 ? argv[argc - 1] : "", *before = argc > 1 ? argv[argc - 2] : "";
@@ -294,7 +306,8 @@ static int complete(struct line *l, int argc, char **argv)
     return 0;
 }
 
-/* What kingpin, the library of amtool, offers in place of a command. */
+/* Handles the built-in flags of kingpin, amtool's command-line library, which replace a command.
+ * Returns the exit status, or -1 if the first argument is not such a flag. */
 static int run_special(struct line *l, int argc, char **argv)
 {
     struct str what = argc > 1 ? str_from(argv[1]) : STR_EMPTY;

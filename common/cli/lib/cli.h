@@ -1,23 +1,24 @@
-/* tocsinctl's commands as a table. One row gives a command's name, its options and its help; the
- * parser, --help and the list of commands are made from it. A new command is a row in a table of
- * its own file plus one line in main.c. */
+/* Table-driven command framework of tocsinctl. Each table entry defines the name, options and help
+ * text of one command, and drives the parser, --help and the command list. To add a command, define
+ * a table in the command's source file, declare it below and list it in common/cli/main.c. */
 #pragma once
 
 #include "common/base/err.h"
 #include "common/base/str.h"
 
 struct cli_option {
-    const char *name;  /* long name without the dashes */
-    char letter;       /* short name, or 0 */
-    const char *value; /* what the option takes, in capitals; NULL: a switch */
-    const char *help;  /* one line */
-    bool repeat;       /* may be given several times; otherwise the last one counts */
+    const char *name;  /* Long name without the dashes. */
+    char letter;       /* Short name, or 0 if there is none. */
+    const char *value; /* Placeholder for the value, such as "FILE". NULL for a boolean switch. */
+    const char *help;  /* One line of help text. */
+    bool repeat; /* Whether the option can have several values. If false, the last value wins. */
     bool required;
-    const char *fallback; /* the value when it is given nowhere, shown by --help; of a switch "true"
-                             or NULL. NULL: none */
+    /* Default value, which --help shows, or NULL if there is none. For a switch it is either "true"
+     * or NULL. */
+    const char *fallback;
 };
 
-/* Options that a group of commands shares. */
+/* A set of options shared by several commands. */
 struct cli_option_set {
     const struct cli_option *options;
     size_t n;
@@ -29,35 +30,39 @@ struct cli_option_set {
     }
 #define CLI_SETS_MAX 3
 #define CLI_GIVEN_MAX 256
-#define CLI_ARGS_ANY SIZE_MAX /* for args_max */
+#define CLI_ARGS_ANY SIZE_MAX /* Value of args_max that allows any number of arguments. */
 
 struct cli_args;
 
-/* Which files give defaults to a command's options; settings.h. */
+/* Selects the files that provide defaults for a command's options. See settings.h. */
 enum cli_settings { CLI_SETTINGS_NONE, CLI_SETTINGS_OWN, CLI_SETTINGS_AMTOOL };
 
 struct cli_command {
-    const char *name; /* one to three words: "pki issue site" */
-    const char *args; /* as shown: "SITE/NODE"; NULL: none */
+    const char *name; /* One to three words, such as "pki issue site". */
+    const char *args; /* Arguments as shown in the help, such as "SITE/NODE", or NULL. */
     size_t args_min, args_max;
-    const char *summary;   /* one line */
-    const char *text;      /* more for --help; NULL: nothing */
-    bool stands_for_group; /* the name's last word may be left out: "alert" is "alert query" */
+    const char *summary; /* One-line description. */
+    const char *text;    /* Longer description for --help, or NULL. */
+    /* Whether this is the default command of its group, so that the last word of the name can be
+     * omitted. For example, "alert" runs "alert query". */
+    bool stands_for_group;
     enum cli_settings settings;
     struct cli_option_set sets[CLI_SETS_MAX];
-    int (*run)(const struct cli_args *a); /* exit status: 0 or 1 */
+    /* Runs the command and returns the exit status, 0 or 1. */
+    int (*run)(const struct cli_args *a);
 };
 
 struct cli_args {
     const struct cli_command *command;
-    const char **args; /* room for all of the command line */
+    /* Positional arguments. The array is large enough for the whole command line. */
+    const char **args;
     size_t args_n;
     struct cli_given {
         const struct cli_option *option;
         const char *value;
     } given[CLI_GIVEN_MAX];
     size_t given_n;
-    const struct settings *settings; /* NULL: none */
+    const struct settings *settings; /* NULL if the command reads no settings files. */
 };
 
 struct cli_table {
@@ -65,53 +70,65 @@ struct cli_table {
     size_t n;
 };
 
-/* One line each; main.c lists them in the order in which --help shows them. */
+/* The command tables. common/cli/main.c lists them in the order in which --help shows them. */
 extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_config, cli_cluster,
     cli_template, cli_receivers, cli_incidents, cli_incident_acts, cli_incident_pages, cli_status,
     cli_pki, cli_heartbeats, cli_maintenance, cli_schedules, cli_history, cli_explain, cli_export,
     cli_backup, cli_capacity;
 
-/* The value that holds: the last one of the command line, else that of the settings, else the
- * fallback; NULL when there is none. The name must be one of the command's options (asserted). */
+/* Returns the effective value of an option, or NULL if it has none. The last occurrence on the
+ * command line takes precedence, followed by the settings files and then the default. Asserts that
+ * `name` is one of the command's options. */
 const char *cli_get(const struct cli_args *a, const char *name);
-const char *cli_get_given(const struct cli_args *a, const char *name); /* command line only */
-bool cli_on(const struct cli_args *a, const char *name); /* a switch: --name, --no-name */
-/* All values of an option that may repeat: start with *at = 0; NULL at the end. The settings give
- * one, when the command line has none. */
+/* Returns the option's last value on the command line, ignoring settings and defaults. */
+const char *cli_get_given(const struct cli_args *a, const char *name);
+/* Returns whether a switch (--name or --no-name) is on. */
+bool cli_on(const struct cli_args *a, const char *name);
+/* Iterates over the values of a repeatable option. Start with *at = 0. Returns NULL after the last
+ * value. If the option is not on the command line, yields the single value from the settings or the
+ * default. */
 const char *cli_next(const struct cli_args *a, const char *name, size_t *at);
 
-/* "tocsinctl", or "amtool" when we are called so: scripts look for its words. */
+/* Returns "tocsinctl", or "amtool" if the binary was invoked under that name, because scripts match
+ * on amtool's output. */
 const char *cli_program(void);
-/* Prints "tocsinctl: error: …" to stderr and returns 1, to be returned from run. */
+/* Prints "tocsinctl: error: …" to stderr and returns 1, which the command can return as its exit
+ * status. */
 int cli_fail(const char *fmt, ...) PRINTF_LIKE(1, 2);
-void cli_warn(const char *fmt, ...) PRINTF_LIKE(1, 2); /* "Warning: …", to stderr */
+void cli_warn(const char *fmt, ...) PRINTF_LIKE(1, 2); /* Prints "Warning: …" to stderr. */
 
-/* Sequences for a terminal, empty strings elsewhere and under NO_COLOR. */
+/* Terminal colors. cli_colour returns the escape sequence, or "" if stdout is not a terminal or
+ * NO_COLOR is set. */
 enum cli_colour { CLI_PLAIN, CLI_RED, CLI_YELLOW, CLI_GREEN, CLI_BOLD };
 const char *cli_colour(enum cli_colour c);
 
-/* Help, made from the tables (help.c). */
+/* Prints the usage and the list of commands. The help functions are in help.c. */
 int cli_help_all(const struct cli_table *const *tables, size_t tables_n);
-int cli_help_long(const struct cli_table *const *tables, size_t tables_n); /* each command's, too */
+/* Prints the list of commands followed by the full help of every command. */
+int cli_help_long(const struct cli_table *const *tables, size_t tables_n);
 int cli_help_command(const struct cli_command *c);
-/* The commands of a group ("silence", "config routes"; "" for all); false when there are none. */
+/* Prints the commands of a group such as "silence" or "config routes", or all commands if `group`
+ * is "". Returns false if the group has no commands. */
 bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, const char *group);
 
-/* Completion (complete.c): a shell's script, and what may stand next behind the words of a name, a
- * line each: words that go on with it, or options. */
+/* Shell completion (completion.c). cli_completion_script prints the completion script for a shell.
+ * cli_complete prints the candidates that can follow the partial command `name`, one per line.
+ * These are options if `option` is true, and otherwise the next words of command names. */
 int cli_completion_script(const char *shell);
 void cli_complete(const struct cli_table *const *tables, size_t tables_n, const char *name,
                   bool option);
-/* The ids of silences or incidents that the command may be about, a line each (complete_ids.c). */
+/* Prints the silence or incident IDs that the command accepts, one per line (completion_ids.c). */
 void cli_complete_ids(const struct cli_args *a);
 
-/* Reads what stands behind the command's name (args.c). False when that was a mistake, which has
- * been told. */
+/* Parses the options and arguments that follow the command name (args.c). Prints an error and
+ * returns false if they are invalid. */
 bool cli_parse(struct cli_args *a, int argc, char *const *argv);
-/* Whether this option of one of the group's commands has its value in the next argument. */
+/* Returns whether the option `text`, in any command of the group, consumes the next argument as its
+ * value. */
 bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, const char *group,
                     const char *text);
 
-/* The whole program: finds the command in the tables, parses, runs. */
+/* Finds the command in the tables, parses its arguments and runs it. Returns the exit status of the
+ * program. */
 int cli_main(const struct cli_table *const *tables, size_t tables_n, const char *commit, int argc,
              char **argv);

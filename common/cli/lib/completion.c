@@ -1,9 +1,10 @@
-/* Completion in shells: their scripts ask the program itself, which answers from the tables. */
+/* Shell completion. The shell scripts call the binary, which computes the candidates from the
+ * command tables. */
 #include "common/cli/lib/cli.h"
 
 #include <stdio.h>
 
-/* The name that is completed follows. */
+/* Completion script for bash. The program name is appended when it is printed. */
 static const char bash[] =
     "_tocsinctl() {\n"
     "    local IFS=$'\\n'\n"
@@ -12,7 +13,8 @@ static const char bash[] =
     "}\n"
     "complete -o default -F _tocsinctl";
 
-/* As a file _tocsinctl in $fpath it is the function's body, and has to call what it defines. */
+/* Completion script for zsh. When it is installed as the file _tocsinctl in $fpath, zsh runs it as
+ * the body of the completion function, so it must call the function that it defines. */
 static const char zsh[] =
     "_tocsinctl() {\n"
     "    local -a found\n"

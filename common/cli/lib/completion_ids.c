@@ -1,4 +1,5 @@
-/* Completion of ids: the server is asked for them, quickly and without a word when it fails. */
+/* Completes silence and incident IDs by querying the server. Requests use a short timeout, and
+ * failures are silent. */
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/cli.h"
@@ -6,7 +7,7 @@
 
 #include <stdio.h>
 
-#define PATIENCE_MS 2000 /* somebody waits for the cursor */
+#define PATIENCE_MS 2000 /* Short because the user is waiting at the prompt. */
 
 static void print_ids(struct json_object *list, bool all)
 {
@@ -37,7 +38,8 @@ static void print_silences(const struct cli_args *a)
     am_close(&am);
 }
 
-/* Those that are over can be shown and have notes, too. */
+/* Prints the IDs of open incidents. "incidents show" and "incidents note" also work on resolved
+ * incidents, so they get all IDs. */
 static void print_incidents(const struct cli_args *a)
 {
     bool all = strcmp(a->command->name, "incidents show") == 0 ||

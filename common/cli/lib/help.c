@@ -1,4 +1,4 @@
-/* --help, made from the tables. */
+/* Generates --help output from the command tables. */
 #include "common/cli/lib/cli.h"
 
 #include <stdio.h>

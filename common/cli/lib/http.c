@@ -44,8 +44,8 @@ static int read_password(struct arena *arena, const char *file, const char **ret
     return rc;
 }
 
-/* USER:PASSWORD@ in the URL counts as --user and its password: they go along when an answer sends
- * us to another node of the same tier. Percent-escapes are decoded. */
+/* Moves USER:PASSWORD@ from the URL into the credentials of *h, decoding percent escapes. This way
+ * the credentials are also sent when a response redirects us to another node of the same tier. */
 static void take_userinfo(struct cli_http *h, struct str *base)
 {
     size_t scheme = str_starts(*base, STR("https://")) ? 8 : 7;
@@ -159,7 +159,8 @@ int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
     if (!str_starts(url, STR("http://")) && !str_starts(url, STR("https://")))
         return err_set(err, -EINVAL, "does not start with http:// or https://");
     take_userinfo(h, &url);
-    url = str_sub(url, 0, str_find_char(url, '#')); /* a page's, copied from the browser */
+    /* Drop the fragment of a URL that was copied from the browser. */
+    url = str_sub(url, 0, str_find_char(url, '#'));
     while (str_ends(url, STR("/")))
         url.n--;
     h->url = arena_str(h->arena, url).p;
@@ -203,13 +204,14 @@ static void set_pem(CURL *easy, CURLoption file, const char *path, CURLoption bl
         curl_easy_setopt(easy, file, path);
     if (inline_pem == NULL)
         return;
-    b.data = xstrdup(inline_pem); /* libcurl copies, but wants it writable */
+    b.data = xstrdup(inline_pem); /* libcurl copies the data, but requires a non-const pointer. */
     b.len = strlen(inline_pem);
     curl_easy_setopt(easy, blob, &b);
     free(b.data);
 }
 
-/* In place of libcurl's own search, as amtool. */
+/* Installs the system root certificates from tls_roots instead of libcurl's defaults, so that we
+ * trust the same CAs as amtool. */
 static CURLcode on_ssl_ctx(CURL *easy UNUSED, void *ctx, void *arg UNUSED)
 {
     SSL_CTX_set1_cert_store(ctx, tls_roots());
@@ -235,7 +237,8 @@ static void set_tls(CURL *easy, const struct cli_tls *t)
     }
 }
 
-/* What is left of the time for the whole command; at least 1, for 0 would be without an end. */
+/* Returns the request timeout in milliseconds, limited to the time left until the command's
+ * deadline. The result is at least 1 because libcurl treats 0 as no timeout. */
 static long timeout_of(const struct cli_http *h)
 {
     int64_t ms = h->timeout_ms;
@@ -280,8 +283,9 @@ static struct curl_slist *make_headers(const struct cli_http *h)
     return list;
 }
 
-/* Another name for TLS than that of the URL: libcurl takes it from the URL, so the URL gets it, the
- * connection goes to the host and port that stood there, and so does the Host header. */
+/* State for using a TLS server name that differs from the URL's host. libcurl always takes the TLS
+ * name from the URL, so we put the server name into the URL. The connection and the Host header
+ * still use the original host and port. */
 struct renaming {
     CURLU *url;
     struct curl_slist *connect_to;
@@ -382,8 +386,10 @@ void cli_answer_clear(struct cli_answer *a)
     answer_init(a);
 }
 
-/* Where a 421 or a 503 sends us: the answer's url, which is a node's (or the whole path there); a
- * 503 without one is about that node itself. Never from https to http: credentials go along. */
+/* Builds the URL to retry after a 421 or 503 response, and returns false if there is none. The
+ * response's "url" is either a node's base URL or a complete URL with a path. A 503 without "url"
+ * means that the node itself is unavailable. Never redirects from https to http, because the
+ * credentials are sent again. */
 static bool redirect(const struct cli_http *h, const struct cli_answer *a, const char *path,
                      struct buf *ret)
 {
@@ -429,7 +435,8 @@ const char *cli_answer_error(const struct cli_answer *a)
 
     if (a->status == 401 && a->sent_credentials)
         return "authentication failed: check the user name and the password or token";
-    if (a->status == 401) /* the server cannot know our options */
+    /* Use our own message, because the server cannot name the tocsinctl options. */
+    if (a->status == 401)
         return "credentials are needed: --user and --password-file, or --cert and --key";
     if (a->json != NULL && json_object_is_type(a->json, json_type_object) &&
         json_object_object_get_ex(a->json, "error", &error) &&
@@ -454,8 +461,9 @@ int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *
 
     if (rc < 0)
         return rc;
-    /* An edge has none of these paths but for its own incidents, and answers some of them as the
-     * old API of Alertmanager. */
+    /* Detect a URL that points to an edge. Apart from its own incidents, an edge serves nothing
+     * under /api/v1. It responds with 404, or with 410 for paths of Alertmanager's removed v1
+     * API. */
     if (str_starts(str_from(path), STR("/api/v1/")) &&
         (ret->status == 410 || (ret->status == 404 && ret->json == NULL)))
         return err_set(err, -EIO, "only a global node knows this, and %s is none", h->url);
@@ -466,7 +474,7 @@ int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *
     return 0;
 }
 
-/* Labels, roles and the like: name="value", as matchers are written. */
+/* Appends an object, such as labels or roles, as name="value" pairs in matcher syntax. */
 static void add_object(struct buf *b, struct json_object *v)
 {
     const char *sep = "";

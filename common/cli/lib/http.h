@@ -1,4 +1,5 @@
-/* How tocsinctl talks to the daemons' APIs: single requests over libcurl, JSON answers. */
+/* Blocking HTTP client that tocsinctl uses for the daemons' APIs. It sends one request at a time
+ * with libcurl and parses the response as JSON. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -7,66 +8,76 @@
 
 #include <json-c/json.h>
 
-/* The options of every command that asks the global API: a set for cli_command.sets. */
+/* Options of every command that calls the global API, for use as an entry of cli_command.sets. */
 #define CLI_HTTP_OPTIONS_N 8
 extern const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N];
 
 struct cli_tls {
-    const char *ca, *cert, *key;             /* files; NULL: none */
-    const char *ca_pem, *cert_pem, *key_pem; /* the same, given in a text */
-    const char *server_name; /* asked for and verified instead of the URL's host; NULL: that */
-    long min, max;           /* CURL_SSLVERSION_…, CURL_SSLVERSION_MAX_…; 0 */
+    const char *ca, *cert, *key; /* File paths, or NULL if not set. */
+    /* Inline PEM data as an alternative to the files, or NULL. */
+    const char *ca_pem, *cert_pem, *key_pem;
+    /* Name used for SNI and certificate verification. If NULL, the host of the URL is used. */
+    const char *server_name;
+    /* A CURL_SSLVERSION_* and a CURL_SSLVERSION_MAX_* value, or 0 for the default. */
+    long min, max;
     bool insecure;
 };
 
 struct cli_http {
-    struct arena *arena;         /* owns the strings */
-    const char *url;             /* without a slash at its end */
-    const char *user, *password; /* NULL: none */
+    struct arena *arena;         /* Owns the strings of this struct. */
+    const char *url;             /* Base URL without a trailing slash. */
+    const char *user, *password; /* NULL without basic authentication. */
     struct cli_tls tls;
-    const char *const *headers; /* "Name: value" */
+    const char *const *headers; /* Extra headers in the form "Name: value". */
     size_t headers_n;
-    const char *proxy, *no_proxy; /* NULL: what the environment says; "" is none */
-    bool follow;                  /* redirects */
-    int64_t timeout_ms;           /* of one request */
-    int64_t deadline_mono_ms;     /* of all of them; 0: none */
-    bool json;                    /* -o json: pass answers through */
-    bool verbose;                 /* tell each request on stderr */
+    /* NULL uses the environment variables, and "" disables the setting. */
+    const char *proxy, *no_proxy;
+    bool follow;              /* Whether to follow HTTP redirects. */
+    int64_t timeout_ms;       /* Timeout for a single request. */
+    int64_t deadline_mono_ms; /* Deadline for all requests, or 0 for none. */
+    bool json;                /* Set by -o json. Responses are printed unchanged. */
+    bool verbose;             /* Whether to log each request to stderr. */
 };
 
 struct cli_answer {
     long status;
-    bool sent_credentials; /* the request had a password or an Authorization header */
+    /* Whether the request had basic authentication or an Authorization header. */
+    bool sent_credentials;
     struct buf body;
-    struct json_object *json; /* NULL when the body is none */
+    struct json_object *json; /* Parsed body, or NULL if the body is not JSON. */
 };
 
-/* The global API, from the options, TOCSIN_GLOBAL_URL and the settings, in this order. */
+/* Sets up a client for the global API. The URL comes from --global.url, TOCSIN_GLOBAL_URL or the
+ * settings files, in that order of precedence. */
 MUST_CHECK int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err);
 void cli_http_close(struct cli_http *h);
-/* The same for a command that asks edges, too, and has of these options global.url only; what else
- * there is to say of that tier stands in the settings. Arena and times are those of `edge`.
- * -ENOENT: no address is known. */
+/* Sets up a client for the global API in a command that also calls an edge. Such a command has only
+ * the global.url option, so the credentials and TLS files come from the settings files. The client
+ * shares the arena and timeouts of `edge`. Returns -ENOENT if no global URL is configured. */
 MUST_CHECK int cli_http_beside(const struct cli_args *a, const struct cli_http *edge,
                                struct cli_http *ret, struct err *err);
 
-/* Pieces of the above. The URL's USER:PASSWORD@ become those of *h. */
+/* Validates the URL and stores it in *h. If it contains USER:PASSWORD@, those become the
+ * credentials of *h. */
 MUST_CHECK int cli_http_set_url(struct cli_http *h, struct str url, struct err *err);
 MUST_CHECK int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *err);
 
-/* Sends and reads the whole answer, whatever its status. body NULL: none. A 421 or 503 that names
- * the node to ask is followed once, and said on stderr. cli_answer_clear afterwards, on failure
- * too. */
+/* Sends a request and reads the whole response, whatever its status. `body` may be NULL. If a 421
+ * or 503 response names another node, the request is repeated there once and a note is printed to
+ * stderr. Call cli_answer_clear afterwards, even on failure. */
 MUST_CHECK int cli_http_call(const struct cli_http *h, const char *method, const char *path,
                              const char *body, struct cli_answer *ret, struct err *err);
 void cli_answer_clear(struct cli_answer *a);
 
-/* cli_http_call by GET; anything but 200 with a JSON object is an error with the server's words. */
+/* Sends a GET request with cli_http_call. Any response other than 200 with a JSON object is an
+ * error that includes the server's message. */
 MUST_CHECK int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *ret,
                             struct err *err);
 
-/* The server's "error", or a phrase for the status. Lives as long as the answer. */
+/* Returns the "error" field of the response, or a generic message for its status. The string is
+ * valid as long as the response. */
 const char *cli_answer_error(const struct cli_answer *a);
 
-/* A JSON value as a table shows it: strings bare, arrays with commas, null as nothing. */
+/* Appends a JSON value formatted for a table cell. Strings are unquoted, array elements are
+ * separated by commas, and null appends nothing. */
 void cli_add_json(struct buf *b, struct json_object *v);

@@ -9,14 +9,15 @@
 #define FILE_BYTES_MAX MIB(1)
 #define HEADERS_MAX 64
 
-/* --- From the configuration to the connection --- */
+/* --- Applying the configuration to the client --- */
 
 static const char *text_or_null(struct str s)
 {
     return s.n > 0 ? s.p : NULL;
 }
 
-/* The text, else what stands in the file. */
+/* Returns the trimmed contents of `file` if it is set. Otherwise returns `text`, or NULL if that is
+ * empty. */
 static int text_or_file(struct arena *a, struct str text, struct str file, const char **ret,
                         struct err *err)
 {
@@ -33,7 +34,7 @@ static int text_or_file(struct arena *a, struct str text, struct str file, const
 }
 
 struct headers {
-    const char *v[HEADERS_MAX]; /* "Name: value" */
+    const char *v[HEADERS_MAX]; /* Each in the form "Name: value". */
     size_t n;
 };
 
@@ -123,7 +124,8 @@ static int apply_credentials(const struct http_config *f, struct cli_http *h,
     return rc;
 }
 
-/* What would have to be without effect is refused by name. */
+/* Rejects settings that this client does not implement, instead of silently ignoring them. The
+ * error names the setting. */
 static int refuse_unsupported(const struct http_config *f, struct err *err)
 {
     const struct {
@@ -161,13 +163,13 @@ static int apply(const struct http_config *f, struct cli_http *h, struct err *er
     h->headers = headers->v;
     h->headers_n = headers->n;
     h->follow = f->follow_redirects;
-    /* As Go does it: a file that doesn't ask for the environment's proxy goes without. */
+    /* As in the Go client, proxy environment variables apply only if the file enables them. */
     h->proxy = f->proxy.from_environment ? NULL : f->proxy.url.n > 0 ? f->proxy.url.p : "";
     h->no_proxy = text_or_null(f->proxy.no_proxy);
     return 0;
 }
 
-/* --- From the file --- */
+/* --- Loading the file --- */
 
 static int load(const char *path, struct str text, struct arena *a, struct http_config *ret,
                 struct err *err)

@@ -48,7 +48,8 @@ struct columns {
     size_t n, cap;
 };
 
-/* Each key that occurs, in the order in which they occur. The titles are the keys themselves. */
+/* Creates a column for each distinct key, in order of first appearance. The key is also the column
+ * title. */
 static void find_columns(struct json_object *list, struct columns *ret)
 {
     for (size_t i = 0; i < json_object_array_length(list); i++) {

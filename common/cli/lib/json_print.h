@@ -1,24 +1,27 @@
-/* JSON objects shown to people. Tolerant: a missing field is an empty cell, fields that are not
- * asked for are left out, and a value of any type can be shown. */
+/* Prints JSON objects in human-readable form. It tolerates unexpected input. A missing field
+ * becomes an empty cell, fields without a column are omitted, and values can have any type. */
 #pragma once
 
 #include "common/cli/lib/http.h"
 
 struct object_column {
     const char *title;
-    const char *keys[2]; /* the first that is present counts; keys[1] may be NULL */
-    const char *none;    /* shown for an empty text; NULL: that itself */
+    const char *keys[2]; /* JSON keys to try in order. keys[1] may be NULL. */
+    const char *none;    /* Placeholder for an empty value. If NULL, the cell stays empty. */
 };
 
-/* One row for each object of the array (NULL: none). columns NULL: one for each key that occurs. */
+/* Prints a table with one row per object in `list`, or `when_empty` if the list is empty or NULL.
+ * If `columns` is NULL, every key that occurs gets a column. */
 void objects_print_table(struct json_object *list, const struct object_column *columns, size_t n,
                          const char *when_empty);
 
-/* "key: value" lines of everything but lists of objects. */
+/* Prints the fields of the object as a table of names and values. Omits the version field "v",
+ * nulls, empty arrays and arrays of objects. */
 void objects_print_fields(struct json_object *o);
 
-/* What the answer is about: some wrap it as `key`. */
+/* Returns the object under `key` if the response wraps its payload that way, and otherwise the
+ * response itself. */
 struct json_object *objects_about(struct json_object *answer, const char *key);
 
-/* The body as it came, with a line end. */
+/* Prints the response body unchanged, adding a final newline if it is missing. */
 void objects_print_json(const struct cli_answer *a);

@@ -8,7 +8,7 @@
 
 #define NS_PER_MS INT64_C(1000000)
 
-struct texts { /* a vec */
+struct texts { /* A vector of strings. */
     const char **v;
     size_t n, cap;
 };
@@ -27,8 +27,9 @@ const char *args_shorthand(const char *first, enum matcher_mode mode, struct are
     return buf_take(&quoted, a).p;
 }
 
-/* Several matchers, as Prometheus, logs and chats have them: {a="b",c="d"}, a="b", c="d" and
- * Name{a="b"}, also between backticks. False: it is no such list, nothing was added. */
+/* Parses a list of matchers as pasted from Prometheus, a log or a chat. Accepts {a="b",c="d"}, the
+ * same list without braces, and Name{a="b"}, each optionally in backticks. Returns false and adds
+ * nothing if the text is not such a list. */
 static bool parse_list(struct str text, enum matcher_mode mode, struct arena *a,
                        struct matchers *ret)
 {
@@ -105,7 +106,7 @@ const char *const *args_plain(const char *const *args, size_t *n, enum matcher_m
     return ret;
 }
 
-/* matcher_parse, and what was probably meant by what it refuses. */
+/* Parses one matcher. On failure, adds a suggested correction to the error if there is one. */
 static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, struct matcher *ret,
                      struct err *err)
 {
@@ -184,7 +185,7 @@ int args_span(const struct args_span *s, struct go_time from, struct go_time *re
             rc = err_set(err, -EINVAL, "duration out of range");
         if (rc == 0) {
             end = go_time_add(start, ms * NS_PER_MS);
-            end.offset_s = 0; /* as amtool: the end that was not given is in UTC */
+            end.offset_s = 0; /* As in amtool, an end computed from a duration is in UTC. */
             end.zone = STR("UTC");
         }
     }

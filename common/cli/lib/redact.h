@@ -1,4 +1,5 @@
-/* Texts for a person's eyes: whatever a receiver's settings hold as a secret is <secret>. */
+/* Hides secrets in output for the user by replacing every secret of an integration's configuration
+ * with <secret>. */
 #pragma once
 
 #include "common/core/integrations/integration.h"
@@ -6,10 +7,13 @@
 
 struct redact;
 
-/* Knows the secrets of the entry, inline and in `files`; all in the arena. */
+/* Collects the secrets of the integration, both inline and from `files`. Everything is allocated in
+ * the arena. */
 struct redact *redact_new(const struct receiver_integration *to, const struct secret_files *files,
                           struct arena *a);
-/* The text with each secret replaced, as it is and as JSON, a URL or a form would write it. */
+/* Returns the text with each secret replaced, whether it appears verbatim or in JSON, URL or form
+ * encoding. */
 struct str redact_text(const struct redact *r, struct str text, struct arena *a);
-/* Of a URL that is a secret as a whole only scheme and host are left. */
+/* Returns the URL with its secrets replaced. If the whole URL is a secret, only the scheme and host
+ * remain. */
 struct str redact_url(const struct redact *r, struct str url, struct arena *a);

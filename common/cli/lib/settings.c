@@ -7,9 +7,10 @@
 #define SETTINGS_BYTES_MAX MIB(1)
 
 static const struct {
-    const char *base; /* an environment variable in front of the path; NULL: none */
+    const char *base; /* Environment variable whose value is prepended to the path, or NULL. */
     const char *path;
-    const char *unless; /* this variable is set */
+    /* The location is skipped if this environment variable is set. May be NULL. */
+    const char *unless;
     enum cli_settings from;
 } places[] = {
     {"XDG_CONFIG_HOME", "/tocsin/tocsinctl.yml", NULL, CLI_SETTINGS_OWN},
@@ -22,7 +23,7 @@ static const struct {
 
 struct settings {
     struct arena *arena;
-    struct yaml_node *files[ARRAY_SIZE(places)]; /* NULL: absent */
+    struct yaml_node *files[ARRAY_SIZE(places)]; /* An entry is NULL if its file is missing. */
 };
 
 static int check(const struct yaml_node *map, const char *path, struct err *err)
@@ -35,7 +36,7 @@ static int check(const struct yaml_node *map, const char *path, struct err *err)
         if (map->items[i]->kind != YAML_SCALAR && map->items[i]->kind != YAML_NULL)
             return err_set(err, -EINVAL, "%s:%d: " STR_FMT " needs a plain value", path,
                            map->key_lines[i], STR_ARG(map->keys[i]));
-    return 0; /* keys that we don't know belong to other commands or versions */
+    return 0; /* Unknown keys are allowed because they may belong to other commands or versions. */
 }
 
 static int read_file(struct arena *arena, const char *path, struct yaml_node **ret, struct err *err)
@@ -54,7 +55,8 @@ static int read_file(struct arena *arena, const char *path, struct yaml_node **r
     return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
 }
 
-/* NULL when the place does not exist in this environment. */
+/* Returns the path of a settings file, or NULL if the environment variables rule out that
+ * location. */
 static const char *path_of(struct arena *arena, size_t place)
 {
     const char *base = places[place].base != NULL ? getenv(places[place].base) : "";
@@ -94,7 +96,8 @@ void settings_free(struct settings *s)
     free(s);
 }
 
-/* amtool's old name of an option still counts, unless the file has the new one. */
+/* Looks up an option in one file. amtool's deprecated key comment_required is accepted if the file
+ * does not set require-comment. */
 static const struct yaml_node *find(const struct yaml_node *map, const char *option)
 {
     const struct yaml_node *n = yaml_find(map, option);

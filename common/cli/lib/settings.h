@@ -1,21 +1,24 @@
-/* Defaults of options from files: flat YAML maps from an option's name to its value. The first file
- * that has an option counts. In their order:
- *   $XDG_CONFIG_HOME/tocsin/tocsinctl.yml, else ~/.config/tocsin/tocsinctl.yml: for all commands;
- *   amtool's files, and the places where Debian puts them: for amtool's commands only. */
+/* Loads default option values from settings files. Each file is a flat YAML map from option name to
+ * value. The first file that sets an option wins, in this order:
+ *  1. $XDG_CONFIG_HOME/tocsin/tocsinctl.yml, or else ~/.config/tocsin/tocsinctl.yml.
+ *     This file applies to all commands that read settings.
+ *  2. The files of amtool, including their Debian locations.
+ *     These apply only to the amtool-compatible commands. */
 #pragma once
 
 #include "common/cli/lib/cli.h"
 
 struct settings;
 
-/* Reads the files that count for such commands; one that cannot be read or is no such map is an
- * error, one that is absent is not. */
+/* Reads the settings files selected by `which`. A missing file is skipped. A file that is
+ * unreadable or is not a flat map is an error. */
 MUST_CHECK int settings_load(enum cli_settings which, struct settings **ret, struct err *err);
-void settings_free(struct settings *s); /* NULL is fine */
+void settings_free(struct settings *s); /* Accepts NULL. */
 
-/* NULL when no file has it. Lent. */
+/* Returns the option's value, borrowed from `s`, or NULL if no file sets it. */
 const char *settings_find(const struct settings *s, const char *option, enum cli_settings which);
 
-/* The value of a switch: "" (given on a command line) and Go's and YAML's words for true, and
- * those for false. False: it is neither. */
+/* Parses the value of a switch, accepting the boolean spellings of Go and YAML. The empty string,
+ * which stands for a switch given on the command line, is true. Returns false if the text is not a
+ * boolean. */
 bool settings_truth(const char *text, bool *ret_on);

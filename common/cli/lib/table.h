@@ -1,5 +1,6 @@
-/* Tables for people: columns as wide as their widest cell, nothing cut off. Control characters in a
- * cell are shown as '?', so that a label's value cannot drive the terminal. */
+/* Prints human-readable tables. Each column is as wide as its widest cell, and nothing is
+ * truncated. Control characters are replaced with '?', so that a label value cannot control the
+ * terminal. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -18,17 +19,24 @@ struct table {
     size_t n, cap;
 };
 
-void table_init(struct table *t, const char *const *columns, size_t columns_n); /* lends columns */
+/* Initializes an empty table that borrows `columns`. */
+void table_init(struct table *t, const char *const *columns, size_t columns_n);
 void table_clear(struct table *t);
-void table_add(struct table *t, struct str cell); /* copies; row after row, left to right */
+/* Appends a copy of the cell. Cells fill the table row by row, from left to right. */
+void table_add(struct table *t, struct str cell);
 void table_add_coloured(struct table *t, struct str cell, enum cli_colour colour);
 void table_print(const struct table *t, FILE *out);
 
-void table_add_clean(struct buf *b, struct str s);           /* control characters become '?' */
-void table_print_clean(const char *before, struct str line); /* the same as a line of stdout */
-/* Prints one formatted line. Use it for every line that contains text from alerts or from a server.
- */
+/* Appends `s` with control characters replaced by '?'. */
+void table_add_clean(struct buf *b, struct str s);
+/* Prints `before` and then `line` to stdout, with control characters in `line` replaced by '?'. */
+void table_print_clean(const char *before, struct str line);
+/* Prints one formatted line with control characters replaced by '?'. Use it for every line that
+ * contains text from alerts or from a server. */
 void table_print_line(FILE *out, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* For messages of several lines: it keeps newlines and tabs, and adds no newline. */
+/* Prints a multi-line message with control characters replaced by '?'. Keeps newlines and tabs, and
+ * does not add a final newline. */
 void table_vprint_clean(FILE *out, const char *fmt, va_list ap) PRINTF_LIKE(2, 0);
-size_t table_width(const char *text); /* in runes: near enough for names and times */
+/* Returns the number of code points, which approximates the display width well enough for names and
+ * times. */
+size_t table_width(const char *text);

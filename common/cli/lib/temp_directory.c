@@ -17,7 +17,7 @@ static int remove_below(const char *path, const struct stat *st UNUSED, int kind
     return 0;
 }
 
-/* Links are removed, not followed. */
+/* Deletes the contents of the directory. Symbolic links are removed, not followed. */
 static void empty(const char *path)
 {
     (void)nftw(path, remove_below, DESCRIPTORS, FTW_DEPTH | FTW_PHYS);

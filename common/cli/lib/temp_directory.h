@@ -1,14 +1,15 @@
-/* A folder that is there while a command works in it. One that a killed command left is taken over,
- * emptied. */
+/* A temporary directory that exists while a command runs. A lock keeps other processes out. A
+ * directory left behind by a killed command is emptied and reused. */
 #pragma once
 
 #include "common/base/err.h"
 
 struct work_folder {
     char path[1024];
-    int fd; /* locked: somebody works here */
+    int fd; /* Descriptor that holds the lock while the directory is in use. */
 };
 
-/* Made with mode 0700. -EBUSY while another process works in it. */
+/* Creates the directory with mode 0700 and locks it. Returns -EBUSY if another process is using
+ * it. */
 MUST_CHECK int work_folder_open(struct work_folder *w, const char *path, struct err *err);
-void work_folder_close(struct work_folder *w); /* removes it with all that is in it */
+void work_folder_close(struct work_folder *w); /* Removes the directory and its contents. */

@@ -12,24 +12,24 @@ static const char *const layouts[] = {
     "2006-01-02T15:04:05Z07:00",       /* RFC 3339; date -Is; Grafana's JSON */
     "2006-01-02 15:04:05Z07:00",       /* date --rfc-3339=seconds */
     "2006-01-02T15:04Z07:00",          /* date -Iminutes */
-    "2006-01-02 15:04Z07:00",          /* the same */
+    "2006-01-02 15:04Z07:00",          /* date -Iminutes, with a space */
     "2006-01-02T15:04:05Z0700",        /* journalctl -o short-iso */
     "2006-01-02 15:04:05 Z07:00",      /* PostgreSQL and others */
-    "2006-01-02 15:04:05Z0700",        /* the same */
+    "2006-01-02 15:04:05Z0700",        /* PostgreSQL and others */
     "2006-01-02 15:04:05 -0700",       /* git log --date=iso */
     "2006-01-02 15:04:05 -0700 MST",   /* Go's time.Time */
-    "2006-01-02 15:04:05 MST",         /* this tool, amtool */
+    "2006-01-02 15:04:05 MST",         /* tocsinctl and amtool */
     "Mon 2006-01-02 15:04:05 MST",     /* systemctl, journalctl -o short-full */
     "Mon, 2 Jan 2006 15:04:05 -0700",  /* date -R */
     "Mon, 2 Jan 2006 15:04:05 MST",    /* HTTP */
     "Mon Jan _2 15:04:05 MST 2006",    /* date */
     "Mon Jan _2 03:04:05 PM MST 2006", /* date, in American English */
     "Mon _2 Jan 2006 15:04:05 MST",    /* date, in British English */
-    "Mon _2 Jan 2006 03:04:05 PM MST", /* the same */
+    "Mon _2 Jan 2006 03:04:05 PM MST", /* date, in British English, 12-hour clock */
     "Mon Jan _2 15:04:05 2006 -0700",  /* git log */
 };
 
-/* Unix time: ten digits are seconds, thirteen milliseconds. */
+/* Parses a Unix timestamp. Ten digits are seconds, and thirteen digits are milliseconds. */
 static bool read_unix(struct str text, struct go_time *ret)
 {
     struct str rest = str_starts(text, STR("@")) ? str_sub(text, 1, text.n) : text, whole;
@@ -47,7 +47,9 @@ static bool read_unix(struct str text, struct go_time *ret)
     return true;
 }
 
-/* An abbreviation says the offset only where it is known: t was read as if it were UTC's. */
+/* Applies the offset of the zone abbreviation to *t, which was parsed as if it were UTC. Returns
+ * false unless the abbreviation is UTC, GMT or belongs to the local time zone, because other
+ * abbreviations are ambiguous. */
 static bool settle_zone(struct go_time *t)
 {
     struct go_civil c = go_time_civil(*t);
@@ -77,7 +79,7 @@ enum time_form { FORM_EXACT, FORM_DATE, FORM_TIME_OF_DAY, FORM_DURATION };
 
 struct parsed_time {
     enum time_form form;
-    struct go_time t; /* FORM_DATE and FORM_TIME_OF_DAY: read as if the zone were UTC */
+    struct go_time t; /* For FORM_DATE and FORM_TIME_OF_DAY, parsed as if the zone were UTC. */
     int64_t duration_ms;
 };
 
@@ -94,7 +96,8 @@ static bool parse_any(const char *const *forms, size_t n, struct str text, struc
     "\"" STR_FMT "\" is not a valid time; write it like 2026-01-31T13:00:00Z, " \
     "\"2026-01-31 13:00\" or \"Sat, 31 Jan 2026 13:00:00 +0100\""
 
-/* The duration parser has the more useful message for text such as 1.5h. */
+/* Reports an unparsable time. For text that looks like a duration, such as 1.5h, uses the more
+ * helpful error of the duration parser. */
 static int not_a_time_or_duration(struct str text, struct err *err)
 {
     int64_t ms;
@@ -143,7 +146,8 @@ static int64_t wall_ms_of(struct go_time t)
     return t.sec * MS_PER_S + t.nsec / 1000000;
 }
 
-/* The C library answers for the local zone, because TZ can be a rule instead of a name. */
+/* Returns the zone's UTC offset in seconds at the given time. The local zone is resolved by the C
+ * library, because TZ can contain a rule instead of a zone name. */
 static int offset_s(struct str zone, int64_t wall_ms, void *arg)
 {
     time_t at = (time_t)(wall_ms / MS_PER_S);
