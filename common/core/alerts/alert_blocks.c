@@ -10,11 +10,13 @@
 #define PLACES (WORDS * WORD_BITS)
 
 struct alert_block {
-    TAILQ_ENTRY(alert_block) link; /* while it is not full */
+    TAILQ_ENTRY(alert_block) link; /* in the list of blocks that are not full */
     size_t index, used;
     struct heap_node ends;
-    struct alert *first;   /* ends at that time; NULL: it may be another one, and later */
-    uint64_t taken[WORDS]; /* a bit for each place */
+    /* The alert that expires at ends.at_ms. NULL if it is unknown, in which case the first expiry
+     * may be later. */
+    struct alert *first;
+    uint64_t taken[WORDS]; /* bitmap of the used elements of `v` */
     struct alert v[PLACES];
 };
 
@@ -96,12 +98,13 @@ void alert_blocks_remove(struct alert_blocks *b, struct alert *a)
     if (block->used-- == PLACES)
         TAILQ_INSERT_TAIL(&b->roomy, block, link);
     if (block->used > 0 || TAILQ_FIRST(&b->roomy) == TAILQ_LAST(&b->roomy, roomy_blocks))
-        return; /* the last one with room stays: the next alert may come soon */
+        return; /* keep an empty block if it is the only one with room, for the next alert */
     TAILQ_REMOVE(&b->roomy, block, link);
     block_free(b, block);
 }
 
-/* *place: how many places are left to look at, and one, so that the first call is told by its 0. */
+/* *place is the number of positions left to scan plus one, so that 0 can identify the first
+ * call. */
 size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct alert **ret, size_t n)
 {
     size_t found = 0, left = *place > 0 ? *place - 1 : b->n * PLACES;
@@ -111,7 +114,8 @@ size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct ale
         struct alert_block *block = b->v[last / PLACES];
         uint64_t taken = block != NULL ? block->taken[last % PLACES / WORD_BITS] : 0;
 
-        taken <<= WORD_BITS - 1 - bit; /* those behind it have been looked at */
+        /* drop the higher positions, which have already been scanned */
+        taken <<= WORD_BITS - 1 - bit;
         if (taken == 0) {
             left -= bit + 1;
             continue;
@@ -124,7 +128,7 @@ size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct ale
     return found;
 }
 
-/* ---- ends ---- */
+/* ---- expiry ---- */
 
 void alert_blocks_set_end(struct alert_blocks *b, struct alert *a, int64_t until_mono_ms)
 {
@@ -160,7 +164,7 @@ static void find_first(struct alert_blocks *b, struct alert_block *block)
     block->ends.at_ms = least;
 }
 
-/* Blocks whose time is later than by_mono_ms are left as they are. */
+/* Only blocks whose heap key is at most by_mono_ms are rescanned. */
 struct alert *alert_blocks_first_end(struct alert_blocks *b, int64_t by_mono_ms)
 {
     struct heap_node *node;

@@ -6,17 +6,18 @@
 #define SLOTS_MIN 256
 #define LIST_MIN 4
 
-/* Of a pair that more than one has. Entries of alerts that are gone stay in it until they are more
- * than the others: so taking one out costs no search. */
+/* The fingerprints for a pair that several alerts share. Deleted alerts stay in the list until they
+ * outnumber the live ones, so a removal needs no search. */
 struct list {
-    size_t live;   /* alerts that have the pair now */
-    size_t n, cap; /* entries */
-    bool common;   /* has become too long once: counted only */
+    size_t live;   /* number of alerts that currently have the pair */
+    size_t n, cap; /* used and allocated elements of `v` */
+    bool common;   /* the list exceeded the limit at some point, so alerts are only counted */
     uint64_t v[];
 };
 
-/* Open addressing with linear probing. The lowest bit of `pair` is not the hash's: it says that a
- * list is there; a free slot has pair 0 and no list. */
+/* A slot of the hash table, which uses open addressing with linear probing. The lowest bit of
+ * `pair` is not part of the hash and is set if the slot holds a list. `pair` is 0 in a free
+ * slot. */
 struct slot {
     uint64_t pair;
     union {
@@ -27,7 +28,7 @@ struct slot {
 
 struct alert_index {
     struct slot *slots;
-    size_t slots_n, used; /* slots_n: a power of two */
+    size_t slots_n, used; /* slots_n is a power of two */
     size_t list_bytes;
     alert_index_known known;
     void *arg;
@@ -61,7 +62,7 @@ void alert_index_free(struct alert_index *ix)
     free(ix);
 }
 
-/* The hash as it is kept: even, and never 0. */
+/* Converts a hash to its stored form, which is even and never 0. */
 static uint64_t clean(uint64_t pair)
 {
     pair &= ~UINT64_C(1);
@@ -73,7 +74,7 @@ static size_t home_of(const struct alert_index *ix, uint64_t pair)
     return (size_t)(pair >> 1) & (ix->slots_n - 1);
 }
 
-/* The pair's slot, or the free one where it would be. */
+/* Returns the pair's slot, or the free slot where it would be inserted. */
 static struct slot *slot_of(const struct alert_index *ix, uint64_t pair)
 {
     size_t i = home_of(ix, pair);
@@ -97,7 +98,8 @@ static void grow(struct alert_index *ix)
     free(old);
 }
 
-/* Frees the slot and moves up what had been pushed behind it, so that no search ends too early. */
+/* Frees the slot and shifts displaced entries back into the hole, so that no probe sequence ends
+ * early. */
 static void slot_remove(struct alert_index *ix, struct slot *s)
 {
     size_t mask = ix->slots_n - 1, hole = (size_t)(s - ix->slots), i = hole;
@@ -107,7 +109,7 @@ static void slot_remove(struct alert_index *ix, struct slot *s)
         if (ix->slots[i].pair == 0)
             break;
         if (((i - home_of(ix, ix->slots[i].pair)) & mask) < ((i - hole) & mask))
-            continue; /* its home lies behind the hole */
+            continue; /* this entry's home slot is after the hole, so it cannot move */
         ix->slots[hole] = ix->slots[i];
         hole = i;
     }

@@ -5,13 +5,13 @@
 
 #include <stdlib.h>
 
-/* Names that alerts were refused of are remembered for the metrics; so many at most. */
+/* Limit on the number of alertnames whose rejections are tracked for the metrics. */
 #define REFUSED_NAMES_MAX 1000
 
 struct alertname {
     UT_hash_handle hh;
     char *name;
-    size_t n; /* its length */
+    size_t n; /* length of `name` */
     size_t firing;
     uint64_t refused;
 };
@@ -20,7 +20,7 @@ struct alert_limit {
     struct alertname *by_name;
     size_t max, refused_names;
     bool named;
-    uint64_t refused; /* of all names */
+    uint64_t refused; /* total for all alertnames */
 };
 
 struct alert_limit *alert_limit_new(int64_t max, bool by_name)

@@ -1,5 +1,5 @@
-/* How many alerts of one alertname fire, and the bound of that (Alertmanager's
- * --alerts.per-alertname-limit). An alert without the label counts under "". */
+/* Counts the firing alerts of each alertname and limits their number, like Alertmanager's
+ * --alerts.per-alertname-limit. An alert without that label is counted under "". */
 #pragma once
 
 #include "common/base/str.h"
@@ -7,14 +7,16 @@
 struct alert_limit;
 struct metrics;
 
-/* max ≤ 0: no limit, and NULL is returned, which all functions take. by_name: metrics of those
- * refused name them. */
+/* Creates the limit. If max ≤ 0, there is no limit and NULL is returned, which every function
+ * except alert_limit_refuse accepts. If by_name is set, the metric of rejected alerts has an
+ * alertname label. */
 struct alert_limit *alert_limit_new(int64_t max, bool by_name);
 void alert_limit_free(struct alert_limit *l);
 
-/* One more fires, or one fewer. */
+/* Increments the alertname's firing count if `fires` is true, and decrements it otherwise. */
 void alert_limit_count(struct alert_limit *l, struct str alertname, bool fires);
 bool alert_limit_admits(const struct alert_limit *l, struct str alertname);
-/* Counts one that was not admitted; how many of that name there were, this one included. */
+/* Counts a rejected alert. Returns the number of rejections for this alertname, including this
+ * one. */
 uint64_t alert_limit_refuse(struct alert_limit *l, struct str alertname);
 void alert_limit_metrics(const struct alert_limit *l, struct metrics *m);

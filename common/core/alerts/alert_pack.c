@@ -4,7 +4,7 @@
 
 #define ROOM_KEPT KIB(64)
 #define PIECE_NUMBERS ((size_t)3 * BYTES_NUMBER_MAX)
-#define WASTE_MAX 8 /* bytes by which pieces may be longer than what they make */
+#define WASTE_MAX 8 /* bytes by which the piecewise encoding may exceed the plain string */
 
 static bool same_names(struct labels a, struct labels b)
 {
@@ -25,7 +25,7 @@ bool alert_words_same_names(const struct alert_words *a, const struct alert_word
 /* ---- packing ---- */
 
 struct packing {
-    char *numbers, *texts; /* where each goes on */
+    char *numbers, *texts; /* write positions in the two output sections */
 };
 
 static size_t common_prefix(const char *a, const char *b, size_t n)
@@ -59,12 +59,13 @@ static void put_own(struct packing *p, struct str own)
     p->texts = bytes_put(p->texts, own);
 }
 
-/* Word by word: what both have is kept; where they part, the rest of this word stands for the rest
- * of the pattern's, but for an end that both have. False: that does not pay. */
+/* Encodes `s` as a word-by-word difference from the pattern. Common text is taken from the pattern.
+ * At a difference, the rest of the word replaces the rest of the pattern's word, except for a
+ * common suffix. Returns false if this encoding saves no space. */
 static bool put_pieces(struct packing *p, struct str pattern, struct str s)
 {
     const struct packing from = *p;
-    size_t i = 0, k = 0; /* in s, in the pattern */
+    size_t i = 0, k = 0; /* positions in s and in the pattern */
 
     for (;;) {
         size_t most = s.n - i < pattern.n - k ? s.n - i : pattern.n - k;
@@ -124,8 +125,9 @@ void alert_packer_clear(struct alert_packer *p)
     *p = (struct alert_packer){0};
 }
 
-/* The room has the numbers' length, the numbers, and in its second half the texts, which are then
- * moved up to them. */
+/* The buffer starts with the length of the numbers section, followed by the numbers. The literal
+ * text is first written to the last part of the buffer, and is then copied to directly after the
+ * numbers. */
 struct alert_packed alert_pack(struct alert_packer *packer, const struct alert_words *pattern,
                                const struct alert_words *words)
 {
@@ -162,9 +164,10 @@ struct alert_packed alert_pack(struct alert_packer *packer, const struct alert_w
                                  .annotation_bytes = {texts + labels_n, annotations_n}};
 }
 
-/* ---- reading ---- */
+/* ---- unpacking ---- */
 
-/* Of a text that is not the pattern's, in turn: a piece of that, one of its own. */
+/* Iterator over a string that differs from the pattern. It alternates between a piece of the
+ * pattern and a literal piece. */
 struct pieces {
     struct alert_unpacker *u;
     struct bytes_reader pattern;

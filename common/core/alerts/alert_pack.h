@@ -1,11 +1,11 @@
-/* The texts of an alert as their difference from a pattern: another alert with the same names of
- * labels and annotations. One template has written the annotations of all alerts of a rule, so
- * that they differ in a few words. It is the same in memory and in the store:
- * docs/formats/edge-store.md has the bytes.
+/* Compresses the strings of an alert by encoding their difference from a pattern, which is another
+ * alert with the same label and annotation names. This works well because the annotations of all
+ * alerts of a rule come from one template and differ in only a few words. The same encoding is used
+ * in memory and in the database, and is specified in docs/formats/edge-store.md.
  *
- * A label's value is the pattern's or stands there whole, so that it can be lent. Annotations and
- * generatorURL are made of pieces of both. Any pattern gives the right texts; a near one, few
- * bytes. */
+ * A label value is either the pattern's value or stored in full, so it can be borrowed without
+ * copying. Annotations and generatorURL are assembled from pieces of the pattern and literal
+ * pieces. Any pattern produces correct results, but a similar one needs fewer bytes. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -21,21 +21,25 @@ bool alert_words_same_names(const struct alert_words *a, const struct alert_word
 
 /* ---- packing ---- */
 
-struct alert_packer { /* zeroed at first */
+struct alert_packer { /* Reusable scratch buffer. Initialize it with zeros. */
     char *room;
     size_t cap;
 };
 
 struct alert_packed {
-    struct str bytes;                         /* lent by the packer until it packs again */
-    struct str label_bytes, annotation_bytes; /* of them, what is text and not the pattern's */
+    struct str bytes; /* borrowed from the packer until the next alert_pack call */
+    /* the literal text that does not come from the pattern */
+    struct str label_bytes, annotation_bytes;
 };
 
 struct alert_packed alert_pack(struct alert_packer *p, const struct alert_words *pattern,
                                const struct alert_words *words);
 void alert_packer_clear(struct alert_packer *p);
 
-/* ---- reading: each label, each annotation, then generatorURL, and each with the pattern's ---- */
+/* ---- unpacking ----
+ *
+ * Fields must be read in order: each label, each annotation, then generatorURL. Each call takes the
+ * pattern's value for that field. */
 
 struct alert_unpacker {
     struct bytes_reader numbers, texts;
@@ -56,15 +60,17 @@ static inline struct str alert_unpack_label(struct alert_unpacker *u, struct str
     return code == 0 ? pattern : bytes_take(&u->texts, code - 1);
 }
 
-/* The others, in one of three ways. As a text: the pattern's, or in the arena. */
+/* Reads the next annotation or generatorURL. The result is either the pattern's string or allocated
+ * in the arena. */
 struct str alert_unpack_text(struct alert_unpacker *u, struct str pattern, struct arena *a);
-/* Written where there is room for it: no longer than the pattern's and the packed bytes together.
- */
+/* Reads the next annotation or generatorURL into `to`, and returns the end of the output. The
+ * output is never longer than the pattern's value plus the packed bytes. */
 char *alert_unpack_to(struct alert_unpacker *u, struct str pattern, char *to);
-/* Compared; after false nothing more can be read. */
+/* Reads the next annotation or generatorURL and returns true if it equals `text`. After a false
+ * result, the unpacker cannot be used any further. */
 bool alert_unpack_is(struct alert_unpacker *u, struct str pattern, struct str text);
 
-/* All of it, of bytes that may be anything; false: they are none that were packed so. Arrays and
- * texts lie in the arena, in the pattern or in the bytes. */
+/* Unpacks all fields from untrusted bytes. Returns false if they are not a valid encoding for this
+ * pattern. The result points into the arena, the pattern and the packed bytes. */
 MUST_CHECK bool alert_unpack(const struct alert_words *pattern, struct str packed, struct arena *a,
                              struct alert_words *ret);

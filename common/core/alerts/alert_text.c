@@ -5,7 +5,8 @@
 
 #include <assert.h>
 
-/* A form outlives its first alert, and every block in the store has a copy of it. */
+/* The pattern's size is limited because a form outlives its first alert, and every database block
+ * that uses the form contains a copy. */
 #define PATTERN_VALUE_MAX KIB(2)
 #define PATTERN_BYTES_MAX KIB(8)
 
@@ -20,7 +21,8 @@ static struct str pattern_of(struct str value, size_t *room)
     return str_sub(value, 0, n);
 }
 
-/* Returns the bytes that names and values take. */
+/* Copies the pairs and truncates their values to the pattern limits. Returns the total size of the
+ * names and values. */
 static size_t cut_pairs(struct label *to, struct labels l, size_t *room)
 {
     size_t bytes = 0;
@@ -76,7 +78,8 @@ static struct alert_form *form_new(const struct alert_words *words)
     return f;
 }
 
-/* As many at once as there is room for: a hash's beginning and end cost more than a name. */
+/* Hashes the names. As many as possible are hashed in one call, because starting and finishing a
+ * hash costs more than hashing a name. */
 static uint64_t names_hash(struct labels l, uint64_t h)
 {
     char names[256] = "", *to = names;
@@ -104,8 +107,9 @@ static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
     return NULL;
 }
 
-/* One with these names that is likely to be of the same rule: Prometheus names that in
- * generatorURL, others name the alert there, or nothing. */
+/* Finds or creates a form that has the same names and probably belongs to the same rule. It first
+ * looks up generatorURL, where Prometheus identifies the rule. It then tries alertname, because
+ * other senders put a per-alert URL there, or none. */
 static struct alert_form *form_for(struct alert_texts *t, const struct alert_words *words)
 {
     struct str url = words->generator_url, name;
@@ -150,7 +154,7 @@ void alert_texts_clear(struct alert_texts *t)
     alert_packer_clear(&t->packer);
 }
 
-/* ---- texts ---- */
+/* ---- packed texts ---- */
 
 static size_t text_bytes(size_t packed_n)
 {
@@ -247,9 +251,9 @@ struct str alert_text_label(const struct alert_text *text, struct str name)
     return STR_EMPTY;
 }
 
-/* ---- JSON: straight from the pieces where nothing needs an escape, which is the rule ---- */
+/* ---- JSON output, copied directly from the pieces if nothing needs escaping ---- */
 
-/* {"name":"value",…} */
+/* Returns an upper bound on the size of the JSON object {"name":"value",…}. */
 static size_t object_room(const struct alert_text *text, size_t pairs, size_t pattern_bytes)
 {
     return pattern_bytes + text->n + pairs * (sizeof("\"\":\"\",") - 1) + 2;

@@ -1,23 +1,24 @@
-/* The texts of an alert. Alerts of one rule have the names of their labels and annotations in
- * common, and most of their words: these lie once, in a form that is counted. An alert has what
- * differs from it (alert_pack.h). */
+/* Stores the labels, annotations and generatorURL of alerts. The alerts of one rule share their
+ * label and annotation names and most of their text, so the shared part is stored once, in a
+ * reference-counted form. Each alert stores only its difference from the form (alert_pack.h). */
 #pragma once
 
 #include "common/base/id_map.h"
 #include "common/core/alerts/alert_pack.h"
 
 struct alert_form {
-    struct alert_words pattern; /* the first alert's; long values are cut */
-    struct str url_json;        /* its generatorURL, in quotes; "" when it needs no escape */
-    size_t label_bytes, annotation_bytes; /* of the pattern's names and values */
-    bool plain_labels, plain_annotations; /* none of them needs an escape in JSON */
-    uint64_t ids[2];                      /* by which it is found; 0: none */
+    struct alert_words pattern; /* strings of the form's first alert, with long values truncated */
+    /* the pattern's generatorURL as a JSON string; "" if it needs no escaping */
+    struct str url_json;
+    size_t label_bytes, annotation_bytes; /* total size of the pattern's names and values */
+    bool plain_labels, plain_annotations; /* the names and values need no JSON escaping */
+    uint64_t ids[2];                      /* lookup keys in alert_texts.forms; 0 if unused */
     size_t refs, bytes;
     struct {
-        uint64_t block; /* the last one that has it */
-        size_t number;  /* there */
-    } written;          /* the edge's */
-    struct label v[];   /* then the texts */
+        uint64_t block; /* the last block of the alert log that contains this form */
+        size_t number;  /* the form's number in that block */
+    } written;          /* used by the edge */
+    struct label v[];   /* the pattern's labels and annotations, followed by their strings */
 };
 
 struct alert_text {
@@ -29,15 +30,17 @@ struct alert_text {
 
 struct alert_texts {
     struct id_map forms;
-    struct alert_form *last; /* that was asked for; NULL: it is gone */
+    struct alert_form *last; /* the most recently used form; NULL if it has been freed */
     struct alert_packer packer;
-    size_t bytes; /* of all texts and forms */
+    size_t bytes; /* total size of all texts and forms */
 };
 
-void alert_texts_clear(struct alert_texts *t); /* every text is gone */
+/* Frees the container. All texts must already have been freed. */
+void alert_texts_clear(struct alert_texts *t);
 
 struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_words *words);
-void alert_text_free(struct alert_texts *t, struct alert_text *text); /* NULL is fine */
+/* Frees a text. `text` may be NULL. */
+void alert_text_free(struct alert_texts *t, struct alert_text *text);
 
 static inline struct str alert_text_packed(const struct alert_text *text)
 {
@@ -49,12 +52,15 @@ enum alert_likeness { ALERT_OTHER_LABELS, ALERT_OTHER_WORDS, ALERT_SAME_WORDS };
 enum alert_likeness alert_text_compare(const struct alert_text *text,
                                        const struct alert_words *words);
 
-/* Arrays lie in the arena; texts there too, or they are lent. */
+/* Unpacks the text. Arrays are allocated in the arena. Strings are either in the arena or borrowed
+ * from `text`. */
 struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena);
 struct labels alert_text_labels(const struct alert_text *text, struct arena *arena);
-struct str alert_text_label(const struct alert_text *text, struct str name); /* "" when absent */
+/* Returns the label's value, or "" if there is no such label. */
+struct str alert_text_label(const struct alert_text *text, struct str name);
 
-/* JSON: two objects, and a text that is "" when there is none. They lie in the arena. */
+/* An alert's fields as JSON, allocated in the arena. `labels` and `annotations` are objects.
+ * generator_url is a JSON string, or empty if the alert has no URL. */
 struct alert_json {
     struct str labels, annotations, generator_url;
 };

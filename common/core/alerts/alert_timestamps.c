@@ -37,8 +37,8 @@ static int64_t advance_ms(const struct alert_track *t, const struct alert_input 
     return (int32_t)((uint32_t)in->ends_wall_ms - t->ends_wall_ms);
 }
 
-/* Whether endsAt has advanced by about as much as our clock. That is not the case for a resolve, or
- * for posts that leave a blocked queue in a burst. */
+/* Returns true if endsAt has advanced by about as much as the local clock. That is not the case for
+ * a resolve, or for posts that leave a blocked queue in a burst. */
 static bool keeps_pace(const struct alert_track *t, const struct alert_input *in, struct now now)
 {
     int64_t elapsed = elapsed_ms(t, now), advance = advance_ms(t, in);
@@ -47,16 +47,18 @@ static bool keeps_pace(const struct alert_track *t, const struct alert_input *in
            llabs(advance - elapsed) <= min_i64(elapsed / 2, JITTER_MAX_MS);
 }
 
-/* A first post is no evidence. Two replicas that resolve an alert one evaluation apart look like
- * one advance, and the edge may have missed the firing. */
+/* Returns the initial evidence of a new track. A first post normally does not count, because two
+ * replicas that resolve an alert one evaluation apart look like one advance, and the edge may have
+ * missed the firing. */
 static unsigned first_evidence(const struct alert *a, int64_t left)
 {
-    bool is_extended = a != NULL && a->firing && a->extended; /* another replica, or a restart */
+    /* The new track of an extended alert comes from another replica or from a restart. */
+    bool is_extended = a != NULL && a->firing && a->extended;
 
     return left <= 0 && is_extended ? EVIDENCE_NEEDED : 0;
 }
 
-/* The track as it is after this post. `old` may be NULL. */
+/* Returns the state of the track after this post. `old` may be NULL. */
 static struct alert_track next_track(const struct alert *a, const struct alert_track *old,
                                      const struct alert_input *in, struct now now)
 {
@@ -73,11 +75,14 @@ static struct alert_track next_track(const struct alert *a, const struct alert_t
     } else if (old->resolved || advance_ms(old, in) < 0) {
         t.resolved = left <= 0;
         evidence = 0;
-    } else if (left > elapsed_ms(old, now) * 5 / 4) { /* it lasts until the next post */
+    } else if (left > elapsed_ms(old, now) * 5 /
+                          4) { /* endsAt is far enough ahead to last until the next post */
         evidence = 0;
     } else if (!keeps_pace(old, in, now)) {
         evidence = a->firing ? old->evidence : old->evidence > 0;
-    } else if (left <= 0 && a->firing && !a->overdue && !a->lapsed) { /* a clock was stepped */
+    } else if (left <= 0 && a->firing && !a->overdue &&
+               !a->lapsed) { /* The alert was on time until this post, so one of the clocks must
+                                have been stepped. */
         evidence = EVIDENCE_NEEDED;
     } else {
         evidence = old->evidence + (old->evidence < EVIDENCE_NEEDED);
@@ -101,7 +106,7 @@ void alert_track(struct alert *a, const struct alert_input *in, struct now now)
     a->tracks[0] = t;
 }
 
-/* How long the post extends the alert; 0 if it does not. */
+/* Returns how long the post extends the alert, or 0 if it does not. */
 static int64_t extension_ms(const struct alert *a, const struct alert_input *in, struct now now)
 {
     const struct alert_track *old = find_track(a, in);
@@ -115,9 +120,10 @@ static int64_t extension_ms(const struct alert *a, const struct alert_input *in,
     return min_i64(RESENDS_VALID * period, period + ALERTS_GRACE_MS);
 }
 
-/* A post without an explicit startsAt has starts == ends. It does not describe an earlier firing,
- * so it resolves the alert whatever its date. So does any resolve of a firing that claims to begin
- * in the future, or that was posted without endsAt: replicas always send it, and the edge may have
+/* Returns true if the post resolves an earlier firing than the current one. A post without an
+ * explicit startsAt has starts == ends. It does not describe an earlier firing, so it resolves the
+ * alert whatever its date. The same applies to any resolve if the current firing claims to begin in
+ * the future or was posted without endsAt. Replicas always send endsAt, and the edge may have
  * filled in the start of such an alert itself. */
 static bool resolves_earlier_firing(const struct alert *a, const struct alert_input *in,
                                     struct now now)

@@ -17,12 +17,13 @@
 #define RESOLVE_REPEAT_MS (16 * MS_PER_MIN)
 
 struct alert_reading {
-    int64_t left_ms; /* how long it fires without another post; ≤ 0: it is resolved */
-    bool ignored;    /* exception 1: the post must not change the alert */
-    bool extended;   /* exception 2: left_ms does not come from endsAt */
+    int64_t left_ms; /* how long the alert fires without another post; ≤ 0 if it is resolved */
+    bool ignored;    /* the post resolves an earlier firing and must not change the alert */
+    bool extended;   /* the alert is extended past its endsAt, so left_ms is not based on endsAt */
 };
 
-/* `a` is the alert before the post, or NULL if it is unknown. */
+/* Interprets the timestamps of a post. `a` is the alert before the post, or NULL if it is
+ * unknown. */
 struct alert_reading alert_read(const struct alert *a, const struct alert_input *in,
                                 struct now now);
 

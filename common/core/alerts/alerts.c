@@ -12,22 +12,22 @@
 
 #define BUCKETS_MIN 64
 
-/* The bucket of an alert is given by the first bits of its fingerprint, and a bucket's chain is
- * sorted: so the whole table is. */
+/* An alert's bucket is selected by the high bits of its fingerprint, and each chain is sorted, so
+ * the whole table is sorted by fingerprint. */
 struct alerts {
     struct alert **bucket;
-    size_t buckets; /* a power of two */
+    size_t buckets; /* number of buckets; a power of two */
     unsigned shift;
     size_t n, max, firing;
     struct alert_blocks blocks;
     struct alert_texts texts;
     struct alert_lookup *lookup;
-    struct alert_limit *limit; /* lent; NULL: none */
+    struct alert_limit *limit; /* borrowed; NULL if there is no limit */
     uint64_t collisions, refused_full;
     uint64_t changes;
 };
 
-/* ---- texts ---- */
+/* ---- labels and annotations ---- */
 
 struct labels alert_labels(const struct alert *a, struct arena *arena)
 {
@@ -78,7 +78,7 @@ uint64_t alert_xxh64(const struct alert *a, struct arena *arena)
     return labels_xxh64(alert_labels(a, arena));
 }
 
-/* ---- the table ---- */
+/* ---- hash table ---- */
 
 static void set_buckets(struct alerts *t, size_t buckets)
 {
@@ -127,7 +127,8 @@ void alerts_free(struct alerts *t)
     free(t);
 }
 
-/* Each old chain is sorted and falls into a run of new buckets: appending keeps the order. */
+/* Quadruples the number of buckets. Each old chain is sorted and maps to consecutive new buckets,
+ * so appending preserves the order. */
 static void grow(struct alerts *t)
 {
     struct alert **old = t->bucket;
@@ -153,7 +154,7 @@ static void grow(struct alerts *t)
     free(old);
 }
 
-/* Where the alert with the least fingerprint ≥ fp of its bucket hangs. */
+/* Returns the link that points to the first alert with a fingerprint ≥ fp in the bucket of `fp`. */
 static struct alert **place_of(const struct alerts *t, uint64_t fp)
 {
     struct alert **p = &t->bucket[fp >> t->shift];
@@ -170,7 +171,8 @@ struct alert *alerts_find(const struct alerts *t, uint64_t fp)
     return a != NULL && a->fp == fp ? a : NULL;
 }
 
-/* Each loop waits for what the one before has asked for, but for all alerts at the same time. */
+/* Each loop depends on memory that the previous loop prefetched. Separate loops let the cache
+ * misses of all alerts overlap. */
 void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n)
 {
     for (size_t i = 0; i < n; i++)
@@ -279,14 +281,15 @@ static void set_text(struct alerts *t, struct alert *a, const struct alert_words
     t->changes++;
     a->text = alert_text_new(&t->texts, words);
     a->text_logged = false;
-    alert_text_free(&t->texts, old); /* last: they may have the form in common */
+    alert_text_free(&t->texts, old); /* freed last because the old and new text may share a form */
 }
 
-/* Alertmanager's rule: what overlaps with what is known is one firing, which began with the earlier
- * start; an end that a source has stated holds against an earlier one, a time-out does not. What
- * does not overlap replaces it: so the usual repetition, with a later end, moves the end. The
- * incoming statement counts as the later one, by the order of arrival: updatedAt is a wall
- * clock's. */
+/* Merges the time ranges of a post and an existing alert by Alertmanager's rules. Overlapping
+ * ranges are one firing, which starts at the earlier startsAt. An endsAt set by the sender takes
+ * precedence over an earlier one, but an endsAt derived from resolve_timeout does not. A post that
+ * does not overlap replaces the range, so the usual repeat with a later endsAt extends the alert.
+ * The post always counts as the newer version because it arrived later. updatedAt is not compared
+ * because it comes from a wall clock. */
 static void merge(const struct alert *old, const struct alert_input *in, bool ended, struct now now,
                   int64_t *starts, int64_t *ends)
 {
@@ -299,9 +302,10 @@ static void merge(const struct alert *old, const struct alert_input *in, bool en
     *starts = min_i64(old->starts_wall_ms, in->starts_wall_ms);
     if (old->ends_wall_ms <= in->ends_wall_ms)
         return;
-    /* Two ends that have both passed: the later. An end still ahead is no end yet, even if a clock
-     * that was wrong for a while took it for one: a source that says "resolved" is believed.
-     * A lapsed alert has not been resolved yet, so the sender's end applies to it as well. */
+    /* If both end times have passed, keep the later one. If the old end time is still in the
+     * future, accept the sender's resolve, even if a temporarily wrong clock made the alert expire
+     * before. A lapsed alert has not been resolved yet, so the sender's end time applies to it as
+     * well. */
     if (ended ? old->ends_wall_ms <= now.wall_ms && !old->lapsed : !old->timeout)
         *ends = old->ends_wall_ms;
 }
@@ -356,7 +360,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     was_firing = a->firing;
     if (like != ALERT_SAME_WORDS)
         set_text(t, a, &words);
-    if (!known) /* labels never change */
+    if (!known) /* labels never change, so only a new alert needs indexing */
         alert_lookup_change(t->lookup, a, true);
     a->moved = was_firing && a->ends_wall_ms != ends;
     a->leapt = a->moved &&
@@ -374,7 +378,8 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     if (!known)
         a->turned_mono_ms = now.mono_ms;
     until = now.mono_ms + reading.left_ms;
-    if (was_firing && ends != in->ends_wall_ms) /* the later end stands */
+    /* merge kept the later endsAt, so keep its deadline too */
+    if (was_firing && ends != in->ends_wall_ms)
         until = max_i64(until, a->until_mono_ms);
     set_firing(t, a, reading.left_ms > 0, until, now);
     *ret = a;

@@ -5,21 +5,22 @@
 #include <stdlib.h>
 
 #define AT_ONCE 64
-#define WHOLE 1 /* a place behind which no alert lies */
+#define WHOLE 1 /* value of the scan cursor once all alerts have been indexed */
 
 struct name {
     char text[ALERT_LOOKUP_NAME_MAX];
     size_t n;
     uint64_t hash;
-    size_t alerts_n; /* filed under it */
-    size_t place;    /* of alert_blocks_next: what lies before it has been filed */
+    size_t alerts_n; /* number of alerts indexed under this name */
+    size_t place;    /* alert_blocks_next cursor; the alerts that it has passed are indexed */
 };
 
 struct alert_lookup {
     const struct alert_blocks *blocks;
     struct alert_index *index;
-    struct name names[ALERT_LOOKUP_NAMES_MAX]; /* alertname first */
-    size_t names_n, whole_n;                   /* the latter: so many at the front are */
+    struct name names[ALERT_LOOKUP_NAMES_MAX]; /* names[0] is alertname */
+    /* Number of names, and how many at the start of the array are completely indexed. */
+    size_t names_n, whole_n;
 };
 
 static struct name *name_add(struct alert_lookup *l, struct str text)
@@ -77,7 +78,7 @@ void alert_lookup_change(struct alert_lookup *l, const struct alert *a, bool com
     }
 }
 
-/* Under the name that has waited longest. */
+/* Indexes a slice of alerts under the name that has been waiting longest. */
 static void file_slice(struct alert_lookup *l)
 {
     struct name *name = &l->names[l->whole_n];
@@ -101,7 +102,7 @@ bool alert_lookup_more(struct alert_lookup *l)
     return l->whole_n < l->names_n;
 }
 
-/* Names that no alert has, as mistyped ones, must not keep others out. */
+/* Evicts names that no alert has, such as typos, so that they do not use up the limit. */
 static void forget_unused(struct alert_lookup *l)
 {
     for (size_t i = l->whole_n; i-- > 1;) {

@@ -17,7 +17,8 @@ static struct str url_host(struct str url)
     return host;
 }
 
-/* `to` must be zeroed. Text that is too long is cut at a character boundary. */
+/* Copies a string to `to`, which must be zeroed. A string that is too long is truncated at a
+ * character boundary. */
 static void copy_text(char *to, size_t room, struct str text)
 {
     size_t n = utf8_valid_run(str_sub(text, 0, text.n < room ? text.n : room - 1));

@@ -10,11 +10,11 @@
 struct sender {
     char host[129];   /* the host of generatorURL; may be "" */
     char address[48]; /* the client's address; may be "" */
-    uint64_t expired; /* alerts that arrived already expired */
+    uint64_t expired; /* number of alerts that had already expired when they arrived */
     int64_t seen_mono_ms;
     int64_t next_log_mono_ms;
-    int64_t ahead_ms;            /* Prometheus only: how far its timestamps are off, at least */
-    int64_t ahead_until_mono_ms; /* ahead_ms is out of date from then on */
+    int64_t ahead_ms; /* lower bound on the error of the sender's timestamps (Prometheus only) */
+    int64_t ahead_until_mono_ms; /* when ahead_ms becomes outdated */
 };
 
 struct senders {

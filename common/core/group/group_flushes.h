@@ -1,4 +1,5 @@
-/* How often a group was flushed since it was made, or restored: Alertmanager numbers flushes so. */
+/* Counts a group's flushes since it was created or restored. Alertmanager numbers its flushes the
+ * same way. */
 #pragma once
 
 #include "common/core/group/groups.h"

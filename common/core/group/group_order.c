@@ -1,10 +1,10 @@
-/* Groups in the order of the API. */
+/* Keeps the groups sorted in the order in which the API lists them. */
 #include "common/core/group/groups_internal.h"
 
 #include "common/base/hash.h"
 
-/* Receivers keep their names, and groups their labels, as long as the group lives: the order holds
- * over reloads. */
+/* Compares a group with a position in the API order. A group's labels and receiver name never
+ * change, so the order stays valid across reloads. */
 static int place_cmp(const struct group *a, struct labels labels, struct str receiver,
                      uint64_t serial)
 {

@@ -1,7 +1,9 @@
-/* Groups in the store: what survives a restart is when each one is due. Its alerts have rows of
- * their own. A row is written when a timer has been armed for a new group and when a flush is over:
- * while one is under way the row still has the time at which it was due, so that a flush which a
- * crash has cut off is begun again at once. */
+/* Persists the time at which each group is due, so that it survives a restart. The group's alerts
+ * are stored in separate rows.
+ *
+ * A row is written when the timer of a new group is set and when a flush finishes. During a flush,
+ * the row still has the old due time, so a flush that was interrupted by a crash restarts
+ * immediately. */
 #include "common/core/group/groups_internal.h"
 
 #include "common/base/json/json_fields.h"
@@ -80,7 +82,8 @@ bool groups_write(struct groups *g, uint32_t kind, size_t rows_max, struct now n
     char key[ROW_KEY_CHARS + 1];
     struct group *group;
 
-    /* Before the others, all of them: a group may have been made anew. */
+    /* Finish all deletions before writing any rows, because a deleted group may have been created
+     * again with the same key. */
     for (; g->gone.n > 0 && rows_max > 0; rows_max--)
         out_delete(out, kind, row_key(g->gone.v[--g->gone.n], key));
     if (g->gone.n > 0)
@@ -88,7 +91,7 @@ bool groups_write(struct groups *g, uint32_t kind, size_t rows_max, struct now n
     VEC_CLEAR(&g->gone);
     for (; (group = TAILQ_FIRST(&g->dirty)) != NULL && rows_max > 0; rows_max--) {
         untouch(g, group);
-        if (!group->flushing) /* else when that is over */
+        if (!group->flushing) /* otherwise the row is written when the flush finishes */
             put_row(group, kind, now, out);
     }
     return group == NULL;
@@ -99,7 +102,7 @@ size_t groups_unwritten(const struct groups *g)
     return g->dirty_n + g->gone.n;
 }
 
-/* ---- the start ---- */
+/* ---- restoring at startup ---- */
 
 static int read_key(struct str key, struct group_row_id *ret)
 {

@@ -1,8 +1,10 @@
+/* Matches routes across configuration reloads, and moves groups and alerts to the new routing
+ * tree. */
 #include "common/core/group/groups_internal.h"
 
 #include "common/base/hash.h"
 
-/* ---- places ---- */
+/* ---- stable route IDs (places) ---- */
 
 struct sibling {
     uint64_t key_hash;
@@ -23,8 +25,9 @@ struct places {
     size_t n, cap;
 };
 
-/* A place is made of the matchers on the way, and at each step of how many siblings before have the
- * same ones. As deep as ROUTE_DEPTH_MAX. */
+/* Computes the stable ID (place) of a route and its descendants. The ID is a hash of the matchers
+ * on the path from the root and, at each level, of the number of earlier siblings with the same
+ * matchers. The recursion depth is limited by ROUTE_DEPTH_MAX. */
 static void walk(const struct route *r, uint64_t place, struct places *all)
 {
     struct sibling *v;
@@ -76,7 +79,7 @@ static const struct route *route_at(const struct groups *g, uint64_t place)
     return found != NULL ? found->route : NULL;
 }
 
-/* ---- another tree ---- */
+/* ---- switching to a new routing tree ---- */
 
 int64_t groups_route_hash(const struct route *r)
 {
@@ -90,7 +93,7 @@ int64_t groups_route_hash(const struct route *r)
     return (int64_t)(h >> 1);
 }
 
-/* Whether the same people are notified of the same groups, whenever that is. */
+/* Returns true if both routes have the same receiver and grouping. Their intervals may differ. */
 static bool tells_alike(const struct route *a, const struct route *b)
 {
     bool alike = str_eq(a->receiver->name, b->receiver->name) &&
@@ -102,7 +105,7 @@ static bool tells_alike(const struct route *a, const struct route *b)
     return alike;
 }
 
-/* The next flush comes as if the intervals had always been these. */
+/* Reschedules the next flush as if the new route's group_interval had always applied. */
 static void retime(struct groups *g, struct group *group, const struct route *twin, struct now now)
 {
     int64_t longer_ms = twin->group_interval_ms - group->route->group_interval_ms;
@@ -117,7 +120,7 @@ void groups_retarget(struct groups *g, const struct route *root, struct now now,
     struct group *group, *next;
 
     groups_follow(g, root);
-    id_map_clear(&g->by_id); /* routes have other indexes */
+    id_map_clear(&g->by_id); /* route indexes differ in the new tree */
     TAILQ_FOREACH_SAFE (group, &g->all, link, next) {
         const struct route *twin = route_at(g, group->place);
         bool there = !group->draining && twin != NULL && str_eq(twin->key, group->route->key);

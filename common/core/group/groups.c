@@ -86,7 +86,7 @@ void groups_free_group(struct groups *g, struct group *group)
     g->n--;
 }
 
-/* ---- alerts ---- */
+/* ---- alert membership ---- */
 
 static struct group_alert *member_find(const struct alert *a, const struct group *group)
 {
@@ -113,8 +113,9 @@ static void member_add(const struct groups *g, struct group *group, struct alert
         tail = &(*tail)->next;
     m = xmalloc(sizeof(*m));
     *m = (struct group_alert){.alert = a, .group = group};
+    /* the sender is repeating a resolved alert, which needs no ledger verdict */
     if (!a->firing)
-        m->told = UINT32_MAX; /* its source repeats that it has ended */
+        m->told = UINT32_MAX;
     else if (!g->started)
         m->told = GROUP_ALERT_FROM_STORE;
     m->next = *tail;
@@ -132,8 +133,9 @@ static void count_member(struct group_alert *m, uint8_t state)
     m->counted = state;
 }
 
-/* In each of its groups. In all of them together as suppressed if it is muted in one, as
- * unprocessed if it was sent in none. */
+/* Updates the alert's contribution to the counts of each of its groups and to the totals. In the
+ * totals, the alert is suppressed if it is muted in any group, and unprocessed if no group has
+ * flushed it. */
 static void count_alert(struct groups *g, struct alert *a)
 {
     uint8_t state = 0;
@@ -195,7 +197,7 @@ void groups_free(struct groups *g)
     free(g);
 }
 
-/* ---- inserting ---- */
+/* ---- inserting alerts ---- */
 
 static void arm(struct groups *g, struct group *group, int64_t delay_ms, struct now now)
 {
@@ -203,7 +205,8 @@ static void arm(struct groups *g, struct group *group, int64_t delay_ms, struct 
     heap_set(&g->timers, &group->timer, now.mono_ms + delay_ms);
 }
 
-/* The group of one route, made when it is not there. NULL when there are too many. */
+/* Returns the alert's group for one route, and creates it if necessary. Returns NULL if there are
+ * too many groups. */
 static struct group *group_for(struct groups *g, const struct route *r, const struct alert *a,
                                struct labels labels, bool news, struct now now,
                                struct arena *scratch)
@@ -224,7 +227,7 @@ static struct group *group_for(struct groups *g, const struct route *r, const st
     buf_reserve(&key, 256);
     route_add_group_key(&key, r, own);
     group = group_new(g, r, own, buf_str(&key), &id);
-    group->resumed = !g->started; /* its row was lost */
+    group->resumed = !g->started; /* a group created at startup without a row has lost that row */
     if (groups_take_timer(g, group, &timer)) {
         group->stored = true;
         group->refused_by = timer.refused_by;
@@ -236,7 +239,8 @@ static struct group *group_for(struct groups *g, const struct route *r, const st
             return group;
         }
     }
-    /* It has fired for longer than a group waits: whoever is to gather has had the time. */
+    /* The alert has been firing for longer than group_wait, so related alerts have already had time
+     * to arrive. */
     if (a->starts_wall_ms + r->group_wait_ms < now.wall_ms)
         delay_ms = news && g->late_delay != NULL ? g->late_delay(group, now, g->late_arg) : 0;
     arm(g, group, delay_ms, now);
@@ -280,7 +284,7 @@ int groups_insert(struct groups *g, const struct route *root, struct alert *a, s
         if (m->group->draining)
             groups_alert_remove(g, m);
     }
-    if (a->grouped) { /* labels never change, so neither do the routes */
+    if (a->grouped) { /* an alert's labels never change, so it still matches the same routes */
         if (a->firing != (a->counted != 0))
             count_alert(g, a);
         return 0;
@@ -367,16 +371,16 @@ struct flush *groups_next_due(struct groups *g, struct now now, struct arena *sc
         struct group *group = CONTAINER_OF(first, struct group, timer);
 
         if (group->flushing) {
-            /* The last flush is not over yet. The group is due again when it is, once, however many
-             * intervals have passed. */
+            /* The previous flush is still active. When it finishes, the group becomes due once, no
+             * matter how many intervals have passed. */
             heap_remove(&g->timers, &group->timer);
             group->due = true;
             group->due_at = now;
         } else if (group->n == 0) {
             groups_free_group(g, group);
         } else {
-            /* Armed before it is notified: the interval counts from flush to flush, not from the
-             * receiver's answer. */
+            /* Set the timer before notifying, because the interval is measured from flush to flush
+             * and not from the receiver's response. */
             arm(g, group, group->route->group_interval_ms, now);
             begin(group, group->due ? group->due_at : now, now, scratch);
             group->due = false;
@@ -397,8 +401,9 @@ void groups_flushed(struct groups *g, struct flush *f, bool success, struct now 
 
     assert(group->flushing && f == &group->flush);
     group->flushing = false;
-    /* What was sent as resolved leaves, unless it has changed since: that is the next flush's news.
-     * After a failure all of it stays, or nobody would hear of the end. */
+    /* Remove the alerts that were sent as resolved, unless they have changed since, in which case
+     * the next flush reports them. After a failure, keep all alerts so that their resolved
+     * notifications are not lost. */
     for (size_t i = 0; success && i < f->n; i++) {
         struct group_alert *m = f->v[i].group_alert;
 
@@ -422,7 +427,8 @@ void group_hasten(struct groups *g, struct group *group, int64_t delay_ms, struc
 {
     group->due = false;
     arm(g, group, delay_ms, now);
-    group_drop_row(g, group); /* it names a later time, and stays while the group is notified */
+    /* Delete the row because it has the old due time and is not rewritten during a flush. */
+    group_drop_row(g, group);
     group_touch(g, group);
 }
 

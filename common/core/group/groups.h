@@ -1,10 +1,14 @@
-/* Groups: the alerts of one route that share their group labels, notified together.
+/* A group is the set of alerts of one route that have the same group labels and are notified
+ * together. This module owns the groups, their alert memberships, and one timer heap for all
+ * groups.
  *
- * One deadline heap over all groups. A new group waits group_wait, or not at all (but see
- * groups_late) when the alert that made it is older than that; then a flush is due every
- * group_interval while it has alerts. A flush is a copy: which alerts, firing or resolved, in which
- * version. When it has succeeded, the alerts it sent as resolved leave the group unless they have
- * changed since; an empty group goes away. While a flush is under way the next one waits for it. */
+ * A new group waits for group_wait. If the alert that created it is already older than group_wait,
+ * the group is due immediately (but see groups_late). After that, a flush is due every
+ * group_interval for as long as the group has alerts.
+ *
+ * A flush is a snapshot of the group's alerts, with their state and version. After a successful
+ * flush, the alerts that it sent as resolved leave the group unless they have changed since, and an
+ * empty group is deleted. A group has at most one active flush, and the next one waits for it. */
 #pragma once
 
 #include "common/base/queue.h"
@@ -15,158 +19,192 @@
 struct group;
 struct groups;
 
-/* One alert in one group. */
+/* A struct group_alert is the membership of one alert in one group. Its mark is the alert's state
+ * at the group's last flush. */
 enum group_alert_mark { GROUP_ALERT_UNPROCESSED, GROUP_ALERT_ACTIVE, GROUP_ALERT_SUPPRESSED };
 
 struct group_alert {
     struct alert *alert;
     struct group *group;
-    struct group_alert *next; /* the alert's next group, in route order */
+    struct group_alert *next; /* the same alert's membership in its next group, in route order */
     TAILQ_ENTRY(group_alert) link;
-    uint32_t told;    /* the notifier's: of this firing the ledger has a verdict for these
-                         integrations */
-    uint8_t mark;     /* by the last flush: enum group_alert_mark */
-    uint8_t counted;  /* in the group's states: nothing, or mark + 1 */
-    bool unrefreshed; /* edge: sent as firing before the edge was away, and not refreshed since */
-    bool awaited;     /* edge: the last flush was silent of it for that reason */
+    /* Used by the notifier. Has one bit for each integration for which the ledger has a verdict on
+     * this firing. */
+    uint32_t told;
+    uint8_t mark;    /* an enum group_alert_mark, set by the last flush */
+    uint8_t counted; /* index in the group's `states` (mark + 1), or 0 if not counted */
+    /* Set by the edge if the alert was notified as firing before the edge was down, and its sender
+     * has not repeated it since. */
+    bool unrefreshed;
+    /* Set by the edge if the last flush did not send the alert because it is unrefreshed. */
+    bool awaited;
 };
 
 struct flush_item {
-    struct group_alert *group_alert; /* NULL once the alert was taken out of the group */
+    struct group_alert *group_alert; /* NULL if the alert has since been removed from the group */
     uint32_t version;
-    int64_t since_mono_ms; /* since when it fires, or has ended */
+    int64_t since_mono_ms; /* when the alert started firing or resolved */
     bool resolved;
-    bool muted; /* not to be sent: set by whoever mutes, before the flush goes on */
-    bool owed;  /* muted, resolved, and to stay until that can be sent: set by the same */
+    bool muted; /* do not send the alert; set by the muting stage before notifying */
+    /* Set by the muting stage if the alert is muted and resolved, and must stay in the group until
+     * its resolved notification can be sent. */
+    bool owed;
 };
 
-/* What a group says at one instant, in the order of labels_cmp_alert. Lies in the group until
- * groups_flushed. */
+/* A snapshot of a group's alerts, sorted by labels_cmp_alert. It is stored in the group and is
+ * valid until groups_flushed. */
 struct flush {
     struct group *group;
-    void *job;     /* the notifier's */
-    struct now at; /* the instant of the timer: what is asked of the time is asked of it */
-    int64_t deadline_mono_ms; /* group_interval, at least 10 s, from the start */
-    bool resumed;             /* it was due before a restart: the run before may have begun it */
-    bool unrepeated;          /* not to be repeated yet: set by the edge, before it goes on */
+    void *job;     /* used by the notifier */
+    struct now at; /* when the timer fired; all time checks for this flush use this time */
+    /* start of the flush plus group_interval, or plus 10 s if that is more */
+    int64_t deadline_mono_ms;
+    bool resumed;    /* the flush was due before a restart, so it may already have been sent */
+    bool unrepeated; /* do not send a repeat yet; set by the edge before notifying */
     struct flush_item *v;
     size_t n;
-    uint64_t refused_by; /* settings by which somebody could not be notified; 0: none */
+    uint64_t refused_by; /* hash of the receiver settings with which a notification failed, or 0 */
 };
 
-#define SETTINGS_GONE 1 /* for refused_by: whatever the settings are, they are others */
+#define SETTINGS_GONE 1 /* a value for refused_by that differs from every real settings hash */
 
-/* A new alert that is older than group_wait has made a group: others may know both for long. How
- * long its first flush waits, 0 to group_interval. */
+/* Returns the delay before the first flush, from 0 to group_interval, of a group that was created
+ * by a new alert older than group_wait. Other peers may have had this alert and group for a long
+ * time. */
 typedef int64_t (*groups_late)(const struct group *group, struct now now, void *arg);
 
 struct groups *groups_new(size_t groups_max);
-void groups_set_late(struct groups *g, groups_late delay, void *arg); /* without: not at all */
-void groups_free(struct groups *g); /* removes every alert from its groups */
+/* Sets the groups_late callback. Without one, the delay is 0. */
+void groups_set_late(struct groups *g, groups_late delay, void *arg);
+void groups_free(struct groups *g); /* Frees all groups and removes every alert from them. */
 
-/* Puts an alert into the groups of its routes, and counts it there as it is now: to be called
- * whenever it has begun or ceased to fire. -ENOSPC when a group could not be made: the alert is in
- * the others. */
+/* Adds an alert to the groups of its routes and updates their counts. Call it whenever the alert
+ * starts or stops firing. Returns -ENOSPC if a group could not be created, in which case the alert
+ * is still added to its other groups. */
 MUST_CHECK int groups_insert(struct groups *g, const struct route *root, struct alert *a,
                              struct now now, struct arena *scratch);
 
-/* Another tree: groups of a route that stayed the same keep their timers and their flush; the
- * others go, and on_drop is called while each still exists. A route is the same if the matchers on
- * the way to it, its receiver, grouping and intervals are, wherever it stands among its siblings.
- * With other intervals only the groups that are being notified stay, for what is under way may have
- * arrived. The caller calls groups_regroup for every alert afterwards. Both trees are alive. */
+/* Switches to a new routing tree. Groups of unchanged routes keep their timers and their active
+ * flush. The other groups are deleted, and on_drop is called for each one before it is freed.
+ *
+ * A route is unchanged if the matchers on its path, its receiver, its grouping and its intervals
+ * are the same, regardless of its position among its siblings. If only the intervals have changed,
+ * groups with an active flush are kept, because their notification may already have been delivered.
+ *
+ * Both trees must be valid during the call. Afterwards, the caller must call groups_regroup for
+ * every alert. */
 void groups_retarget(struct groups *g, const struct route *root, struct now now,
                      void (*on_drop)(struct group *group, void *arg), void *arg);
-/* Whether the alert, which is not in the group of that route, is to be put into it. */
+/* A callback that decides whether to add an alert to the group of a route if the alert is not in
+ * that group yet. */
 struct group_wanted {
     bool (*ask)(const struct alert *a, const struct route *r, struct labels labels, void *arg);
     void *arg;
 };
-/* Like groups_insert, and takes the alert out of groups that are no longer its own. wanted.ask NULL
- * wants everything. */
+/* Works like groups_insert, and also removes the alert from groups whose routes it does not match.
+ * If wanted.ask is NULL, the alert is added to all matching groups. */
 MUST_CHECK int groups_regroup(struct groups *g, const struct route *root, struct alert *a,
                               struct group_wanted wanted, struct now now, struct arena *scratch);
 
 /* Puts a resolved alert into a draining group, which is due immediately. Such a group has the key
  * and the labels of a group that groups_retarget has dropped, so that its resolved notification
  * matches the firing one. `r` is a route of the current tree with the same receiver. No other alert
- * joins the group, and an alert that fires again leaves it. -ENOSPC if there are too many groups.
- */
+ * joins the group, and an alert that fires again leaves it. Returns -ENOSPC if there are too many
+ * groups. */
 MUST_CHECK int groups_drain(struct groups *g, const struct route *r, struct str key,
                             struct labels labels, struct alert *a, struct now now);
 
-/* The next group that is due, with its flush begun; NULL when none is. The timer has been armed
- * again. A group without alerts is removed instead of returned. */
+/* Starts and returns the flush of the next group that is due, or returns NULL if none is due. The
+ * group's timer is set for its next flush. A due group without alerts is deleted instead. */
 struct flush *groups_next_due(struct groups *g, struct now now, struct arena *scratch);
 int64_t groups_next_ms(const struct groups *g);
 
-/* The flush is over. The flush, and perhaps the group, is gone afterwards. */
+/* Finishes a flush. This invalidates the flush, and frees the group if it has become empty. */
 void groups_flushed(struct groups *g, struct flush *f, bool success, struct now now);
 
-/* What the settings are by which a group is notified now: neither 0 nor SETTINGS_GONE. */
+/* Returns a hash of the receiver settings that currently apply to a group. The hash must not be 0
+ * or SETTINGS_GONE. */
 typedef uint64_t (*groups_settings)(const struct group *group, void *arg);
-/* After another configuration: groups whose last flush has failed by other settings are due now. */
+/* Makes a group due immediately if its last flush failed and its receiver settings have changed
+ * since. Call it after a reload. */
 void groups_hasten(struct groups *g, groups_settings settings, void *arg, struct now now);
-/* The next flush is due then, whenever it was; before groups_flushed, too. */
+/* Reschedules the group's next flush to delay_ms from now, whether that is earlier or later than
+ * before. It may also be called before groups_flushed. */
 void group_hasten(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
-/* The same, unless it is due before that, or being notified: then nothing happens. */
+/* Moves the group's next flush forward to delay_ms from now. Does nothing if the group is due
+ * earlier or has an active flush. */
 void group_hasten_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
 
-/* After muting: remembers which alerts were muted, for groups_alert_states and the notifier. */
-#define GROUP_ALERT_WAS_MUTED BIT(31)  /* of told: in this firing */
-#define GROUP_ALERT_FROM_STORE BIT(30) /* the same: it has fired since before the start */
+/* groups_mark records which alerts of a flush were muted, for groups_alert_states and the notifier.
+ * Call it after muting. */
+#define GROUP_ALERT_WAS_MUTED BIT(31) /* flag in group_alert.told: muted during this firing */
+/* flag in group_alert.told: firing since before the restart */
+#define GROUP_ALERT_FROM_STORE BIT(30)
 void groups_mark(struct groups *g, const struct flush *f);
-/* The time intervals that the group's last flush was muted by; none when it was not. Copied. */
+/* Stores a copy of the names of the time intervals that muted the group's last flush. The list is
+ * empty if the flush was not muted. */
 void group_set_muted_by(struct group *g, const struct str *names, size_t n);
 struct str_list group_muted_by(const struct group *g);
 
-struct group_alert_states { /* firing alerts in groups; suppressed if muted in one of them */
+/* Counts of firing alerts. An alert is suppressed if it is muted in at least one of its groups. */
+struct group_alert_states {
     size_t active, suppressed, unprocessed;
 };
 struct group_alert_states groups_alert_states(const struct groups *g);
-struct group_alert_states group_alert_states(const struct group *group); /* of one group */
+/* Returns the counts for one group. */
+struct group_alert_states group_alert_states(const struct group *group);
 
-/* ---- the store: group_rows.c ---- */
+/* ---- persistence (group_rows.c) ---- */
 
-/* A row: what the group's timer was when it is made. Before groups_regroup; then groups_restored
- * gives up the rows of groups that are no more. */
+/* Loads a row with a group's timer, which is applied when the group is created again. Call it
+ * before groups_regroup. Afterwards, call groups_restored to delete the rows of groups that were
+ * not created again. */
 MUST_CHECK int groups_restore(struct groups *g, struct str key, struct str value, struct err *err);
 void groups_restored(struct groups *g);
-/* Deletes the rows of groups that are gone and puts those that have changed, at most rows_max. To
- * be called at the end of every step, but when the rows have to wait; false when some are left for
- * the next one. */
+/* Deletes the rows of deleted groups and writes those of changed groups, up to rows_max in total.
+ * Call it at the end of every step, unless writes are being deferred. Returns false if rows remain
+ * for the next step. */
 bool groups_write(struct groups *g, uint32_t kind, size_t rows_max, struct now now,
                   struct out *out);
 size_t groups_unwritten(const struct groups *g);
-void groups_touch_all(struct groups *g); /* the store has lost rows: write every one again */
+/* Marks every row dirty. Call it after the database has lost rows. */
+void groups_touch_all(struct groups *g);
 
-/* ---- questions ---- */
+/* ---- accessors ---- */
 
 const struct route *group_route(const struct group *g);
-void groups_prefetch_of(const struct alert *a); /* some time after alert_prefetch: the rest of it */
+/* Prefetches the alert's first group and its form. Call it some time after alert_prefetch. */
+void groups_prefetch_of(const struct alert *a);
 struct labels group_labels(const struct group *g);
 struct str group_key(const struct group *g);
-struct flush *group_flush(struct group *g); /* the one under way; NULL for none */
+struct flush *group_flush(struct group *g); /* Returns the group's active flush, or NULL. */
 
-/* ---- in the order of the API: by label set, receiver, age ---- */
+/* ---- iteration in API order (by label set, then receiver, then age) ---- */
 
-/* A place in that order, to go on from whatever has changed meanwhile. Lies in an arena. */
+/* A position in the API order, from which iteration can resume even if groups have changed. Its
+ * strings are allocated in an arena. */
 struct group_place {
     struct labels labels;
     struct str receiver;
     uint64_t serial;
 };
 
-/* The first group behind the place; NULL: the first of all. NULL at the end. */
+/* Returns the first group after `place`, or NULL if there is none. If `place` is NULL, returns the
+ * first of all groups. */
 const struct group *groups_behind(const struct groups *g, const struct group_place *place);
-const struct group *groups_at(const struct groups *g, const struct group_place *place); /* NULL */
-const struct group *group_next(const struct group *group); /* NULL at the end */
+/* Returns the group at `place`, or NULL if it has been deleted. */
+const struct group *groups_at(const struct groups *g, const struct group_place *place);
+/* Returns the next group in API order, or NULL at the end. */
+const struct group *group_next(const struct group *group);
 uint64_t group_serial(const struct group *group);
-void group_prefetch(const struct group *group); /* it will be asked for that, or its labels */
+/* Prefetches the group's serial number and labels. */
+void group_prefetch(const struct group *group);
 struct group_place group_place(const struct group *group, struct arena *a);
-const struct group_alert *group_alerts(const struct group *group); /* TAILQ_NEXT(m, link) … */
+/* Returns the group's first alert. Iterate with TAILQ_NEXT(m, link). */
+const struct group_alert *group_alerts(const struct group *group);
 size_t group_size(const struct group *group);
 
 size_t groups_count(const struct groups *g);
-uint64_t groups_refused(const struct groups *g); /* not made because there were too many */
+/* Returns how many groups could not be created because the limit was reached. */
+uint64_t groups_refused(const struct groups *g);
 uint64_t groups_digest(const struct groups *g);

@@ -1,5 +1,5 @@
-/* Between the files of the groups: groups.c (alerts, timers, flushes), group_tree.c (which route a
- * group belongs to when there is another tree), group_rows.c (the store). */
+/* Private declarations shared by groups.c (alerts, timers and flushes), group_tree.c (switching to
+ * a new routing tree), group_order.c (API order) and group_rows.c (persistence). */
 #pragma once
 
 #include "common/base/map.h"
@@ -12,51 +12,54 @@ struct group_id {
     uint64_t labels_fp;
 };
 
-/* As in a row's key. */
+/* Identifies a group in the key of its database row. */
 struct group_row_id {
     uint64_t place, labels_fp;
 };
 
-/* What is counted of an alert, in one group or in all: nothing, or its mark + 1. */
+/* Size of the arrays that count alerts by state. The index is the alert's mark + 1, and 0 means
+ * that the alert is not counted. */
 #define COUNTED_STATES (GROUP_ALERT_SUPPRESSED + 2)
 
 struct group {
-    /* What an alert that joins it needs stands together. */
+    /* The members needed to add an alert are adjacent for cache locality. */
     struct group_id id;
     TAILQ_HEAD(, group_alert) alerts;
     size_t n;
-    size_t states[COUNTED_STATES]; /* firing alerts, by group_alert->counted */
-    /* So does what lists ask of every alert's groups. */
+    size_t states[COUNTED_STATES]; /* counts of firing alerts, indexed by group_alert.counted */
+    /* The members that API listings read for every alert are adjacent for cache locality. */
     const struct route *route;
-    uint64_t serial;          /* rises with every group that is made */
-    struct str_list muted_by; /* one block */
-    struct labels labels;     /* they lie behind the group, as does its key */
+    uint64_t serial;          /* increases with every group that is created */
+    struct str_list muted_by; /* the array and its strings are one allocation */
+    struct labels labels;     /* the labels and the key are allocated directly after the struct */
     struct str key;
     struct skip_node sorted;
     TAILQ_ENTRY(group) link;
     struct heap_node timer;
-    bool flushing; /* `flush` is under way */
-    bool due;      /* the timer ran out meanwhile, at due_at */
+    bool flushing; /* `flush` is active */
+    bool due;      /* the timer fired during the active flush, at due_at */
     struct now due_at;
     struct flush flush;
-    uint64_t refused_by; /* of the last flush, if it has failed */
-    uint64_t flushes;    /* group_flushes.h */
-    uint64_t place;      /* of the route, see struct place */
-    int64_t delay_ms;    /* of the timer, when it was armed */
-    bool resumed;        /* see struct flush; of the next one */
+    uint64_t refused_by; /* flush.refused_by of the last flush if it failed, otherwise 0 */
+    uint64_t flushes;    /* number of flushes (group_flushes.h) */
+    uint64_t place;      /* stable ID of the route; see struct place */
+    int64_t delay_ms;    /* the delay with which the timer was last set */
+    bool resumed;        /* value of flush.resumed for the next flush */
     bool draining;       /* see groups_drain */
-    bool stored, dirty;  /* there is a row; it is to be written: in the list of these */
+    /* `stored` is true if the group has a row. `dirty` is true if the row must be written, and the
+     * group is then in groups.dirty. */
+    bool stored, dirty;
     TAILQ_ENTRY(group) dirty_link;
 };
 
-/* A route among its like, whatever stands beside it: the same in two trees that have the same way
- * to it, even if other routes were added or removed. */
+/* A route and its stable ID. The ID is the same in two routing trees if the matchers on the path to
+ * the route are the same, even if other routes were added or removed. */
 struct place {
     uint64_t place;
     const struct route *route;
 };
 
-/* A timer of a row that was read back. */
+/* A group's timer as read from its row at startup. */
 struct group_timer {
     UT_hash_handle hh;
     struct group_row_id id;
@@ -66,54 +69,59 @@ struct group_timer {
 };
 
 struct groups {
-    TAILQ_HEAD(, group) all; /* the oldest first */
+    TAILQ_HEAD(, group) all; /* oldest first */
     struct id_map by_id;
     struct skip sorted;
-    uint64_t serial; /* the last one given */
+    uint64_t serial; /* the last serial number that was assigned */
     struct heap timers;
     size_t n, max;
     size_t draining_n;
     uint64_t refused;
-    size_t states[COUNTED_STATES]; /* firing alerts, by alert->counted */
-    const struct route *root;      /* that `places` are of */
-    struct place *places;          /* sorted by place */
-    uint64_t *place_of;            /* by the route's index */
+    size_t states[COUNTED_STATES]; /* counts of firing alerts, indexed by alert.counted */
+    const struct route *root;      /* the routing tree that `places` describes */
+    struct place *places;          /* sorted by stable route ID */
+    uint64_t *place_of;            /* stable route IDs, indexed by route index */
     size_t places_n;
     TAILQ_HEAD(, group) dirty;
     size_t dirty_n;
     struct {
-        struct group_row_id *v; /* rows of groups that are gone */
+        struct group_row_id *v; /* rows of deleted groups, which must be deleted too */
         size_t n, cap;
     } gone;
-    struct group_timer *restored; /* until the groups that they belong to are made */
-    bool started;                 /* what is made from now on is of this run */
-    groups_late late_delay;       /* may be NULL */
+    struct group_timer *restored; /* restored timers whose groups have not been created yet */
+    bool started;           /* restoring has finished, so any group created from here on is new */
+    groups_late late_delay; /* may be NULL */
     void *late_arg;
 };
 
-void groups_file(struct groups *g, struct group *group); /* in by_id */
+void groups_file(struct groups *g, struct group *group); /* Adds the group to the by_id map. */
 int groups_insert_all(struct groups *g, struct route_list routes, struct alert *a,
                       struct labels labels, struct group_wanted wanted, struct now now,
                       struct arena *scratch);
 void groups_alert_remove(struct groups *g, struct group_alert *m);
-void groups_drop(struct groups *g, struct group *group); /* with its alerts */
+/* Removes all alerts from the group and frees it. */
+void groups_drop(struct groups *g, struct group *group);
 void groups_free_group(struct groups *g, struct group *group);
 
-/* group_tree.c */
-void groups_follow(struct groups *g, const struct route *root); /* another tree */
-/* Of the settings by which it makes and notifies its groups: with others they begin anew. */
+/* ---- group_tree.c ---- */
+/* Computes the stable route IDs for a new routing tree. */
+void groups_follow(struct groups *g, const struct route *root);
+/* Returns a hash of the route's receiver name, grouping and intervals. If the hash changes, the
+ * route's groups start over. */
 int64_t groups_route_hash(const struct route *r);
 
-/* group_order.c */
+/* ---- group_order.c ---- */
 void groups_order_init(struct groups *g);
 void group_order_add(struct groups *g, struct group *group);
 void group_order_remove(struct groups *g, struct group *group);
 
-/* group_rows.c */
-void group_touch(struct groups *g, struct group *group);  /* its row is to be written */
-void group_forget(struct groups *g, struct group *group); /* it goes, and its row too */
-/* After a restart a group without one is due at once. */
+/* ---- group_rows.c ---- */
+void group_touch(struct groups *g, struct group *group); /* Marks the group's row dirty. */
+/* Schedules the deletion of the row of a group that is being freed. */
+void group_forget(struct groups *g, struct group *group);
+/* Schedules the deletion of the group's row. After a restart, a group without a row is due
+ * immediately. */
 void group_drop_row(struct groups *g, struct group *group);
-/* The timer of a restored group; false when there is none. */
+/* Moves the group's restored timer to *ret. Returns false if there is none. */
 bool groups_take_timer(struct groups *g, const struct group *group, struct group_timer *ret);
 void groups_rows_clear(struct groups *g);

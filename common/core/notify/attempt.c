@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <errno.h>
 
-#define SAID_MAX 10 /* lines a minute about an entry's failures */
+#define SAID_MAX 10 /* failure log lines per integration per minute */
 #define SILENCE_MS MS_PER_MIN
 
 void attempts_init(struct attempts *m, const char *component, const char *about_key,
@@ -26,9 +26,10 @@ void attempts_clear(struct attempts *m)
     mail_again_free(m->late_mail);
 }
 
-/* ---- what is logged ---- */
+/* ---- logging ---- */
 
-/* Of a storm of failures the metrics know the number, and the next line that is said. */
+/* Applies the rate limit for failure log lines, and returns true if a line may be logged.
+ * Suppressed failures are still counted in the metrics, and the next line reports their number. */
 static bool may_say(struct entry *e, struct now now, uint64_t *ret_left_out)
 {
     if (e->said.n > 0 && now.mono_ms - e->said.since_mono_ms >= MS_PER_MIN)
@@ -60,7 +61,7 @@ static void say(struct attempts *m, const struct attempt *a, enum log_level leve
 static void say_failed(struct attempts *m, struct attempt *a, struct now now, struct out *out)
 {
     if (strcmp(a->said_error, a->error) == 0)
-        return; /* the same again is no news */
+        return; /* do not log the same error twice in a row */
     memcpy(a->said_error, a->error, sizeof(a->said_error));
     say(m, a, LOG_WARN, "Notify attempt failed, will retry later", now, out);
 }
@@ -82,7 +83,7 @@ void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, st
     say(m, a, LOG_ERROR, msg, now, out);
 }
 
-/* What was accepted, but not as it was meant. */
+/* Logs warnings about a message that was accepted in a degraded form, for example truncated. */
 static void say_flaws(const struct attempts *m, const struct attempt *a, const struct judgement *j,
                       struct out *out)
 {
@@ -103,7 +104,7 @@ static void say_flaws(const struct attempts *m, const struct attempt *a, const s
                 KV("integration", a->entry), KV("what", j->outdated));
 }
 
-/* ---- mail that some recipients have not got yet ---- */
+/* ---- email retries for deferred recipients ---- */
 
 static struct str late_name(struct str about, struct str entry, struct out *out)
 {
@@ -125,15 +126,16 @@ void attempts_tick(struct attempts *m, struct now now, struct out *out)
     mail_again_tick(m->late_mail, now, out);
 }
 
-/* ---- trying ---- */
+/* ---- sending and retrying ---- */
 
 bool attempt_may_have_arrived(const struct attempt *a)
 {
     return a->send_id != 0 || a->unsure;
 }
 
-/* A repeat under the same key opens the page if it never arrived. A service without keys is sent no
- * repeat at all, so its page must be known to have arrived. */
+/* On a service that deduplicates by key, a repeat with the same key opens the page if the first
+ * message was lost. A service without keys gets no repeats while the page is open, so its page only
+ * counts as open if delivery was confirmed. */
 int64_t attempt_open_ms(const struct attempt *a)
 {
     if (!a->to->integration->keeps_pages && attempt_may_have_arrived(a))
@@ -175,9 +177,9 @@ void attempts_metrics(const struct attempts *m, struct metrics *to)
     mail_again_metrics(m->late_mail, to);
 }
 
-/* A mail server that waits for others itself, for a name server that is down for one, may take
- * minutes for each answer (RFC 5321 §4.5.3.2). The first try does not wait as long, since another
- * connection may get to a better server. */
+/* Returns a copy of the mail settings whose SMTP timeout doubles with each retry. A mail server may
+ * take minutes for each reply (RFC 5321 §4.5.3.2), for example if its name server is down. The
+ * first try uses a short timeout because a new connection may reach a healthier server. */
 static const struct engine_mail *more_patient(const struct engine_mail *mail, unsigned tries,
                                               struct arena *a)
 {
@@ -189,9 +191,10 @@ static const struct engine_mail *more_patient(const struct engine_mail *mail, un
     return ret;
 }
 
-/* One server behind an address may hang where the next one answers, so the deadline of a flush is
- * too long to wait. A receiver that is only slow gets the message again by that: hence ever longer
- * waits, and none before the deadline for what must not be sent twice. */
+/* Returns the response timeout for the current try. Waiting until the flush deadline would be too
+ * long, because one server behind an address may hang while another one works. However, a timeout
+ * causes a duplicate if the receiver is only slow. The timeout therefore doubles with each retry,
+ * and a request that must not be sent twice waits until the deadline. */
 static int64_t answer_ms(const struct attempt *a)
 {
     const struct integration *in = a->to->integration;
@@ -203,7 +206,8 @@ static int64_t answer_ms(const struct attempt *a)
     return SILENCE_MS << clamp_i64((int64_t)a->tries - 1, 0, 20);
 }
 
-/* Texts go into the step's arena: the attempt may be gone before the send is carried out. */
+/* Queues the request for sending. Its strings are copied to the step's arena because the attempt
+ * may be freed before the request is sent. */
 static void send(struct attempts *m, struct attempt *a, const struct engine_send *built,
                  struct now now, struct out *out)
 {
@@ -258,7 +262,8 @@ static enum attempt_state refused(struct attempts *m, struct attempt *a, struct 
     return ATTEMPT_REFUSED;
 }
 
-/* Of a page more or fewer alerts may fire by now than at the last try. */
+/* Returns how many alerts to omit so that the message has no more than fit last time. This is
+ * recomputed because the number of firing alerts in a page can change between tries. */
 static size_t left_out(const struct attempt *a)
 {
     size_t n = a->call->notice->alerts_n;
@@ -294,7 +299,7 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
         send(m, a, &s, now, out);
         return ATTEMPT_UNDER_WAY;
     }
-    if (r > 0) /* there is nothing to be said to it */
+    if (r > 0) /* the integration has nothing to send */
         return accepted(m, a);
     set_error(a, "other", str_from(err.text));
     return r == -EAGAIN ? failed(m, a, 0, now, out) : refused(m, a, now);
@@ -320,7 +325,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     }
     *ret = a;
     not_under_way(m, a);
-    a->env->files = m->files; /* those of the request may be gone */
+    a->env->files = m->files; /* the files used to build the request may have been freed */
     j = integration_judge(a->to->integration, a->call, d, &next);
     remember_room(a);
     if (j.verdict == VERDICT_NEXT) {

@@ -1,18 +1,22 @@
-/* How a message gets to an entry of a receiver: the rules by which both tiers send.
+/* Delivers one message to one integration of a receiver. Both tiers send through this module, so
+ * they follow the same rules:
  *
- *   slot     it waits for one (slots.h), which costs neither an attempt nor time to answer
- *   request   built when it leaves; of a message that was too large for its alerts the next one
- *             begins with as few
- *   time      to answer: the entry's own `timeout`, else the owner's, else a minute for the first
- *             request and twice as long for each later one, from when it has left
- *   answer    judged by the integration; of what got none nobody knows whether it has arrived
- *   again     after a backoff (retry.h)
- *   log       an error is said once for each message, and for each entry so often a minute; of what
- *             was accepted, what was not as it was meant
- *   mail      is sent again to those recipients whom its server has put off (mail_again.h)
+ *   slot      An attempt first waits for a send slot (send_slots.h). The wait does not count as a
+ *             try or against the response timeout.
+ *   request   The request is built when it is sent. If alerts had to be dropped to make a message
+ *             fit, the next try starts with the same reduced number of alerts.
+ *   timeout   The response timeout starts when the request is sent. It is the integration's
+ *             `timeout` or, if that is not set, the owner's. If neither is set, it is one minute
+ *             for the first try and doubles with each retry.
+ *   response  The integration classifies the response. A request without a response may or may
+ *             not have been delivered.
+ *   retry     A failed try is repeated after a backoff (backoff.h).
+ *   log       A repeated error is logged once per message, and error lines are rate limited per
+ *             integration. A message that was accepted in a degraded form is logged too.
+ *   email     If the server defers some recipients, the email is resent to them (mail_retry.h).
  *
- * An owner (a notification, a page) embeds a struct attempt, decides whether and when to try, and
- * what follows from the end. */
+ * The owner of a message (a notification or a page) embeds a struct attempt. The owner decides
+ * whether and when to try, and handles the result. */
 #pragma once
 
 #include "common/base/rand.h"
@@ -23,61 +27,70 @@
 struct mail_again;
 struct metrics;
 
-struct attempts {          /* of one engine; the owners read what they like */
-    const char *component; /* of the log's records, a constant */
-    const char *about_key; /* what the log calls attempt.about, a constant */
+struct attempts { /* Shared by all attempts of one engine. Their owners may read any member. */
+    const char *component; /* component name in log records; a string constant */
+    const char *about_key; /* log field name for attempt.about; a string constant */
     struct slots slots;
     struct outages outages;
     struct mail_again *late_mail;
     struct attempt *by_send;
-    struct rand *rand;                /* lent */
-    const struct secret_files *files; /* lent; the owner changes it */
+    struct rand *rand;                /* borrowed */
+    const struct secret_files *files; /* borrowed; the owner replaces it when the files change */
 };
 
 struct attempt {
-    /* The owner's, set before the first try and valid as long as the attempt. */
+    /* The owner sets these members before the first try and keeps them valid for the lifetime of
+     * the attempt. */
     const struct receiver_integration *to;
-    struct integration_call *call; /* what is said; its notice may change between tries */
-    struct integration_env *env;   /* the call's; rand, files, memory and now are set here */
-    struct str entry, about;       /* their names in the log; entry also names the slot */
-    int64_t answer_ms;        /* without a `timeout`: for each request; TIME_NEVER: see above */
-    int64_t deadline_mono_ms; /* TIME_NEVER: it has none */
-    bool must_arrive;         /* no answer is never final */
-    bool repeats;             /* it has been sent before: what is new comes first */
+    struct integration_call *call; /* the message to send; its notice may change between tries */
+    /* The call's environment. This module sets its rand, files, memory and now members. */
+    struct integration_env *env;
+    /* Names of the integration and of the message's subject, used in log records. `entry` also
+     * selects the send slots. */
+    struct str entry, about;
+    /* Response timeout for each request if the integration has no `timeout`. TIME_NEVER selects the
+     * default, which is one minute and doubles with each retry. */
+    int64_t answer_ms;
+    int64_t deadline_mono_ms; /* TIME_NEVER if there is no deadline */
+    bool must_arrive;         /* always retry a request that got no response */
+    bool repeats;             /* the message is a repeat, so new messages get a slot first */
 
-    /* What has come of it. */
-    unsigned tries;        /* that have left, or for which no request could be made */
-    int64_t began_mono_ms; /* when the last one has left, or began to wait for its slot */
-    int64_t again_mono_ms; /* ATTEMPT_FAILED: when to try again */
-    const char *failure;   /* the last one's, by Alertmanager's names; NULL: none has failed */
-    bool unanswered;       /* the last one left, and may have arrived */
-    bool unsure;           /* so may one of them */
+    /* Results of the tries so far. */
+    unsigned tries;        /* number of tries, including those whose request could not be built */
+    int64_t began_mono_ms; /* when the last try was sent, or started to wait for a slot */
+    int64_t again_mono_ms; /* when to retry after ATTEMPT_FAILED */
+    const char *failure;   /* Alertmanager's name for the last failure; NULL if no try has failed */
+    bool unanswered;       /* the last try got no response, so it may have been delivered */
+    bool unsure;           /* at least one try got no response, so it may have been delivered */
     char error[200];
 
-    /* attempt.c's own: */
-    uint64_t send_id; /* 0: nothing is on its way */
+    /* Private to attempt.c. */
+    uint64_t send_id; /* 0 if no request is in flight */
     struct slot slot;
-    size_t room;          /* alerts that the last message had; 0: all */
-    char said_error[200]; /* in the log */
+    size_t room;          /* number of alerts that fit into the last message; 0 if all did */
+    char said_error[200]; /* the last error that was logged */
     UT_hash_handle hh;    /* in attempts.by_send */
 };
 
 enum attempt_state {
-    ATTEMPT_UNKNOWN,   /* a delivery that is nobody's */
-    ATTEMPT_UNDER_WAY, /* its answer will be a delivery */
+    ATTEMPT_UNKNOWN,   /* the delivery result does not belong to any attempt */
+    ATTEMPT_UNDER_WAY, /* in flight; the response is passed to attempts_delivered */
     ATTEMPT_ACCEPTED,
-    ATTEMPT_FAILED, /* and is worth another try */
-    ATTEMPT_REFUSED /* for good */
+    ATTEMPT_FAILED, /* failed, and should be retried */
+    ATTEMPT_REFUSED /* failed permanently */
 };
 
 void attempts_init(struct attempts *m, const char *component, const char *about_key,
                    struct rand *rand);
-void attempts_clear(struct attempts *m); /* all attempts have been stopped */
+/* Frees the shared state. All attempts must have been stopped. */
+void attempts_clear(struct attempts *m);
 
-/* True: it has a slot, attempt_begin is to follow. False: attempts_next will bring it, unless it is
- * stopped before. */
+/* Requests a send slot. Returns true if the attempt has one, and the caller must then call
+ * attempt_begin. Otherwise the attempt is queued, and attempts_next returns it later unless it is
+ * stopped first. */
 bool attempt_ask(struct attempts *m, struct attempt *a, struct now now);
-/* One that has a slot by now, or NULL: then attempt_begin or attempt_stop is to follow. */
+/* Returns a queued attempt that has been given a slot, or NULL. The caller must pass it to
+ * attempt_begin or attempt_stop. */
 struct attempt *attempts_next(struct attempts *m, struct now now);
 void attempts_tick(struct attempts *m, struct now now, struct out *out);
 int64_t attempts_next_ms(const struct attempts *m);
@@ -85,27 +98,31 @@ void attempts_metrics(const struct attempts *m, struct metrics *to);
 
 enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct now now,
                                  struct out *out);
-/* ret: whose it is, unless it is nobody's. */
+/* Handles the result of a request. Stores the request's attempt in *ret, unless the return value is
+ * ATTEMPT_UNKNOWN. */
 enum attempt_state attempts_delivered(struct attempts *m, const struct engine_delivery *d,
                                       struct attempt **ret, struct now now, struct out *out);
-/* Gives up its slot and what is on its way. True: that was so, and may have arrived. out NULL: the
- * engine ends. */
+/* Releases the attempt's slot and cancels its request. Returns true if a request was in flight, in
+ * which case it may have been delivered. `out` is NULL when the engine is shutting down. */
 bool attempt_stop(struct attempts *m, struct attempt *a, struct out *out);
-bool attempt_waits(const struct attempt *a); /* for a slot */
-/* Somebody may have got it, though none was accepted. */
+/* Returns true if the attempt is waiting for a send slot. */
+bool attempt_waits(const struct attempt *a);
+/* Returns true if the message may have been delivered although no try was confirmed. */
 bool attempt_may_have_arrived(const struct attempt *a);
-/* For a page that was accepted or may have arrived: how long plain repeats should leave it alone.
- */
+/* Returns how long plain repeats should leave a page open instead of triggering it again. Call it
+ * for a page that was accepted or may have been delivered. */
 int64_t attempt_open_ms(const struct attempt *a);
 
-/* What the entry was sent last of it is of no interest any more. */
+/* Cancels the retry for deferred recipients of the last email that integration `entry` sent about
+ * the subject `about`, because that email is obsolete. */
 void attempts_forget(struct attempts *m, struct str about, struct str entry, struct out *out);
-/* The same of any entry that some recipients have not heard from yet: its name, "" when there is
- * none left. */
+/* Cancels one pending email retry about the subject `about`, for any integration. Returns the name
+ * of that integration, or "" if no retry is left. */
 struct str attempts_forget_late(struct attempts *m, struct str about, struct out *out);
 
-/* Why it has not been accepted yet, for the log; of one that hangs, too. */
+/* Returns a description, for the log, of why the message has not been accepted yet. This is the
+ * last error or, if there is none, how long the attempt has been waiting. */
 struct str attempt_why(const struct attempt *a, struct now now, struct arena *arena);
-/* The end of a message that nobody got. */
+/* Logs that the message has been given up without being delivered. */
 void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
                       struct out *out);

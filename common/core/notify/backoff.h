@@ -1,6 +1,6 @@
-/* Exponential backoff as Alertmanager's notifications have it: the first attempt at once, then 500
- * ms × 1.5ⁿ, each ±50 %, the base capped at 60 s. A delay counts from the beginning of the attempt
- * before it. */
+/* Exponential backoff that matches Alertmanager's notification retries. The first attempt is
+ * immediate. Later delays are 500 ms × 1.5ⁿ, capped at 60 s, with ±50% jitter. Each delay is
+ * measured from the start of the previous attempt. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,13 +8,15 @@
 
 #define RETRY_FIRST_MS 500
 #define RETRY_CAP_MS (60 * MS_PER_S)
-#define RETRY_WISH_MAX_MS (RETRY_CAP_MS * 3 / 2) /* its jitter has room, as the backoff's has */
+/* Longest delay that a receiver may request. It allows for jitter on top of the cap, as the backoff
+ * does. */
+#define RETRY_WISH_MAX_MS (RETRY_CAP_MS * 3 / 2)
 
-/* The delay before attempt n + 1, n ≥ 1 attempts having been made. */
+/* Returns the delay before the next attempt. `attempts` is the number made so far, at least 1. */
 int64_t retry_delay_ms(struct rand *r, unsigned attempts);
 
-/* When to try again: began + backoff, at least at_least_ms (a receiver's wish, 0: none) from now.
- * Of a wish beyond RETRY_WISH_MAX_MS no more than that is granted: a page can't wait for an hour.
- */
+/* Returns the time of the next attempt, which is began_mono_ms plus the backoff, but at least
+ * at_least_ms from now. at_least_ms is the delay requested by the receiver, or 0. It is capped at
+ * RETRY_WISH_MAX_MS because a page cannot wait for an hour. */
 int64_t retry_at_ms(struct rand *r, unsigned attempts, int64_t began_mono_ms, int64_t now_mono_ms,
                     int64_t at_least_ms);

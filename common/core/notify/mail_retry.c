@@ -8,17 +8,17 @@
 
 #include <stdlib.h>
 
-#define FIRST_MS (5 * MS_PER_S) /* then three times as long each time … */
+#define FIRST_MS (5 * MS_PER_S) /* first retry delay; it triples with each retry */
 #define LONGEST_MS (20 * MS_PER_MIN)
-#define WHOLE_MS (60 * MS_PER_MIN) /* … until it is of no use any more */
-#define BYTES_MAX MIB(64)          /* of all mails */
+#define WHOLE_MS (60 * MS_PER_MIN) /* total time after which an email is given up */
+#define BYTES_MAX MIB(64)          /* limit on the total size of all queued emails */
 
 struct late {
-    struct heap_node next; /* while it waits */
-    UT_hash_handle hh;     /* by about */
-    UT_hash_handle sent;   /* by send.id, while it is under way */
+    struct heap_node next; /* in the `waiting` heap until the next retry */
+    UT_hash_handle hh;     /* keyed by `about` */
+    UT_hash_handle sent;   /* keyed by send.id while the retry is in flight */
     struct arena *arena;
-    struct engine_send send; /* its id: 0 while it waits */
+    struct engine_send send; /* send.id is 0 while the retry is waiting */
     struct str about;
     int64_t since_mono_ms, delay_ms;
 };
@@ -68,7 +68,7 @@ void mail_again_free(struct mail_again *m)
     free(m);
 }
 
-/* ---- keeping ---- */
+/* ---- queuing ---- */
 
 static const struct tls_config *copy_tls(const struct tls_config *from, struct arena *a)
 {
@@ -84,8 +84,8 @@ static const struct tls_config *copy_tls(const struct tls_config *from, struct a
     return ret;
 }
 
-/* Lends nothing: a mail that is kept outlives its configuration, and one that leaves may be dropped
- * in the same step. */
+/* Makes a deep copy of the request. Nothing may be borrowed, because a queued email outlives its
+ * configuration, and an email that is being sent may be dropped in the same step. */
 static struct engine_send copy_send(const struct engine_send *s, struct str entry_name,
                                     struct arena *a)
 {
@@ -93,7 +93,8 @@ static struct engine_send copy_send(const struct engine_send *s, struct str entr
     struct engine_mail *mail = ARENA_NEW(a, struct engine_mail);
 
     *mail = *ret.mail;
-    mail->step_ms = MAIL_STEP_MAX_MS; /* nobody else waits for it */
+    /* use the longest timeout because a retry delays nothing else */
+    mail->step_ms = MAIL_STEP_MAX_MS;
     if (mail->tls != NULL)
         mail->tls = copy_tls(mail->tls, a);
     ret.mail = mail;
@@ -183,7 +184,7 @@ struct str mail_again_drop_one(struct mail_again *m, struct str about_start, str
     return entry_name;
 }
 
-/* ---- sending ---- */
+/* ---- resending ---- */
 
 void mail_again_tick(struct mail_again *m, struct now now, struct out *out)
 {
@@ -204,7 +205,7 @@ int64_t mail_again_next_ms(const struct mail_again *m)
     return heap_next_ms(&m->waiting);
 }
 
-/* Whom it is still to be sent to; NULL: nobody. */
+/* Returns the mail settings with the recipients that still need a retry, or NULL if none do. */
 static const struct engine_mail *left(struct mail_again *m, struct late *l,
                                       const struct engine_delivery *d, struct out *out)
 {

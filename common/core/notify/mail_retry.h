@@ -1,30 +1,37 @@
-/* Mail that its server has put off for some of the recipients: a greylist, a full mailbox, more
- * recipients than it takes at once (RFC 5321 §4.5.3.1.10). The others have it, so the notification
- * is over, and what is left is sent by itself and to those alone, until they take it or an hour has
- * passed. What is sent about the same thing later takes its place. Nothing of it is stored. */
+/* Retries an email that the server deferred for some of its recipients, for example because of
+ * greylisting, a full mailbox or too many recipients (RFC 5321 §4.5.3.1.10).
+ *
+ * The notification counts as sent because the other recipients have received it. This module keeps
+ * a copy and resends it to the deferred recipients only, until the server accepts them or an hour
+ * has passed. A later message about the same subject replaces the copy. Pending retries are not
+ * persisted. */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
-#define MAIL_STEP_MAX_MS (5 * MS_PER_MIN) /* for an answer of a server (RFC 5321 §4.5.3.2) */
+#define MAIL_STEP_MAX_MS (5 * MS_PER_MIN) /* longest wait for an SMTP reply (RFC 5321 §4.5.3.2) */
 
 struct mail_again;
 struct metrics;
 
-struct mail_again *mail_again_new(const char *component); /* a constant: whose log records it has */
+/* Creates the retry queue. `component` is used in log records and must be a string constant. */
+struct mail_again *mail_again_new(const char *component);
 void mail_again_free(struct mail_again *m);
 
-/* A service has taken a notification: j and rest are integration_judge's for it. `about` names what
- * it is about and to whom. Says and counts, of any integration, who did not get it. */
+/* Records that a service accepted a notification, and schedules a retry if recipients were
+ * deferred. `j` and `rest` are the results of integration_judge. `about` identifies the subject and
+ * the integration. Rejected recipients are logged and counted for all integration types, not only
+ * email. */
 void mail_again_sent(struct mail_again *m, struct str about, struct str entry_name,
                      const struct judgement *j, const struct engine_send *rest, struct now now,
                      struct out *out);
-/* Nobody needs to hear of it any more. */
+/* Cancels the pending retry with the key `about`, if there is one. */
 void mail_again_drop(struct mail_again *m, struct str about, struct out *out);
-/* The same of one whose name begins so: returns its lane, "" when there is none. */
+/* Cancels one pending retry whose key starts with about_start. Returns the name of its integration,
+ * or "" if there is no such retry. */
 struct str mail_again_drop_one(struct mail_again *m, struct str about_start, struct out *out);
 
-/* True when the send was one of these. */
+/* Handles the result of a request. Returns true if the request was an email retry. */
 bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
                           struct out *out);
 void mail_again_tick(struct mail_again *m, struct now now, struct out *out);

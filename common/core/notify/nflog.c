@@ -11,18 +11,18 @@
 #include <assert.h>
 #include <errno.h>
 
-#define LEFT_OUT_MAX 1000 /* of an entry: the latest */
+#define LEFT_OUT_MAX 1000 /* limit on an entry's left_out list; the most recent are kept */
 
 struct logged {
     UT_hash_handle hh;
     struct nflog_entry entry;
-    uint64_t *hashes;   /* firing, then resolved, then left out */
-    uint64_t *doubted;  /* room for as many as fire; NULL: none are */
-    uint64_t *waived;   /* the same */
-    struct arena *kept; /* entry.kept and .unread lie in it; NULL: there is nothing */
-    size_t bytes;       /* all of it, about */
+    uint64_t *hashes;   /* the firing, resolved and left_out hashes, in that order */
+    uint64_t *doubted;  /* has capacity for all firing alerts; NULL if none is doubted */
+    uint64_t *waived;   /* has capacity for all firing alerts; NULL if none is waived */
+    struct arena *kept; /* holds entry.kept and entry.unread; NULL if both are empty */
+    size_t bytes;       /* approximate total size of the entry */
     TAILQ_ENTRY(logged) late_link;
-    bool late; /* its row is still to be written: in the list of these */
+    bool late; /* the row has yet to be written, and the entry is in the dirty list */
     size_t key_n;
     char key[];
 };
@@ -31,14 +31,15 @@ struct nflog {
     struct logged *by_key;
     TAILQ_HEAD(, logged) late;
     size_t late_n;
-    bool postponed; /* rows become late instead of being written */
+    bool postponed; /* mark rows dirty instead of writing them */
     struct owed_ends *owed;
-    bool owed_lost; /* the store has lost rows of them */
+    bool owed_lost; /* the database has lost the pending-resolved rows */
     uint32_t row_kind;
     int64_t retention_ms;
-    size_t bytes, bytes_max;                    /* the sum of the entries' */
-    uint64_t left_out_dropped, left_out_warned; /* the latter: of how many the log record told */
-    uint64_t too_large;                         /* rows that were not written */
+    size_t bytes, bytes_max; /* total size of all entries, and its limit */
+    /* Number of alerts dropped from full left_out lists, and how many of them have been logged. */
+    uint64_t left_out_dropped, left_out_warned;
+    uint64_t too_large; /* number of rows that were too large to write */
     void (*on_set)(struct str key, const struct nflog_entry *entry, void *arg);
     void *on_set_arg;
 };
@@ -106,8 +107,8 @@ void nflog_add_key(struct buf *b, struct str group_key, struct str receiver,
     buf_add_u64(b, index);
 }
 
-/* Where the label set of a key's group labels ends, or the route's matchers before them: at the
- * first "}:" that stands in no quotes. */
+/* Returns the position after the closing brace of the first unquoted "}:" at or after `at`, or
+ * key.n. In a key, this sequence ends the route's matchers and the group labels. */
 static size_t set_end(struct str key, size_t at)
 {
     bool quoted = false;
@@ -221,7 +222,8 @@ static void forget_marks(struct logged *e)
     e->entry.doubted_n = e->entry.waived_n = 0;
 }
 
-/* Those of firing that are in v or among the marked ones. */
+/* Stores in *ret a new array of the entry's firing alerts that are in `v` or in `marked`, and
+ * returns its length. */
 static size_t mark(const struct nflog_entry *entry, const uint64_t *v, size_t n,
                    const uint64_t *marked, size_t marked_n, uint64_t **ret)
 {
@@ -257,7 +259,7 @@ void nflog_doubt(struct nflog *l, struct str key, const uint64_t *alerts, size_t
         doubt(l, e, alerts, n);
 }
 
-/* True when some were in it. */
+/* Removes the alerts in `v` from the entry's left_out list. Returns true if any was removed. */
 static bool drop_left_out(struct logged *e, const uint64_t *v, size_t n)
 {
     uint64_t *left_out = e->hashes + e->entry.firing_n + e->entry.resolved_n;
@@ -292,7 +294,8 @@ void nflog_waive(struct nflog *l, struct str key, const uint64_t *alerts, size_t
         waive(l, e, alerts, n);
 }
 
-/* An end is owed of them again; that they fire is as much news as before. */
+/* Moves these alerts from `waived` to `doubted`. They need a resolved notification again, and are
+ * still notified again if they fire. */
 static void unwaive(struct nflog *l, struct logged *e, const uint64_t *alerts, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
@@ -320,7 +323,7 @@ static struct logged *find_or_add(struct nflog *l, struct str key)
     return e;
 }
 
-/* Those that it does not name as firing anyway. */
+/* Adds alerts to the entry's left_out list, except those that it already lists as firing. */
 static void add_left_out(struct nflog *l, struct logged *e, const uint64_t *v, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
@@ -353,7 +356,8 @@ void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, siz
 
     if (n == 0)
         return;
-    if (e == NULL) { /* any entry that somebody sends is later */
+    if (e == NULL) {
+        /* The new entry has a wall-clock time of 0, so any entry from a peer replaces it. */
         e = find_or_add(l, key);
         e->entry.at_mono_ms = e->entry.expires_mono_ms = now.mono_ms;
         e->bytes = sizeof(*e) + key.n;
@@ -371,11 +375,11 @@ static void set_kept(struct logged *e, struct labels kept, struct str unread)
     e->kept = kept.n + unread.n > 0 ? arena_new(256) : NULL;
     e->entry.kept = kept.n > 0 ? labels_copy(e->kept, kept) : (struct labels){0};
     e->entry.unread = unread.n > 0 ? arena_str(e->kept, unread) : STR_EMPTY;
-    arena_free(old); /* last: it may be what was copied */
+    arena_free(old); /* freed last because the arguments may point into it */
 }
 
-/* Adds to ret those of v, sent by the old entry, that the new one does not name, though nobody has
- * muted them here. */
+/* Appends to `ret` the alerts in `v` (taken from the old entry) that the new entry omits, unless
+ * they are muted on this node or waived. */
 static void leave_out(struct nflog *l, struct nflog_entry *entry, const struct nflog_entry *old,
                       const struct nflog_sent *t, const uint64_t *v, size_t n, uint64_t *ret)
 {
@@ -431,7 +435,7 @@ static void set_sent(struct nflog *l, struct logged *e, const struct nflog_sent 
     set_kept(e, t->kept, t->unread);
 }
 
-/* ---- rows ---- */
+/* ---- persistence ---- */
 
 static void row_key(const struct logged *e, char ret[2 * SHA256_BYTES + 1])
 {
@@ -456,8 +460,9 @@ static void write_unread(struct json_writer *w, struct str unread)
     json_put_str(w, "unread", buf_str(&hex));
 }
 
-/* One of hundreds of thousands of alerts may be too large; the store would refuse the whole
- * transaction, and again and again. Without its row a restart sends it again. */
+/* Writes the row unless it is too large, which can happen for a group with hundreds of thousands of
+ * alerts. The database would otherwise reject the whole transaction on every retry. Without the
+ * row, the notification is sent again after a restart. */
 static void put_value(struct nflog *l, const char *key, struct str value, struct out *out)
 {
     if (value.n <= ROW_VALUE_MAX) {
@@ -595,8 +600,8 @@ static int read_kept(struct json_object *o, struct arena *a, struct labels *ret,
     return 0;
 }
 
-/* By the wall clock, and never below zero: a clock that was set back makes an entry younger, so
- * that it is repeated later rather than at once. */
+/* Returns an entry's age by the wall clock, and never less than zero. If the clock was set back,
+ * the entry looks younger, so the notification is repeated late rather than immediately. */
 static int64_t age_ms(int64_t at_wall_ms, struct now now)
 {
     return max_i64(now.wall_ms - at_wall_ms, 0);
@@ -684,7 +689,7 @@ static int restore(struct nflog *l, struct json_object *o, struct arena *a, stru
         waive(l, e, waived, waived_n);
     if (doubted_n > 0)
         doubt(l, e, doubted, doubted_n);
-    set_late(l, e, false); /* its row is what it is */
+    set_late(l, e, false); /* the entry was just read from its row, so it is not dirty */
     return 0;
 }
 
@@ -702,7 +707,8 @@ int nflog_restore(struct nflog *l, struct str value, struct now now, struct err 
     return r;
 }
 
-/* Who was notified that something fires is notified of its end however late that comes. */
+/* Returns when the entry may be removed. An entry with firing alerts is kept for the full
+ * retention, so that the receiver gets a resolved notification even if it comes late. */
 static int64_t kept_until_ms(const struct nflog *l, const struct logged *e)
 {
     bool owes = e->entry.firing_n > e->entry.waived_n || e->entry.left_out_n > 0;
@@ -805,9 +811,9 @@ uint64_t nflog_digest(const struct nflog *l)
     return sum;
 }
 
-/* ---- the decision ---- */
+/* ---- deciding whether to notify ---- */
 
-/* Both sorted; duplicates do no harm. */
+/* Returns true if `a` is a subset of `b`. Both must be sorted and may contain duplicates. */
 static bool subset(const uint64_t *a, size_t an, const uint64_t *b, size_t bn)
 {
     size_t j = 0;

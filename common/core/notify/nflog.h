@@ -1,32 +1,41 @@
-/* The notification log: what each (group, receiver, integration) was last sent, so that it is
- * notified again only for a reason (nflog_decide). An entry's age is measured on the monotonic
- * clock; its wall time is kept for the store and for people.
+/* The notification log records the last notification for each (group, receiver, integration), so
+ * that another one is sent only if there is a reason (nflog_decide). The log owns its entries. An
+ * entry's age is measured on the monotonic clock. Its wall-clock time is kept for the database and
+ * for display.
  *
- * Entries are persisted as rows: key = SHA-256 (hex) of the entry's key, value JSON. */
+ * Each entry is persisted as a row whose key is the hex SHA-256 of the entry's key and whose value
+ * is JSON. */
 #pragma once
 
 #include "common/base/now.h"
 #include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
-struct nflog_entry {       /* lent by the log until its next change */
-    int64_t at_wall_ms;    /* 0: it was sent nothing yet (nflog_may_fire) */
+struct nflog_entry {       /* Callers borrow an entry until the log next changes. */
+    int64_t at_wall_ms;    /* 0 if no notification has been confirmed yet (nflog_may_fire) */
     int64_t at_mono_ms;    /* may be negative after a restart */
-    int64_t known_mono_ms; /* since when it has been in the log as it is */
+    int64_t known_mono_ms; /* when this version of the entry was added to the local log */
     int64_t expires_mono_ms;
     const uint64_t *firing, *resolved; /* alert hashes, sorted */
     size_t firing_n, resolved_n;
-    const uint64_t *doubted; /* of firing, sorted: that they fire is news (nflog_doubt) */
+    /* Sorted subset of `firing` that the receiver may consider resolved. These alerts are notified
+     * again if they are firing (nflog_doubt). */
+    const uint64_t *doubted;
     size_t doubted_n;
-    const uint64_t *waived; /* the same, and no end is owed of them (nflog_waive) */
+    /* Sorted subset of `firing` that is notified again if firing, and that needs no resolved
+     * notification (nflog_waive). */
+    const uint64_t *waived;
     size_t waived_n;
-    /* Was firing in an entry before this one, and none since has named it, sorted: whoever sent
-     * those knew nothing of it, or had it muted if it was a peer. Or nflog_may_fire. That it has
-     * ended is still news. */
+    /* Sorted hashes of alerts that still need a resolved notification although they are not in
+     * `firing`. Either an earlier entry listed them as firing and later entries omitted them,
+     * because the sender did not know them or was a peer that had muted them, or nflog_may_fire
+     * added them. */
     const uint64_t *left_out;
     size_t left_out_n;
-    struct labels kept; /* the integration's own: Alertmanager's receiver_data */
-    struct str unread;  /* what a peer's entry holds besides (nflog_record.h); "" for our own */
+    struct labels kept; /* state saved by the integration (Alertmanager's receiver_data) */
+    /* Unparsed fields of an entry received from a peer (nflog_record.h). Empty for local
+     * entries. */
+    struct str unread;
 };
 
 struct nflog;
@@ -34,12 +43,13 @@ struct receiver;
 
 #define NFLOG_BYTES_MAX MIB(1024)
 
-/* bytes_max: with so much in it entries of peers are refused, and none is dropped for them; 0:
- * NFLOG_BYTES_MAX. Our own are as many as there are groups to notify. */
+/* Creates the log. Once it holds bytes_max bytes, entries from peers are rejected and nothing is
+ * evicted for them. 0 selects NFLOG_BYTES_MAX. The limit does not apply to local entries, whose
+ * number is limited by the number of groups. */
 struct nflog *nflog_new(uint32_t row_kind, int64_t retention_ms, size_t bytes_max);
 void nflog_free(struct nflog *l);
 
-/* `<group_key>:<receiver>/<integration>/<idx>` */
+/* Appends the entry key `<group_key>:<receiver>/<integration>/<idx>`. */
 void nflog_add_key(struct buf *b, struct str group_key, struct str receiver,
                    const char *integration, size_t index);
 
@@ -47,102 +57,120 @@ struct nflog_key {
     struct str group_key, receiver, integration;
     uint32_t index;
 };
-/* The parts again, lent. Text without quotes, as group keys have it, is what makes that possible:
- * false when the key cannot have come from nflog_add_key and a real group key. */
+/* Splits a key into its parts, which point into `key`. The split relies on the quoting of label
+ * values in group keys. Returns false if nflog_add_key cannot have built the key from a real group
+ * key. */
 bool nflog_key_split(struct str key, struct nflog_key *ret);
 
-const struct nflog_entry *nflog_find(const struct nflog *l, struct str key); /* NULL */
-/* What the receiver's i-th integration was last sent of the group; NULL: nothing. */
+/* Returns the entry, or NULL if there is none. */
+const struct nflog_entry *nflog_find(const struct nflog *l, struct str key);
+/* Returns the group's entry for the receiver's i-th integration, or NULL if there is none. */
 const struct nflog_entry *nflog_last(const struct nflog *l, struct str group_key,
                                      const struct receiver *r, size_t i);
 
-/* Whether the receiver was notified that it fires, and is still to be notified of the end. */
+/* Returns true if the alert was notified as firing and still needs a resolved notification. */
 bool nflog_sent_firing(const struct nflog_entry *entry, uint64_t alert_hash);
 
-/* Whether the entry names it as firing, or as ended. */
+/* These two functions return true if the entry lists the alert as firing or as resolved,
+ * respectively. */
 bool nflog_names_firing(const struct nflog_entry *entry, uint64_t alert_hash);
 bool nflog_names_resolved(const struct nflog_entry *entry, uint64_t alert_hash);
 
-/* Whether it would be no news that it fires. */
+/* Returns true if the receiver already knows that the alert is firing. */
 bool nflog_knows_firing(const struct nflog_entry *entry, uint64_t alert_hash);
 
 struct nflog_sent {
-    const uint64_t *firing, *resolved; /* in any order */
+    const uint64_t *firing, *resolved; /* alert hashes, in any order */
     size_t firing_n, resolved_n;
-    const uint64_t *muted; /* withheld from it, sorted: of these no end is owed */
+    /* Sorted hashes of alerts that were omitted because they are muted. They need no resolved
+     * notification. */
+    const uint64_t *muted;
     size_t muted_n;
     struct labels kept;
-    int64_t at_wall_ms, expires_wall_ms; /* of what somebody else has sent, by its clock */
-    bool just_now;                       /* the same: it has been sent at this moment */
-    struct str unread;                   /* the same */
+    int64_t at_wall_ms, expires_wall_ms; /* for a peer's entry only, by that peer's clock */
+    bool just_now;     /* for a peer's entry only; true if it is known to have just been sent */
+    struct str unread; /* for a peer's entry only; see nflog_entry.unread */
 };
 
-/* on_set is called for each entry that we set (nflog_set), with its row. It may not change the
- * log. */
+/* Registers a callback that nflog_set calls for each entry, in the step that produces its row. The
+ * callback must not change the log. */
 void nflog_watch(struct nflog *l,
                  void (*on_set)(struct str key, const struct nflog_entry *entry, void *arg),
                  void *arg);
-/* All entries, in the order in which they came. */
+/* Calls on_entry for each entry, in insertion order. */
 void nflog_each(const struct nflog *l,
                 void (*on_entry)(struct str key, const struct nflog_entry *entry, void *arg),
                 void *arg);
 
-/* We have sent it: sets the entry and adds its row, or notes it. All is copied. Lifetime: the less
- * of retention and expiry_ms. Its wall time is later than that of the entry it replaces, whatever
- * the clock says: peers keep the later one. */
+/* Records a notification that this node has sent, and writes its row or marks it dirty. All
+ * arguments are copied. The entry's lifetime is the smaller of the retention and expiry_ms. Its
+ * wall-clock time is always later than that of the entry it replaces, even if the clock was set
+ * back, because peers keep the later entry. */
 void nflog_set(struct nflog *l, struct str key, const struct nflog_sent *sent, int64_t expiry_ms,
                struct now now, struct out *out);
 
-/* These alerts may be taken for ended by the receiver, for an attempt to notify that has failed, or
- * have ended while they were muted: that they fire is news, too, until the entry is set again.
- * Sorted. A change notes the row. */
+/* Records that the receiver may consider these alerts resolved, either because a failed attempt may
+ * have delivered their resolution or because they resolved while muted. Until the entry is set
+ * again, they are notified again if they fire. `alerts` must be sorted. A change marks the row
+ * dirty. */
 void nflog_doubt(struct nflog *l, struct str key, const uint64_t *alerts, size_t n);
 
-/* The same of those that have ended while they were muted and whose end nobody is to hear of. */
+/* Records that these alerts resolved while muted and need no resolved notification. Until the entry
+ * is set again, they are notified again if they fire. `alerts` must be sorted. */
 void nflog_waive(struct nflog *l, struct str key, const uint64_t *alerts, size_t n);
 
-/* No answer came to an attempt to notify that these fire. They are sent as if nothing had been
- * sent, but their ends are sent in any case. firing: sorted. */
+/* Records that a firing notification for these alerts got no response and may have been delivered.
+ * The alerts still count as not notified, but they get a resolved notification in any case.
+ * `firing` must be sorted. */
 void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
                     struct now now);
 
-/* The alert has ended, which is about to be durable. If a message that it fires is under_way, or
- * the row of its entry is still to be written, a crash would make us forget that the end is owed:
- * that is written at once (owed_ends.h). */
+/* Call this when an alert's resolution is about to be committed. If a firing notification for the
+ * alert is in flight (under_way) or the entry's row is dirty, a crash would lose the fact that a
+ * resolved notification is needed. In that case the fact is written immediately
+ * (pending_resolved.h). */
 void nflog_owe_end(struct nflog *l, struct str key, uint64_t alert_hash, bool under_way,
                    struct out *out);
-/* What was under way has not been accepted by anybody. */
+/* Records that the in-flight notification for this key was not accepted. Deletes the rows that
+ * nflog_owe_end wrote for it, unless the entry's row is still dirty. */
 void nflog_not_sent(struct nflog *l, struct str key, struct out *out);
 
 enum nflog_merge {
-    NFLOG_MERGED, /* new, or newer than ours: kept, with its row */
-    NFLOG_OLD,    /* we have this or a newer one */
-    NFLOG_GONE,   /* it has expired */
-    NFLOG_FULL    /* refused: bytes_max */
+    NFLOG_MERGED, /* the entry is new or newer than the local one, and was stored */
+    NFLOG_OLD,    /* the log already has this entry or a newer one */
+    NFLOG_GONE,   /* the entry has expired */
+    NFLOG_FULL    /* rejected because the log has reached bytes_max */
 };
 
-/* An entry of another log. The later one counts; it lives as long as it says, retention at most.
- * Its age is what our clock says, unless it is known to be of this moment. */
+/* Merges an entry from another node's log. The entry with the later timestamp wins. It keeps its
+ * own lifetime, capped at the retention. Its age is computed from the local wall clock, unless
+ * sent->just_now is set. */
 enum nflog_merge nflog_merge(struct nflog *l, struct str key, const struct nflog_sent *sent,
                              struct now now, struct out *out);
 
 MUST_CHECK int nflog_restore(struct nflog *l, struct str value, struct now now, struct err *err);
-/* Expired ones go, with their rows. One that still owes an end stays for that, until the retention
- * has passed since it was sent, but without what the integration has kept. */
+/* Removes expired entries and their rows. An entry that still needs a resolved notification is kept
+ * until the retention has passed since it was sent, but it loses the state saved by the
+ * integration. */
 void nflog_sweep(struct nflog *l, struct now now, struct out *out);
-/* From now on rows are not written but noted, until nflog_write; off again: written at once. */
+/* Turns deferred writing on or off. While it is on, changed rows are only marked dirty until
+ * nflog_write is called. While it is off, they are written immediately. */
 void nflog_postpone(struct nflog *l, bool on);
-/* Writes what was noted, at most rows_max and some bytes_max; false when some are left. */
+/* Writes dirty rows, up to rows_max rows and approximately bytes_max bytes. Returns false if some
+ * remain. */
 bool nflog_write(struct nflog *l, size_t rows_max, size_t bytes_max, struct out *out);
 size_t nflog_unwritten(const struct nflog *l);
-void nflog_touch_all(struct nflog *l); /* the store has lost rows: notes every one */
+/* Marks every row dirty. Call it after the database has lost rows. */
+void nflog_touch_all(struct nflog *l);
 size_t nflog_count(const struct nflog *l);
-uint64_t nflog_too_large(const struct nflog *l);        /* rows that no store would take */
-uint64_t nflog_left_out_dropped(const struct nflog *l); /* beyond the bound of an entry */
+/* Returns the number of rows that were too large to be stored. */
+uint64_t nflog_too_large(const struct nflog *l);
+/* Returns the number of alerts dropped because an entry's left_out list was full. */
+uint64_t nflog_left_out_dropped(const struct nflog *l);
 uint64_t nflog_digest(const struct nflog *l);
 
 enum notify_reason {
-    NOTIFY_NONE, /* nothing new: say nothing */
+    NOTIFY_NONE, /* nothing has changed, so nothing is sent */
     NOTIFY_FIRST,
     NOTIFY_NEW_ALERTS,
     NOTIFY_ALL_RESOLVED,
@@ -150,11 +178,17 @@ enum notify_reason {
     NOTIFY_REPEAT
 };
 
-/* Why the integration is to be notified, as Alertmanager decides it: something fires that the entry
- * does not have as firing; all that it has has ended; something has ended that it does not have as
- * ended (with send_resolved); or repeat_interval has passed since. That fewer alerts fire is no
- * reason, nor is another annotation. entry NULL: none; the hash lists are sorted. */
+/* Returns the reason to notify the integration, using Alertmanager's rules. A notification is
+ * needed if
+ *   - an alert is firing that the entry does not list as firing,
+ *   - all alerts of the entry have resolved,
+ *   - send_resolved is set and an alert has resolved that the entry does not list as resolved, or
+ *   - repeat_interval has passed since the last notification.
+ *
+ * Fewer firing alerts or changed annotations are not a reason. `entry` is NULL if the log has none.
+ * The hash lists must be sorted. */
 enum notify_reason nflog_decide(const struct nflog_entry *entry, const uint64_t *firing,
                                 size_t firing_n, const uint64_t *resolved, size_t resolved_n,
                                 bool send_resolved, int64_t repeat_interval_ms, struct now now);
-const char *notify_reason_text(enum notify_reason r); /* "first notification" … */
+/* Returns a description such as "first notification". */
+const char *notify_reason_text(enum notify_reason r);

@@ -1,5 +1,6 @@
-/* What becomes of a group's flush: it waits for its turn, each integration of the receiver is
- * compared with what it was sent last, and those with news get a message (notifier_attempts.c). */
+/* Runs a group's flush. The flush waits for its turn, and is then compared with the last
+ * notification of each integration. Integrations for which something has changed get a message
+ * (notifier_attempts.c). */
 #include "common/core/notify/notifier_dedup.h"
 
 #include "common/core/integrations/route_labels.h"
@@ -27,7 +28,7 @@ struct notifier *notifier_new(const struct notifier_options *options, struct nfl
     return n;
 }
 
-/* ---- jobs ---- */
+/* ---- job lifecycle ---- */
 
 static void job_wait_until(struct notifier *n, struct job *j, int64_t at_mono_ms)
 {
@@ -43,7 +44,8 @@ static void job_wait_over(struct notifier *n, struct job *j)
     heap_remove(&n->waits, &j->wait);
 }
 
-/* The configuration that the group's route is of at this moment: another one may follow. */
+/* Binds the job to the configuration that the group's route currently belongs to. The job takes a
+ * reference because a reload may replace the configuration. */
 static void job_take_config(struct notifier *n, struct job *j, void *config)
 {
     j->config = config;
@@ -120,7 +122,8 @@ static const struct nflog_entry *job_entry(const struct notifier *n, const struc
     return entry;
 }
 
-/* A fallback that was notified that something fires is notified of the end as well. */
+/* Returns true if the fallback receiver was notified of firing alerts, in which case it also needs
+ * a resolved notification. */
 static bool job_owes_fallback(const struct notifier *n, const struct job *j)
 {
     const struct receiver *to = j->fallback.to;
@@ -134,7 +137,7 @@ static bool job_owes_fallback(const struct notifier *n, const struct job *j)
     return owed;
 }
 
-/* ---- what is to be said ---- */
+/* ---- building notifications ---- */
 
 static void notification_prepare(struct notification *t, struct job *j, const struct receiver *r,
                                  size_t i)
@@ -151,14 +154,17 @@ static void notification_prepare(struct notification *t, struct job *j, const st
     buf_clear(&b);
 }
 
-/* Of an incident. An entry without a time is of a message that may have been sent. */
+/* Returns true if this is the first notification of an incident. An entry without a timestamp only
+ * records an unconfirmed message, so it does not count. */
 static bool is_first(const struct notification *t, const struct nflog_entry *entry)
 {
     return t->reason == NOTIFY_FIRST || entry == NULL || entry->at_wall_ms == 0;
 }
 
-/* What another route or entry says there as well, under one key. An Alertmanager knows that key
- * only: as long as one may tell of the end, it stays. */
+/* Returns true if the notification needs a distinct deduplication key, because another route or
+ * integration may use the same key at the same service. The key is left unchanged while an
+ * Alertmanager is in the cluster, because that peer may send the resolved notification and only
+ * knows the standard key. */
 static bool must_be_apart(const struct notifier *n, const struct notification *t,
                           const struct nflog_entry *entry)
 {
@@ -169,7 +175,8 @@ static bool must_be_apart(const struct notifier *n, const struct notification *t
            (turns == NULL || !turns_shared(turns));
 }
 
-/* The notice, and the attempt that is to deliver it. entry: what the log has, or NULL. */
+/* Builds the notice and the attempt that will deliver it. `entry` is the notification log entry, or
+ * NULL. */
 static void ready(struct notifier *n, struct notification *t, const struct nflog_entry *entry,
                   struct now now)
 {
@@ -199,20 +206,21 @@ static void ready(struct notifier *n, struct notification *t, const struct nflog
                                       .aws = n->options.aws,
                                       .rand = &n->rand,
                                       .memory = &notification_memory(n, t)->m};
-    /* A copy: the route may be of a later configuration than the one that the job holds. */
+    /* Copy the labels because the route may belong to a newer configuration than the one that the
+     * job references. */
     t->env.route_labels =
         route_labels_render(labels_copy(a, group_route(group)->labels), &t->notice, &t->env, a);
     t->call = (struct integration_call){
         .config = t->to->config, .notice = &t->notice, .env = &t->env, .arena = arena_new(0)};
-    t->attempt =
-        (struct attempt){.to = t->to,
-                         .call = &t->call,
-                         .env = &t->env,
-                         .entry = t->entry_name,
-                         .about = group_key(group),
-                         .repeats = t->reason == NOTIFY_REPEAT,
-                         /* The flush's deadline is all that ends it, as in Alertmanager. */
-                         .answer_ms = TIME_NEVER};
+    t->attempt = (struct attempt){.to = t->to,
+                                  .call = &t->call,
+                                  .env = &t->env,
+                                  .entry = t->entry_name,
+                                  .about = group_key(group),
+                                  .repeats = t->reason == NOTIFY_REPEAT,
+                                  /* As in Alertmanager, retries continue until the flush deadline.
+                                   * TIME_NEVER selects the default response timeout. */
+                                  .answer_ms = TIME_NEVER};
 }
 
 void notification_log(struct notifier *n, const struct notification *t, struct now now,
@@ -228,13 +236,13 @@ void notification_log(struct notifier *n, const struct notification *t, struct n
                               .kept = t->call.kept};
 
     if (t->call.left_out > 0 && t->to->integration->is_itemized && dedup_leave_out(n, t, &sent))
-        t->job->failed = true; /* what has ended stays for the next flush */
+        t->job->failed = true; /* keeps the resolved alerts in the group for the next flush */
     nflog_set(n->log, t->log_key, &sent, 2 * group_route(t->job->flush->group)->repeat_interval_ms,
               now, out);
 }
 
-/* Each integration has its own entry in the log, so that one that fails is notified again and the
- * others are not. */
+/* Starts notifying one integration, if there is a reason to. Each integration has a separate log
+ * entry, so a failed integration is notified again without duplicates for the others. */
 static void notification_start(struct notifier *n, struct notification *t, struct now now,
                                struct out *out)
 {
@@ -246,11 +254,11 @@ static void notification_start(struct notifier *n, struct notification *t, struc
         return;
     }
     notification_counters(n, t)->notifications++;
-    if (entry != NULL && t->reason != NOTIFY_FIRST) /* a new incident begins with nothing */
+    if (entry != NULL && t->reason != NOTIFY_FIRST) /* a new incident starts without saved state */
         t->kept = labels_copy(t->job->arena, entry->kept);
     if (!t->to->send_resolved && t->content->firing_n == 0) {
-        /* It wants no ends. The log has to have this one all the same: when the alert fires again,
-         * that is news. */
+        /* The integration does not want resolved notifications. Update the log anyway, so that the
+         * alert is notified if it fires again. */
         t->call.kept = t->kept;
         attempts_forget(&n->attempts, group_key(t->job->flush->group), t->entry_name, out);
         notification_log(n, t, now, out);
@@ -279,7 +287,7 @@ void job_notify_fallback(struct notifier *n, struct job *j, struct now now, stru
     }
 }
 
-/* ---- whose turn it is ---- */
+/* ---- waiting for this node's turn ---- */
 
 static struct turn turn_of(const struct notifier *n, const struct job *j, struct now now)
 {
@@ -291,7 +299,7 @@ static struct turn turn_of(const struct notifier *n, const struct job *j, struct
     return turns_of(n->options.turns, &asked, now);
 }
 
-/* Whether the log says that nothing of it is news any more to anybody. */
+/* Returns true if the log shows that no integration needs a notification for this flush. */
 static bool is_sent(const struct notifier *n, struct job *j)
 {
     const struct receiver *r = j->receiver;
@@ -307,19 +315,21 @@ static bool is_sent(const struct notifier *n, struct job *j)
     return sent;
 }
 
-/* Of the edges of a cluster one notifies; the others wait until it has, or can't (turns.h). Sets
- * the time to ask again. */
+/* Returns true if the job must still wait for other peers, and schedules the next check. Only one
+ * edge of a cluster notifies a group. The others wait until it has succeeded or is unable to
+ * (peer_turns.h). */
 static bool waits_for_others(struct notifier *n, struct job *j, struct now now, struct out *out)
 {
     struct turn turn = turn_of(n, j, now);
 
-    /* A moment before our turn both are due: to look whether it is needed at all, and to say that
-     * we begin, so that no two edges whose waits end together do. Either may move the turn. */
+    /* Shortly before its turn, this node asks the Alertmanagers whether they have already sent the
+     * notification. It also announces that it is about to start, so that two edges whose waits end
+     * together do not both send. Either action may delay the turn. */
     if (min_i64(turn.say_mono_ms, turn.ask_mono_ms) <= now.mono_ms) {
         if (turn.ask_mono_ms <= now.mono_ms) {
             j->asked_mono_ms = now.mono_ms;
-            /* Alertmanagers tell an entry of their log to peers chosen at random, a few times: in a
-             * burst one in a hundred misses somebody. */
+            /* Alertmanagers gossip a log entry only a few times, to random peers. During a burst,
+             * about one entry in a hundred fails to reach some peer. */
             if (!is_sent(n, j))
                 n->options.ask(n->options.arg);
         }
@@ -335,7 +345,8 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
         return true;
     }
     if (heap_has(&j->wait)) {
-        n->taken_over += turn.cause >= TURN_FAILED; /* before the time of whoever stood before us */
+        /* started early because a peer ahead failed or is gone */
+        n->taken_over += turn.cause >= TURN_FAILED;
         OUT_LOG(out, LOG_DEBUG, "notify", "a wait for other members is over",
                 KV("group_key", group_key(j->flush->group)),
                 KV("waited_ms", now.mono_ms - j->flushed_mono_ms),
@@ -356,15 +367,15 @@ void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct
     if (j->cause == TURN_OURS && j->flush->resumed)
         j->cause = TURN_RESUMED;
     j->begun_mono_ms = now.mono_ms;
-    /* The time that others were waited for is none of the receiver's. What has changed meanwhile is
-     * left to the next flush (dedup_decide). */
+    /* Extend the deadline so that the wait for other peers does not reduce the receiver's time.
+     * Alerts that changed during the wait are left to the next flush (dedup_decide). */
     j->flush->deadline_mono_ms += now.mono_ms - j->flushed_mono_ms;
     c = ARENA_NEW(j->arena, struct content);
     content_read(j->flush, j->arena, c);
     j->content = c;
     j->v = ARENA_ARRAY(j->arena, struct notification,
                        r->n + (j->fallback.to != NULL ? j->fallback.to->n : 0));
-    j->pending = r->n + 1; /* one for this function: the job outlives the loop */
+    j->pending = r->n + 1; /* the extra count keeps the job alive until this function is done */
     j->n = r->n;
     for (size_t i = 0; i < r->n; i++)
         notification_prepare(&j->v[i], j, r, i);
@@ -372,7 +383,7 @@ void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct
         notification_start(n, &j->v[i], now, out);
     if (j->content->firing_n == 0 && job_owes_fallback(n, j))
         job_notify_fallback(n, j, now, out);
-    if (--j->pending == 0) /* NOLINT(clang-analyzer-unix.Malloc): as above */
+    if (--j->pending == 0) /* NOLINT(clang-analyzer-unix.Malloc): the extra count keeps j alive */
         job_finish(n, j, now);
 }
 
@@ -442,7 +453,7 @@ void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str 
     job_finish(n, j, now);
 }
 
-/* ---- what has ended ---- */
+/* ---- resolved alerts ---- */
 
 static bool is_sending_firing(const struct notification *t, uint64_t alert_hash)
 {
@@ -487,7 +498,7 @@ void notifier_alert_ended(struct notifier *n, const struct alert *a, void *confi
     }
 }
 
-/* ---- what changes ---- */
+/* ---- reloads, cancellation and cleanup ---- */
 
 void notifier_set_files(struct notifier *n, const struct secret_files *files)
 {
@@ -519,7 +530,7 @@ void notifier_set_config(struct notifier *n, void *config, struct now now)
     TAILQ_FOREACH (j, &n->jobs, link) {
         void *old = j->config;
 
-        if (!heap_has(&j->wait)) { /* it has begun */
+        if (!heap_has(&j->wait)) { /* the job has already started */
             if (j->receiver->settings_hash != group_route(j->flush->group)->receiver->settings_hash)
                 job_outdate(n, j, now);
             continue;
@@ -540,7 +551,7 @@ void notifier_cancel(struct notifier *n, struct group *group, struct out *out)
         struct notification *t = &j->v[i];
 
         if (!heap_has(&t->timer))
-            continue; /* done */
+            continue; /* this notification has already finished */
         (void)attempt_stop(&n->attempts, &t->attempt, out);
         nflog_not_sent(n->log, t->log_key, out);
         notification_counters(n, t)
@@ -579,7 +590,7 @@ void notifier_free(struct notifier *n)
     free(n);
 }
 
-/* ---- questions ---- */
+/* ---- accessors ---- */
 
 const struct outages *notifier_outages(const struct notifier *n)
 {

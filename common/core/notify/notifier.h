@@ -1,15 +1,16 @@
-/* Sends a group's alerts to its receiver. For each integration the log is asked whether there is a
- * reason (notifier_dedup.h); the message is built, and sent again until the flush's deadline
- * (attempt.h); the log has it once the receiver has accepted it. Integrations of a receiver are
- * independent; the flush has succeeded when all of them have.
+/* The notifier sends the alerts of a group's flush to its receiver, and owns the state of all
+ * flushes that are being notified. For each integration, it checks the notification log for a
+ * reason to notify (notifier_dedup.h), builds the message, and retries until the flush deadline
+ * (attempt.h). A message is recorded in the log once the receiver has accepted it. The integrations
+ * of a receiver are independent, and the flush succeeds if all of them succeed.
  *
- * In a cluster a flush waits for its turn (turns.h); its deadline is that much later. It ends when
- * the log says that another peer has sent all of it.
+ * In a cluster, a flush waits for this node's turn (peer_turns.h), and its deadline is extended by
+ * the wait. The flush ends early if the log shows that another peer has sent all of it.
  *
- * A receiver with a fallback: when one of its integrations gives up, or has not accepted anything
- * for the fallback's time, the fallback is sent the same, by the same rules and with log entries of
- * its own; once the alerts have ended it is notified of that, too. The flush has failed all the
- * same. */
+ * A receiver can have a fallback receiver. If one of its integrations fails permanently, or has
+ * accepted nothing for the fallback's delay, the same alerts are sent to the fallback. The fallback
+ * follows the same rules, has separate log entries, and is also notified when the alerts resolve.
+ * The flush still counts as failed. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -23,92 +24,107 @@ struct metrics;
 struct secret_files;
 struct template_set;
 
-/* Who is notified when a receiver gives up, or has failed for so long. */
+/* The receiver to notify when another receiver fails permanently or has been failing for
+ * after_ms. */
 struct notifier_fallback {
-    const struct receiver *to; /* of the same configuration; NULL: nobody */
+    const struct receiver *to; /* from the same configuration; NULL if there is no fallback */
     int64_t after_ms;
 };
 
-/* What an integration has accepted; lent for the call. */
+/* A notification that an integration has accepted. Valid only during the on_accepted callback. */
 struct notifier_accepted {
     const struct group *group;
-    const struct notice *notice; /* as it was sent */
+    const struct notice *notice; /* the notice as it was sent */
     const struct receiver_integration *to;
     enum notify_reason reason;
-    const struct notice_alert *alerts; /* of the flush; the notice may lack those that have ended */
+    /* The alerts of the flush. The notice may omit the resolved ones. */
+    const struct notice_alert *alerts;
     size_t alerts_n;
-    const uint64_t *muted; /* the notification log's hashes of alerts that were left out */
+    const uint64_t *muted; /* notification log hashes of the muted alerts, which were omitted */
     size_t muted_n;
 };
 
-struct notifier_options { /* texts are copied */
+struct notifier_options { /* notifier_new copies the strings. */
     struct str external_url, version;
-    struct str host; /* this machine's name, for Message-Id */
+    struct str host; /* this machine's host name, used in Message-Id headers */
     struct template_zones zones;
-    const struct aws_environment *aws; /* NULL: none; outlives the notifier */
+    const struct aws_environment *aws; /* may be NULL; must outlive the notifier */
     uint64_t seed;
-    bool keep_muted_resolved; /* an end is owed of what is muted when the others are sent */
-    /* The flush is over; called inside the notifier's functions below, last of all. */
+    /* Keep the resolved notification of a muted alert pending when the rest of its group is
+     * notified. */
+    bool keep_muted_resolved;
+    /* Called when a flush has finished. The notifier functions call it as their last action on that
+     * flush. */
     void (*on_done)(struct flush *f, bool success, struct now now, void *arg);
     void (*on_accepted)(const struct notifier_accepted *accepted, void *arg); /* may be NULL */
-    /* Lifetime of the configuration that the receivers' settings lie in. */
+    /* Reference counting for the configuration that contains the receivers' settings. */
     void (*config_ref)(void *config);
     void (*config_unref)(void *config, void *arg);
     const struct template_set *(*config_templates)(void *config);
     struct notifier_fallback (*config_fallback)(void *config, const struct receiver *r);
-    /* A hash of all that a receiver of it is notified by: for refused_by of a flush that fails. */
+    /* Returns a hash of all settings that are used to notify the receiver. A failed flush stores it
+     * in refused_by. */
     uint64_t (*config_settings)(void *config, const struct receiver *r);
-    struct turns *turns; /* lent; NULL: nobody else notifies */
-    /* With turns: what the other peers are to hear of our attempts, at once. */
+    struct turns *turns; /* borrowed; NULL if there is no cluster */
+    /* Announces the state of a local attempt to the other peers immediately. Only used with
+     * `turns`. */
     void (*announce)(uint64_t turn_group, enum turn_event event, void *arg);
-    /* The same: Alertmanagers are to be asked what they have sent. It comes as
-     * notifier_sent_by_peer. */
+    /* Asks the Alertmanager peers what they have sent. Their entries arrive through
+     * notifier_sent_by_peer. Only used with `turns`. */
     void (*ask)(void *arg);
     void *arg;
 };
 
 struct notifier *notifier_new(const struct notifier_options *options, struct nflog *log);
-void notifier_free(struct notifier *n); /* flushes under way are forgotten, without on_done */
+/* Frees the notifier. Active flushes are dropped without a call to on_done. */
+void notifier_free(struct notifier *n);
 
-/* Another configuration, which the groups' routes are of already. Flushes that wait for their turn
- * take it, those that have begun keep theirs; but when their receiver has other settings now they
- * try nothing again, and answers are waited for no longer than NOTIFIER_OUTDATED_MS. What receivers
- * remember of answers (tokens) may be wrong, and is forgotten. */
+/* notifier_set_config switches to a new configuration, whose routes the groups must already use.
+ * Flushes that are waiting for their turn adopt it, and flushes that have started keep the old one.
+ * If the receiver of a started flush has changed, the flush makes no more retries and waits at most
+ * NOTIFIER_OUTDATED_MS for responses. State cached from responses, such as tokens, is discarded
+ * because it may be invalid. */
 #define NOTIFIER_OUTDATED_MS (5 * MS_PER_S)
 void notifier_set_config(struct notifier *n, void *config, struct now now);
-/* What the files that receivers name hold from now on. Lent until the next call. Forgets, too. */
+/* Sets the contents of the secret files that receivers refer to, and discards state cached from
+ * responses, such as tokens. `files` is borrowed until the next call. */
 void notifier_set_files(struct notifier *n, const struct secret_files *files);
 
-/* Starts to notify. config is what the group's route is of, and kept (config_ref) as long as it is
- * needed. */
+/* Starts notifying a flush. `config` is the configuration that the group's route belongs to. The
+ * notifier holds a reference to it (config_ref) for as long as it is needed. */
 void notifier_flush(struct notifier *n, struct flush *f, void *config, struct now now,
                     struct out *out);
-/* Stops notifying of a group (its flush, if any); its sends are cancelled. No on_done. */
+/* Stops the group's active flush, if any, and cancels its requests. Does not call on_done. */
 void notifier_cancel(struct notifier *n, struct group *group, struct out *out);
-/* True when the send was one of ours. */
+/* Handles the result of a request. Returns true if the request belonged to a notification. */
 bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, struct now now,
                         struct out *out);
-/* The alert has ended, and the store is to have that with what this step puts out. config: what its
- * groups' routes are of. */
+/* Call this when an alert has resolved, in the step that persists the change, so that its resolved
+ * notifications survive a crash. `config` is the configuration that the routes of its groups belong
+ * to. */
 void notifier_alert_ended(struct notifier *n, const struct alert *a, void *config, struct out *out);
-/* It fires again: before the groups know. What nobody was notified of has its verdict in the
- * ledger. */
+/* Call this when a resolved alert fires again, before its groups are updated. Adds a ledger row for
+ * each integration that was never notified of the previous firing. */
 void notifier_alert_refired(const struct alert *a, struct out *out);
-/* Something has changed about whose turn it is: of anything (the peers have), or of one group (by
- * turns_group: what another peer announced). */
+/* These two functions re-evaluate flushes that are waiting for their turn. The first handles all
+ * flushes after the peers have changed. The second handles one group (identified by turns_group)
+ * after an announcement from another peer. */
 void notifier_turns_changed(struct notifier *n, struct now now, struct out *out);
 void notifier_turn_event(struct notifier *n, uint64_t turn_group, struct now now, struct out *out);
-/* The log has a new entry of another peer for that group and receiver. */
+/* Call this when the log has a new entry from another peer for this group and receiver. Finishes
+ * the waiting flush if it has nothing left to send. */
 void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str receiver,
                            struct now now, struct out *out);
-size_t notifier_sending(const struct notifier *n); /* requests without an answer */
+size_t notifier_sending(const struct notifier *n); /* Returns the number of requests in flight. */
 void notifier_tick(struct notifier *n, struct now now, struct out *out);
 int64_t notifier_next_ms(const struct notifier *n);
-bool notifier_reaches_nobody(const struct notifier *n); /* as slots_reach_nobody */
+/* Returns true if all integrations appear to be down, as defined by slots_reach_nobody. */
+bool notifier_reaches_nobody(const struct notifier *n);
 
-/* From now on metrics of notifications have the receiver's name. These receivers have series of
- * their own, as far as that are NOTIFIER_NAMED_MAX with their integrations; all others share those
- * without a name. To be called again with every configuration: who is still there counts on. */
+/* notifier_count_receivers adds the receiver's name as a label to the notification metrics. The
+ * used receivers get separate series, up to NOTIFIER_NAMED_MAX pairs of receiver and integration
+ * type. All others share the series with an empty name. Call it again for every new configuration.
+ * Receivers that still exist keep their counts. */
 #define NOTIFIER_NAMED_MAX 2000
 void notifier_count_receivers(struct notifier *n, const struct receivers *all, const bool *used);
 void notifier_metrics(const struct notifier *n, struct metrics *m);

@@ -1,13 +1,15 @@
-/* Attempts to notify one integration, and how they end: accepted, tried again until the flush's
- * deadline, or given up, and then its fallback is notified. */
+/* Runs the delivery attempts for one integration and handles their results. A notification is
+ * accepted, retried until the flush deadline, or given up, in which case the fallback receiver is
+ * notified. This file also keeps the per-integration counters. */
 #include "common/core/notify/notifier_dedup.h"
 
 #include "common/base/hash.h"
 
 #include <assert.h>
 
-#define LOOK_AGAIN_MS MS_PER_S            /* at what another peer has begun */
-#define OUTAGE_KNOWN_MS (10 * MS_PER_MIN) /* after the last try; later nothing is known */
+#define LOOK_AGAIN_MS MS_PER_S /* recheck interval while another peer is sending */
+/* An outage is forgotten this long after the last failed try. */
+#define OUTAGE_KNOWN_MS (10 * MS_PER_MIN)
 
 static void stop_trying(struct notification *t)
 {
@@ -18,8 +20,8 @@ static void stop_trying(struct notification *t)
     t->job->trying_n--;
 }
 
-/* How it ended is announced once nothing is under way any more; of success the log's entry says
- * what. */
+/* Records whether the last try failed. Once none of the job's integrations is trying, announces
+ * success or failure to the peers. They learn what was sent from the notification log entry. */
 static void set_failing(struct notifier *n, struct notification *t, bool failing, struct now now)
 {
     struct job *j = t->job;
@@ -33,7 +35,7 @@ static void set_failing(struct notifier *n, struct notification *t, bool failing
         turns_failed(n->options.turns, j->turn_group, now);
 }
 
-/* ---- who is notified when a receiver gives up ---- */
+/* ---- fallback receivers ---- */
 
 void notification_note_outage_over(struct notifier *n, const struct notification *t,
                                    const struct nflog_entry *entry, struct now now)
@@ -52,7 +54,8 @@ static bool has_fallback(const struct notification *t)
     return t->job->fallback.to != NULL && !t->is_fallback && !t->job->fell_back;
 }
 
-/* When the entry will have failed for too long, unless it accepts something before. */
+/* Returns when the fallback must be notified if the integration accepts nothing until then, or
+ * TIME_NEVER if there is no fallback to notify. */
 static int64_t fallback_due_ms(struct notifier *n, const struct notification *t)
 {
     int64_t since =
@@ -61,8 +64,8 @@ static int64_t fallback_due_ms(struct notifier *n, const struct notification *t)
     return has_fallback(t) ? since + t->job->fallback.after_ms : TIME_NEVER;
 }
 
-/* One line in the log when it begins, one when it is over: between them the counter tells how
- * often. */
+/* Notifies the fallback receiver. Only the start and the end of an outage are logged. The fallback
+ * counter records each use in between. */
 static void fall_back(struct notifier *n, struct notification *t, struct now now, struct out *out)
 {
     struct entry *m = notification_memory(n, t);
@@ -104,9 +107,9 @@ static void note_failure(struct notifier *n, struct notification *t, bool gives_
         fall_back(n, t, now, out);
 }
 
-/* ---- how it ends ---- */
+/* ---- handling results ---- */
 
-/* Why the receiver may have had it before: "" it has not. */
+/* Returns why the notification may be a duplicate, or "" if it cannot be one. */
 static const char *why_twice(const struct notification *t)
 {
     if (t->lost_answer)
@@ -173,13 +176,15 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
 
     notification_counters(n, t)->failed[reason]++;
     t->job->failed = true;
-    /* What was cut short is due again even if the settings are the old ones by now. */
+    /* A flush that a reload interrupted must be retried even if the settings have been changed back
+     * since. */
     t->job->flush->refused_by = t->job->outdated
                                     ? SETTINGS_GONE
                                     : n->options.config_settings(t->job->config, t->job->receiver);
     tell_ledger(t, LEDGER_NOTIFY_FAILED, failure_reasons[reason], out);
     attempt_say_lost(&n->attempts, &t->attempt, msg, now, out);
-    /* Its fallback is notified within this job, which notification_finish may end. */
+    /* The fallback is notified within this job, so start it before notification_finish, which may
+     * free the job. */
     note_failure(n, t, gives_up, now, out);
     nflog_doubt(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
     nflog_not_sent(n->log, t->log_key, out);
@@ -198,7 +203,7 @@ static void try_later(struct notifier *n, struct notification *t, struct now now
     heap_set(&n->timers, &t->timer, min_i64(at, t->job->flush->deadline_mono_ms));
 }
 
-/* While it is trying. */
+/* Sets the timer of a notification that is waiting for a slot or a response. */
 static void set_watch(struct notifier *n, struct notification *t, struct now now)
 {
     int64_t at = min_i64(t->job->flush->deadline_mono_ms, fallback_due_ms(n, t));
@@ -208,8 +213,10 @@ static void set_watch(struct notifier *n, struct notification *t, struct now now
     heap_set(&n->timers, &t->timer, at);
 }
 
-/* Neither slot nor answer for so long. The others hear again that we have begun while the receiver
- * takes what stands before it; if it takes nothing of ours, one of them may do better. */
+/* Handles the timer of a notification that is still waiting for a slot or a response. While the
+ * receiver keeps accepting the messages ahead in the queue, TURN_BEGUN is announced again. If the
+ * receiver accepts nothing from this node, the announcement expires so that another peer can
+ * try. */
 static void watch(struct notifier *n, struct notification *t, struct now now, struct out *out)
 {
     if (fallback_due_ms(n, t) <= now.mono_ms)
@@ -237,10 +244,11 @@ static void go_on(struct notifier *n, struct notification *t, enum attempt_state
         fail(n, t, true, "notify retry canceled due to unrecoverable error", now, out);
 }
 
-/* ---- attempts ---- */
+/* ---- running attempts ---- */
 
-/* While it waited for the next try or for a slot another peer may have sent it, or what it repeats
- * may have ended. */
+/* Finishes the notification and returns true if it has become unnecessary. While it waited for a
+ * retry or a slot, another peer may have sent it, or the alerts that it repeats may have
+ * resolved. */
 static bool is_no_event(struct notifier *n, struct notification *t, struct now now, struct out *out)
 {
     const struct nflog_entry *entry = nflog_find(n->log, t->log_key);
@@ -262,7 +270,8 @@ static bool is_no_event(struct notifier *n, struct notification *t, struct now n
     return true;
 }
 
-/* Another peer may be about to send it. */
+/* Postpones the retry and returns true if another peer is sending the notification or should get a
+ * chance to. */
 static bool left_to_another(struct notifier *n, struct notification *t, struct now now)
 {
     int64_t at;
@@ -278,7 +287,8 @@ static bool left_to_another(struct notifier *n, struct notification *t, struct n
     return true;
 }
 
-/* Called again for one that has waited for its slot. */
+/* Starts the next try. If the notification has to wait for a slot, this function is called again
+ * once it has one. */
 void notification_attempt(struct notifier *n, struct notification *t, struct now now,
                           struct out *out)
 {
@@ -287,10 +297,12 @@ void notification_attempt(struct notifier *n, struct notification *t, struct now
 
     if ((has_waited || t->attempt.tries > 0) && is_no_event(n, t, now, out))
         return;
-    /* Not of one that has waited for its slot: it has said that it begins, and the others wait. */
+    /* A notification that has waited for a slot does not yield to other peers, because it has
+     * already announced its start and they are waiting for it. */
     if (!has_waited && t->attempt.tries > 0 && left_to_another(n, t, now))
         return;
-    if (!has_waited) { /* it counts as an attempt from here, be it that it waits for a slot */
+    if (!has_waited) {
+        /* The attempt counts as started from here, even if it has to wait for a slot. */
         t->trying = true;
         t->job->promised = false;
         if (t->job->trying_n++ == 0)
@@ -304,12 +316,13 @@ void notification_attempt(struct notifier *n, struct notification *t, struct now
     t->call.kept = t->kept;
     t->attempt.deadline_mono_ms = t->job->flush->deadline_mono_ms;
     state = attempt_begin(&n->attempts, &t->attempt, now, out);
-    if (state == ATTEMPT_UNDER_WAY) /* one, be it of several requests, as in Alertmanager */
+    /* As in Alertmanager, a try counts as one request even if it consists of several. */
+    if (state == ATTEMPT_UNDER_WAY)
         notification_counters(n, t)->requests++;
     go_on(n, t, state, now, out);
 }
 
-/* Those who have waited for a slot. */
+/* Starts the notifications that were waiting for a slot and have been given one. */
 static void begin_waiting(struct notifier *n, struct now now, struct out *out)
 {
     struct attempt *a;
@@ -318,7 +331,8 @@ static void begin_waiting(struct notifier *n, struct now now, struct out *out)
         notification_attempt(n, CONTAINER_OF(a, struct notification, attempt), now, out);
 }
 
-/* An attempt is over that had left: answered for the last time, or given up. */
+/* Updates the metrics for a try that was sent and has either received its final response or been
+ * canceled. */
 static void count_end(struct notifier *n, const struct notification *t, bool accepted,
                       struct now now)
 {
@@ -357,7 +371,9 @@ bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, str
     if (a->unanswered)
         note_unanswered(n, t, now);
     go_on(n, t, state, now, out);
-    begin_waiting(n, now, out); /* here, as a stop lets them end, and ticks no more */
+    /* Start queued notifications here, because a shutdown lets them finish but does not call
+     * notifier_tick. */
+    begin_waiting(n, now, out);
     return true;
 }
 
@@ -402,7 +418,7 @@ void notifier_tick(struct notifier *n, struct now now, struct out *out)
     begin_waiting(n, now, out);
 }
 
-/* ---- what is counted: for each integration, or each integration of each receiver ---- */
+/* ---- counters per integration type, or per receiver and integration type ---- */
 
 static size_t index_of(const struct notifier *n, const struct integration *integration)
 {
@@ -410,7 +426,7 @@ static size_t index_of(const struct notifier *n, const struct integration *integ
 
     while (i < n->integrations_n && n->integrations[i] != integration)
         i++;
-    return i; /* the last one is for strangers, as in tests */
+    return i; /* the extra last index is for unregistered integrations, as used in tests */
 }
 
 static struct named_counters *find_counters(struct named_counters *all,
@@ -447,7 +463,7 @@ static void free_counters(struct named_counters *all)
     }
 }
 
-/* Takes them over from the old ones when they are there. */
+/* Adds the counters for one receiver and integration type, reusing those in `old` if they exist. */
 static void add_counters(struct notifier *n, struct named_counters **old, struct counters_id id,
                          struct str name)
 {

@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define OVER_MAX 1000 /* alerts of a flush whose ends are announced */
+#define OVER_MAX 1000 /* limit on the resolved alerts announced to peers per flush */
 
-/* ---- what a flush has to say ---- */
+/* ---- flush content ---- */
 
 static int compare_hash(const void *x, const void *y)
 {
@@ -89,7 +89,7 @@ void content_read(const struct flush *f, struct arena *a, struct content *c)
     end(c);
 }
 
-/* The same without some alerts, given by their places in ascending order. */
+/* Copies `c` to `ret` without the alerts at the given indices, which must be in ascending order. */
 static void content_without(const struct content *c, const size_t *indices, size_t n,
                             struct arena *a, struct content *ret)
 {
@@ -142,9 +142,9 @@ bool content_fires(const struct content *c, uint64_t alert_hash)
     return has(c->firing_hashes, c->firing_n, alert_hash);
 }
 
-/* ---- what of it is news ---- */
+/* ---- deduplication ---- */
 
-/* An alert of a group, as announcements call it. */
+/* Returns the ID that identifies an alert of this group in announcements. */
 static uint64_t turn_alert(const struct job *j, uint64_t alert_hash)
 {
     return hash_mix(j->turn_group, alert_hash);
@@ -155,7 +155,7 @@ static bool sent_since_flush(const struct job *j, const struct nflog_entry *entr
     return entry != NULL && entry->known_mono_ms > j->flushed_mono_ms;
 }
 
-/* Whether somebody has sent its end, and that of this firing. */
+/* Returns true if a resolved notification has been sent for this firing of the alert. */
 static bool is_end_sent(const struct content_turned *t, const struct nflog_entry *entry)
 {
     return entry->known_mono_ms > t->since_mono_ms && nflog_names_resolved(entry, t->hash);
@@ -173,13 +173,14 @@ static bool is_left(const struct notifier *n, const struct job *j, const struct 
             turns_heard_over(n->options.turns, turn_alert(j, t->hash), t->since_mono_ms));
 }
 
-/* Of what the flush had to say, all: without what is left to the next flush, which sends what is so
- * then.
+/* Returns the content `all` without the changed alerts that are left to the next flush, which will
+ * send their current state.
  *
- * What has changed is left when a peer has sent something since the flush: that may be among it.
- * And nobody hears that an alert fires of which we know that it has ended, unless that is still
- * news: a wait for others must not keep it from being sent at all. It is none when the entry has it
- * as firing, or has its end, or another peer has seen that end before its own flush. */
+ * If a peer has sent a notification since the flush, all changed alerts are left out because that
+ * notification may include them. An alert that has resolved since the flush is still sent as firing
+ * if the receiver would otherwise never learn of it, because waiting for peers must not suppress a
+ * notification. It is left out if the entry lists it as firing or resolved, or if another peer saw
+ * it resolve before that peer's flush. */
 static const struct content *news_of(const struct notifier *n, const struct job *j,
                                      const struct content *all, const struct nflog_entry *entry,
                                      struct arena *a)
@@ -203,8 +204,8 @@ static const struct content *news_of(const struct notifier *n, const struct job 
     return ret;
 }
 
-/* Whether c would say that all has ended though something fires, or has ended, of which it does not
- * speak. Then it is the next flush's. */
+/* Returns true if `c` would report the whole group as resolved although it omits an alert that is
+ * firing or has resolved. The notification is then left to the next flush. */
 static bool says_too_much(const struct job *j, const struct content *c,
                           const struct nflog_entry *entry)
 {
@@ -239,8 +240,8 @@ bool dedup_is_sent(const struct notifier *n, struct job *j, const struct receive
     return !says_too_much(j, c, entry) && reason_of(j, to, c, entry) == NOTIFY_NONE;
 }
 
-/* Announces to the others which alerts have ended before they were sent: their flush may have been
- * due when they did not know that yet. */
+/* Announces to the other peers which alerts resolved before they were ever notified. A peer may
+ * have flushed the group before it learned of the resolution. */
 static void announce_ended(struct notifier *n, const struct job *j, const struct content *c,
                            const struct nflog_entry *entry)
 {
@@ -272,7 +273,7 @@ enum notify_reason dedup_decide(struct notifier *n, struct notification *t, stru
     t->content = news_of(n, j, j->content, entry, j->arena);
     announce_ended(n, j, t->content, entry);
     if (says_too_much(j, t->content, entry)) {
-        j->failed = true; /* so that the ends stay in the group, and the next flush has them */
+        j->failed = true; /* keeps the resolved alerts in the group for the next flush */
         return NOTIFY_NONE;
     }
     reason = reason_of(j, t->to, t->content, entry);
@@ -297,7 +298,7 @@ bool notification_is_sent(const struct notifier *n, const struct notification *t
     return sent;
 }
 
-/* That it fires, or the end of what was said to fire. */
+/* Returns true if the alert is newly firing, or has resolved after it was notified as firing. */
 static bool is_event(const struct nflog_entry *entry, const struct notice_alert *alert)
 {
     uint64_t hash = labels_xxh64(alert->labels);
@@ -333,7 +334,8 @@ const size_t *dedup_order(const struct notice *notice, const struct nflog_entry 
     begun_n = add_indices(notice, event, false, true, fires);
     fires_n = begun_n + add_indices(notice, event, false, false, fires + begun_n);
     ends_n = add_indices(notice, event, true, true, ends);
-    /* Where there is room for one alert only, a repeated one is not to have it. */
+    /* If only one alert fits into the message, a resolved alert takes precedence over a repeated
+     * one. */
     ends_lead = itemized && begun_n == 0;
     turns_n = !itemized || fires_n == 0 ? fires_n : (size_t)max_i64((int64_t)begun_n, 1);
     for (size_t i = 0; i < turns_n || i < ends_n; i++) {
@@ -351,7 +353,7 @@ const size_t *dedup_order(const struct notice *notice, const struct nflog_entry 
     return ret;
 }
 
-/* Of each alert: whether it was in the last message. */
+/* Returns one flag per alert of the notice, which is true if the alert was in the last message. */
 static const bool *said_in(const struct notification *t)
 {
     return notice_chosen(&t->notice, t->notice.alerts_n - t->call.left_out, t->job->arena);

@@ -1,4 +1,5 @@
-/* What notifier.c and notifier_*.c share. Nobody else includes this. */
+/* Private declarations shared by notifier.c and notifier_*.c. No other file may include this
+ * header. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -9,7 +10,7 @@
 #include "common/core/notify/attempt.h"
 #include "common/core/notify/notifier.h"
 
-/* Alertmanager's reasons of a final failure, and its buckets. */
+/* The failure reasons and latency buckets of Alertmanager's notification metrics. */
 #define FAILURE_REASONS 7
 #define REASON_CANCELED 3
 #define REASON_DEADLINE 4
@@ -19,78 +20,81 @@ extern const int64_t latency_bounds_s[LATENCY_BOUNDS];
 
 struct integration_counters {
     uint64_t notifications, requests, requests_failed;
-    uint64_t fallbacks; /* it gave up or failed for long, and the fallback was notified */
-    uint64_t cut;       /* notifications with a text made shorter, or alerts left out */
+    uint64_t fallbacks; /* times the fallback was notified after a permanent or long failure */
+    uint64_t cut;       /* notifications with truncated text or omitted alerts */
     uint64_t failed[FAILURE_REASONS];
-    uint64_t latency[LATENCY_BOUNDS + 1]; /* the last one: all the slower ones */
+    uint64_t latency[LATENCY_BOUNDS + 1]; /* the last bucket is +Inf */
     int64_t latency_sum_ms;
 };
 
-/* With no padding: it is hashed as bytes. */
+/* Hash key of named_counters. It must have no padding because it is hashed as bytes. */
 struct counters_id {
-    uint64_t integration; /* its index in integrations_all */
-    uint64_t receiver;    /* its name's hash */
+    uint64_t integration; /* index in integrations_all */
+    uint64_t receiver;    /* hash of the receiver's name */
 };
 
-/* An integration's counters for one receiver. */
+/* The counters of one integration type for one receiver. */
 struct named_counters {
-    UT_hash_handle hh; /* by id */
+    UT_hash_handle hh; /* keyed by `id` */
     struct counters_id id;
     struct integration_counters counters;
-    size_t name_n; /* the receiver's */
+    size_t name_n; /* length of the receiver's name */
     char name[];
 };
 
-struct content; /* notifier_dedup.h */
+struct content; /* defined in notifier_dedup.h */
 struct job;
 
-/* One integration of a receiver being notified. It is `trying` from when it asks for a slot until
- * the last answer; then its node in the heap stands at the flush's deadline, or at the time when
- * the fallback is to be notified; else at the time of the next try, or the deadline if that is
- * earlier. */
+/* The notification of one integration of a receiver. It is `trying` from the request for a slot
+ * until the final response. While it is trying, `timer` is set to the flush deadline or to the time
+ * when the fallback is due. Otherwise `timer` is set to the next retry or the deadline, whichever
+ * is earlier. */
 struct notification {
     struct heap_node timer;
     struct attempt attempt;
     bool trying;
     struct job *job;
-    const struct receiver *receiver; /* the route's, or its fallback */
+    const struct receiver *receiver; /* the route's receiver or its fallback */
     bool is_fallback;
     const struct receiver_integration *to;
     struct integration_env env;
-    struct integration_call call; /* its arena is the notification's own: one attempt's */
+    /* call.arena belongs to the notification and is reset for each try */
+    struct integration_call call;
     struct notice notice;
     struct str log_key, entry_name;
     enum notify_reason reason;
-    const struct content *content; /* what of the flush it is notified of; the log will say so */
-    struct labels kept;            /* what the last notification left for this one */
-    bool failing;                  /* the last attempt has failed */
-    bool lost_answer;              /* one before it got none, and may have arrived */
+    const struct content *content; /* the alerts to send and then record in the log */
+    struct labels kept;            /* integration state saved by the previous notification */
+    bool failing;                  /* the last try failed */
+    bool lost_answer;              /* an earlier try got no response and may have been delivered */
 };
 
-/* One flush: lives until the last of its integrations is done. */
+/* The notifier's state for one flush. It is freed when the last integration has finished. */
 struct job {
     TAILQ_ENTRY(job) link;
-    struct heap_node wait; /* for our turn */
-    UT_hash_handle hh;     /* by turn_group, while it waits */
+    struct heap_node wait; /* timer for the wait until this node's turn */
+    UT_hash_handle hh;     /* keyed by turn_group while the job is waiting */
     uint64_t turn_group;
-    enum turn_cause cause; /* why it is our turn */
-    int64_t said_mono_ms;  /* when it was announced that it begins, before it did; 0: it was not */
-    bool promised;         /* the same, and no attempt has followed yet */
-    int64_t asked_mono_ms; /* when Alertmanagers were asked for what they have sent; 0: never */
-    unsigned trying_n;     /* integrations that are trying */
-    unsigned failing_n;    /* integrations whose last attempt has failed */
+    enum turn_cause cause; /* why it is this node's turn */
+    int64_t said_mono_ms;  /* when the start was announced in advance; 0 if it was not */
+    bool promised;         /* the start was announced in advance, and no attempt has followed yet */
+    int64_t asked_mono_ms; /* when Alertmanager peers were asked what they have sent; 0 if never */
+    unsigned trying_n;     /* number of integrations waiting for a slot or a response */
+    unsigned failing_n;    /* number of integrations whose last try failed */
     int64_t flushed_mono_ms, begun_mono_ms;
     struct flush *flush;
     void *config;
-    const struct receiver *receiver; /* of config; the group's route may be of a later one */
+    /* Belongs to `config`. The group's route may belong to a newer configuration. */
+    const struct receiver *receiver;
     struct arena *arena;
     const struct content *content;
-    struct notification *v; /* once it has begun; room for the fallback's, too */
+    /* Allocated when the job starts, with room for the fallback's integrations. */
+    struct notification *v;
     size_t n, pending;
     struct notifier_fallback fallback;
     bool fell_back;
     bool failed;
-    bool outdated; /* the receiver has other settings by now: nothing is tried again */
+    bool outdated; /* a reload has changed the receiver, so there are no more retries */
 };
 
 struct notifier {
@@ -103,13 +107,14 @@ struct notifier {
     struct heap timers;
     struct heap waits;
     struct job *waiting;
-    uint64_t taken_over; /* begun before the time, since a peer before us was gone or failed */
+    uint64_t taken_over; /* flushes started early because a peer ahead was gone or had failed */
     uint64_t sent_by_others;
     uint64_t possible_duplicates[TURN_CAUSES];
     const struct integration *const *integrations;
     size_t integrations_n;
-    struct integration_counters *counters; /* in the order of integrations_all */
-    struct named_counters *named;          /* what they count is not in `counters` */
+    /* one per integration type, in the order of integrations_all */
+    struct integration_counters *counters;
+    struct named_counters *named; /* per-receiver counters, which are not included in `counters` */
     bool names_receivers;
     uint64_t log_queries, log_misses;
 };
@@ -117,15 +122,16 @@ struct notifier {
 /* ---- notifier.c ---- */
 
 struct entry *notification_memory(struct notifier *n, const struct notification *t);
-/* It has been sent, or need not be. */
+/* Records the notification in the log, after it was sent or turned out not to need a message. */
 void notification_log(struct notifier *n, const struct notification *t, struct now now,
                       struct out *out);
-/* Out of the running; the job ends with its last one. */
+/* Marks the notification as finished. Finishing the job's last notification ends and frees the
+ * job. */
 void notification_finish(struct notifier *n, struct notification *t, struct now now);
 
 void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct out *out);
 void job_announce(struct notifier *n, const struct job *j,
-                  enum turn_event event); /* to the peers */
+                  enum turn_event event); /* Announces an event of the job to the other peers. */
 void job_notify_fallback(struct notifier *n, struct job *j, struct now now, struct out *out);
 
 /* ---- notifier_attempts.c ---- */
@@ -133,7 +139,9 @@ void job_notify_fallback(struct notifier *n, struct job *j, struct now now, stru
 void notification_attempt(struct notifier *n, struct notification *t, struct now now,
                           struct out *out);
 size_t failure_reason_index(const char *reason);
-/* Before it is notified, or when a peer has sent it: entry is what the log says, or NULL. */
+/* Clears the integration's outage if a notification was logged after the outage began, or if the
+ * last failure is too old. Call it before notifying, or after a peer has sent the notification.
+ * `entry` is the log entry, or NULL. */
 void notification_note_outage_over(struct notifier *n, const struct notification *t,
                                    const struct nflog_entry *entry, struct now now);
 

@@ -1,3 +1,4 @@
+/* Exports the notifier's counters as Prometheus metrics. */
 #include "common/core/metrics/metrics.h"
 #include "common/core/notify/notifier_internal.h"
 
@@ -6,10 +7,10 @@ const char *const failure_reasons[FAILURE_REASONS] = {
     "authError", "rateLimited"};
 const int64_t latency_bounds_s[LATENCY_BOUNDS] = {1, 5, 10, 15, 20};
 
-/* One integration's counters, and the labels that all their series have. */
+/* One integration's counters, and the labels that all of their series share. */
 struct row {
     const struct integration_counters *counters;
-    struct metric_label labels[3]; /* room for one more */
+    struct metric_label labels[3]; /* includes room for an extra label, `reason` or `le` */
     size_t labels_n;
 };
 

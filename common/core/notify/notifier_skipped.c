@@ -1,13 +1,16 @@
-/* Alerts of which a receiver gets no message: those that have ended before their group was due, or
- * between two flushes, and those that it has heard of before, be it from another edge. The ledger
- * has a verdict on each of them all the same, once a firing. */
+/* Writes ledger rows for alerts that are never sent to a receiver as firing. These are alerts that
+ * resolved before their group was due or between two flushes, and alerts that the receiver was
+ * already notified of, possibly by another edge. Each alert gets one verdict per firing. */
 #include "common/core/notify/notifier_dedup.h"
 
-#define TOLD_MAX 30               /* integrations of a receiver that are told apart */
-#define FRESH_MS (2 * MS_PER_MIN) /* what is older when we get it may be of before our start */
+/* Number of integrations per receiver that are tracked separately. Any others share the last
+ * bit. */
+#define TOLD_MAX 30
+/* A log entry that is older than this when it arrives may predate this node's start. */
+#define FRESH_MS (2 * MS_PER_MIN)
 
 struct unsaid {
-    uint64_t *fps; /* room for all of the flush */
+    uint64_t *fps; /* has capacity for all alerts of the flush */
     size_t n;
 };
 
@@ -39,7 +42,8 @@ static void tell(const struct group *group, const struct receiver *r, size_t int
                                       .firing_n = has_ended ? 0 : u->n});
 }
 
-/* Since it began to fire, by our clock and that of its source. */
+/* Returns true if the entry was sent after the alert started firing. This compares the local clock
+ * with the sender's clock. */
 static bool is_sent_since(const struct nflog_entry *entry, const struct alert *a, struct now now)
 {
     return now.wall_ms - (now.mono_ms - entry->at_mono_ms) >= a->starts_wall_ms;
@@ -47,8 +51,8 @@ static bool is_sent_since(const struct nflog_entry *entry, const struct alert *a
 
 enum unsaid_kind { UNSAID_LEFT, UNSAID_HEARD, UNSAID_OVER, UNSAID_KINDS };
 
-/* Of what has ended. A message that has it among what is over need not have been preceded by one
- * that it fires. */
+/* Classifies a resolved alert for the ledger. Only the entry's firing list is checked, because a
+ * message can list an alert as resolved that was never sent as firing. */
 static enum unsaid_kind judge_ended(const struct alert *a, const struct nflog_entry *entry,
                                     uint64_t hash, struct now now)
 {
@@ -77,19 +81,21 @@ void unsaid_tell(const struct job *j, size_t integration, const struct nflog_ent
         struct group_alert *m = f->v[i].group_alert;
         enum unsaid_kind kind;
 
-        /* What has turned since is for the next flush, or for the message that follows. */
+        /* An alert whose state has changed since the flush gets its verdict from the next flush or
+         * from the notification that follows. */
         if (m == NULL || f->v[i].muted || (m->told & bit) != 0 ||
             m->alert->firing == f->v[i].resolved)
             continue;
         m->told |= bit;
+        /* the ledger has already recorded the muting, or will record the notification */
         if (f->v[i].resolved ? (m->told & GROUP_ALERT_WAS_MUTED) != 0 : has_news || entry == NULL)
-            continue; /* the ledger has its mute, or will have the message */
+            continue;
         if (f->v[i].resolved)
             kind = judge_ended(m->alert, entry, alert_xxh64(m->alert, a), now);
         else
             kind = entry->known_mono_ms > f->v[i].since_mono_ms ? UNSAID_LEFT : UNSAID_HEARD;
         if (kind == UNSAID_HEARD && (m->told & GROUP_ALERT_FROM_STORE) != 0)
-            continue; /* the run before had the verdict */
+            continue; /* the verdict was recorded before the restart */
         if (kinds[kind].fps == NULL)
             kinds[kind].fps = ARENA_ARRAY(a, uint64_t, f->n);
         kinds[kind].fps[kinds[kind].n++] = m->alert->fp;

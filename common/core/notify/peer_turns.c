@@ -5,32 +5,36 @@
 #include "common/base/queue.h"
 #include "common/base/vec.h"
 
-struct place {          /* a peer but us */
-    uint64_t id;        /* hash of its name */
-    size_t ours_before; /* live tocsin peers before it by name, us included; Alertmanagers only */
-    struct turn_peer m; /* its name is not kept */
+struct place {   /* A peer other than this node. */
+    uint64_t id; /* hash of the peer's name */
+    /* Number of live tocsin peers, including this node, whose names sort before this peer's. Only
+     * set for Alertmanagers. */
+    size_t ours_before;
+    struct turn_peer m; /* m.name is not kept */
 };
 
 struct heard_key {
     uint64_t group, peer;
 };
 
-/* The last announcement of a peer about a group. */
+/* A peer's last announcement about a group. */
 struct heard {
     UT_hash_handle hh;
-    TAILQ_ENTRY(heard) link; /* oldest first */
+    TAILQ_ENTRY(heard) link; /* in turns.order, oldest first */
     struct heard_key key;
     uint64_t seq;
     int64_t at_mono_ms;
-    int64_t failing_mono_ms; /* since when it has failed, whatever it has begun since; 0: not */
+    /* Time of the peer's first failure, which is not reset when it retries. 0 if it is not
+     * failing. */
+    int64_t failing_mono_ms;
     enum turn_event event;
 };
 
 struct turns {
     int64_t timeout_ms;
     uint64_t self;
-    size_t ahead;          /* live Alertmanagers before the first tocsin peer, by name */
-    int64_t moved_mono_ms; /* when they became fewer */
+    size_t ahead; /* number of live Alertmanagers whose names sort before all tocsin peers */
+    int64_t moved_mono_ms; /* when `ahead` last decreased */
     struct {
         struct place *v;
         size_t n, cap;
@@ -116,8 +120,9 @@ static bool is_known(const struct place *v, size_t n, const struct place *p)
     return false;
 }
 
-/* The cluster forgets the dead after a while; whoever is cut off may still be sending. One that
- * came back under another name, or left, is not kept. */
+/* Carries over dead peers from the old list. Gossip forgets them after a while, but a peer behind a
+ * network partition may still be sending. A peer that has left, or has returned under another name,
+ * is not kept. */
 static void keep_lost(struct turns *t, const struct place *old, size_t old_n, struct now now)
 {
     size_t listed = t->places.n, lost = 0;
@@ -127,7 +132,7 @@ static void keep_lost(struct turns *t, const struct place *old, size_t old_n, st
 
         if (p.m.state == TURN_PEER_LEFT || is_known(t->places.v, listed, &p))
             continue;
-        if (is_live(&p)) { /* forgotten without a word */
+        if (is_live(&p)) { /* gossip dropped the peer without reporting it dead */
             p.m.state = TURN_PEER_DEAD;
             p.m.since_mono_ms = now.mono_ms;
         }
@@ -172,7 +177,7 @@ static void set_ahead(struct turns *t, struct now now)
         t->moved_mono_ms = now.mono_ms;
 }
 
-/* When a suspect's time to refute is over. */
+/* Computes the next time at which a suspected peer runs out of time to refute the suspicion. */
 static void set_next(struct turns *t, struct now now)
 {
     t->next_mono_ms = TIME_NEVER;
@@ -235,7 +240,7 @@ bool turns_shared(const struct turns *t)
 
 /* ---- announcements ---- */
 
-/* Later than this nobody asks what was announced. */
+/* Returns how long an announcement stays valid. */
 static int64_t heard_for_ms(const struct turns *t)
 {
     return 2 * t->timeout_ms;
@@ -291,7 +296,9 @@ bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
 
     if (speaker(t, id) == NULL)
         return false;
-    forget_old(t, now); /* before its numbers are compared: a clock that went back lowers them */
+    /* Expire old announcements before comparing sequence numbers, because a peer's numbers decrease
+     * if its clock is set back. */
+    forget_old(t, now);
     h = find(t, group, id);
     if (h != NULL && h->seq >= seq)
         return false;
@@ -346,7 +353,7 @@ void turns_mended(struct turns *t, uint64_t group)
         forget(t, own);
 }
 
-/* ---- whose turn ---- */
+/* ---- computing the turn ---- */
 
 uint64_t turns_weight(struct str peer, uint64_t group)
 {
@@ -381,29 +388,32 @@ static bool is_done(const struct heard *h)
     return h != NULL && h->event == TURN_DONE;
 }
 
-struct reckoning { /* of our own peers */
+struct reckoning { /* The combined effect of the other tocsin peers on this node's turn. */
     struct turn turn;
-    unsigned timeouts;    /* to wait from turn.at_mono_ms on, one for each that is silent */
-    unsigned before;      /* live ones that stand before us */
-    int64_t free_mono_ms; /* before, not all have heard yet that one has failed */
-    int64_t sent_mono_ms; /* what was sent until then may not have reached us yet; 0: nothing */
+    unsigned timeouts;    /* peer timeouts to wait after turn.at_mono_ms, one per silent peer */
+    unsigned before;      /* number of live peers ahead of this node */
+    int64_t free_mono_ms; /* when the latest failure announcement will have reached all peers */
+    /* Last time that a peer may have sent a notification whose log entry has not arrived yet, or
+     * 0. */
+    int64_t sent_mono_ms;
 };
 
-/* For as long as the others take our word. */
+/* Returns true if this node has announced its start and the announcement is still valid. */
 static bool is_said(const struct turns *t, const struct turn_asked *asked, struct now now)
 {
     return asked->said_mono_ms > 0 && asked->said_mono_ms + heard_for_ms(t) > now.mono_ms;
 }
 
-/* Two have said at once that they are about to begin: whoever stands before the other does. */
+/* Returns true if the peer yields to this node. If two peers announce their start at the same time,
+ * the one that is ahead goes first. */
 static bool gives_way(const struct turns *t, const struct turn_asked *asked, const struct heard *h,
                       bool before, struct now now)
 {
     return !before && is_said(t, asked, now) && h->at_mono_ms >= asked->said_mono_ms;
 }
 
-/* What one other edge of ours means for our turn: nothing, a reason to go first, or time to wait.
- * The cause is kept for the count of possible duplicates. */
+/* Adds the effect of one other tocsin peer to `r`. The peer may be irrelevant, let this node go
+ * first, or make it wait. The cause is recorded for the metric of possible duplicates. */
 static void reckon(struct turns *t, const struct place *p, const struct turn_asked *asked,
                    struct now now, struct reckoning *r)
 {
@@ -414,26 +424,29 @@ static void reckon(struct turns *t, const struct place *p, const struct turn_ask
     bool begun = is_begun(h, due_mono_ms - heard_for_ms(t)) && !gives_way(t, asked, h, before, now);
 
     r->before += before && is_live(p);
-    if (is_done(h)) /* it may have left with that word */
+    if (is_done(h)) /* count this even if the peer has left since */
         r->sent_mono_ms = max_i64(r->sent_mono_ms, h->at_mono_ms);
+    /* A peer that left has finished its attempts, and a dead peer behind this node would not have
+     * had a turn. */
     if (p->m.state == TURN_PEER_LEFT || (!is_live(p) && !before && !begun))
-        return;        /* it ended what it had begun, or it would not have been its turn */
-    if (!is_live(p)) { /* nobody waits for the dead, but it may have sent it before */
+        return;
+    if (!is_live(p)) { /* do not wait for a dead peer, but it may have sent the notification */
         because(turn, begun ? TURN_DEAD_SENDING : TURN_DEAD);
     } else if (p->m.state == TURN_PEER_SUSPECT &&
                p->m.since_mono_ms + TURNS_HOLD_MS <= now.mono_ms) {
         if (before || begun)
             because(turn, begun ? TURN_SUSPECTED_SENDING : TURN_SUSPECTED);
-    } else if (begun) { /* whoever is at it is waited for, even if it stands behind us */
+    } else if (begun) { /* wait for a peer that is sending, even if it is behind this node */
         turn->at_mono_ms = max_i64(turn->at_mono_ms, h->at_mono_ms + heard_for_ms(t));
         because(turn, TURN_SLOW);
     } else if (before) {
         if (has_failed(h, due_mono_ms - t->timeout_ms)) {
-            /* Those between it and us could have begun when it failed for the first time. */
+            /* The peers between the failed peer and this node could have started after its first
+             * failure, so the wait is counted from that time. */
             turn->at_mono_ms = max_i64(turn->at_mono_ms, h->failing_mono_ms + TURNS_SPREAD_MS);
             r->free_mono_ms = max_i64(r->free_mono_ms, h->at_mono_ms + TURNS_SPREAD_MS);
             because(turn, TURN_FAILED);
-        } else { /* it has not begun: it may not even know that the group is due */
+        } else { /* the peer has not started, and may not even know that the group is due */
             r->timeouts++;
             because(turn, TURN_SILENT);
         }
@@ -445,7 +458,8 @@ static bool is_other_before(const struct place *p, unsigned place)
     return !p->m.ours && p->ours_before <= place;
 }
 
-/* An Alertmanager has another name at each start: then it is counted by that. */
+/* Returns true if the Alertmanager has returned under a new name, as it does after each restart. It
+ * is then counted under the new name only. */
 static bool is_back(const struct turns *t, const struct place *p, unsigned place)
 {
     for (size_t i = 0; i < t->places.n; i++) {
@@ -458,9 +472,10 @@ static bool is_back(const struct turns *t, const struct place *p, unsigned place
     return false;
 }
 
-/* Alertmanagers know the names' order only: there the first of ours has the first place of ours,
- * the next one, when that is silent, the second. How many of them stand before that place, for
- * those that are still there: who has gone since the flush is one that they wait for. */
+/* Returns the number of Alertmanagers to wait for. Alertmanagers order peers by name only. In that
+ * order, the group's owner uses the first tocsin position, and each silent tocsin peer moves this
+ * node one position back, to `place`. An Alertmanager that has disappeared since the flush still
+ * counts if a live one is ahead too, because the live ones keep waiting for it. */
 static int64_t others_before(const struct turns *t, unsigned place, int64_t due_mono_ms,
                              struct turn *turn)
 {
@@ -499,7 +514,9 @@ int64_t turns_again_ms(struct turns *t, uint64_t group)
     return last_mono_ms + 2 * TURNS_SPREAD_MS + before * TURNS_STAGGER_MS;
 }
 
-/* What has to be done a moment before it is our turn: when, or that the moment has to pass yet. */
+/* Schedules an action that must happen shortly before this node's turn. If the action is not done
+ * yet, returns when it is due. Otherwise returns TIME_NEVER and delays the turn until the lead time
+ * has passed. */
 static int64_t notice(const struct turns *t, bool done, int64_t done_mono_ms, struct turn *turn)
 {
     int64_t moment_ms = min_i64(TURNS_SPREAD_MS, t->timeout_ms / 2);
@@ -521,17 +538,19 @@ struct turn turns_of(struct turns *t, const struct turn_asked *asked, struct now
         if (t->places.v[i].m.ours)
             reckon(t, &t->places.v[i], asked, now, &r);
     others = others_before(t, r.timeouts, asked->due_mono_ms, &r.turn);
-    /* Each that is silent costs a time-out. Among ours that counts from the last news;
-     * Alertmanagers hear none of it, and have waited since the group was due. */
+    /* Each silent peer adds one timeout. For tocsin peers, the wait starts at the last
+     * announcement. Alertmanagers do not receive announcements, so their wait starts when the group
+     * was due. */
     r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms + (int64_t)r.timeouts * t->timeout_ms,
                                 asked->due_mono_ms + (r.timeouts + others) * t->timeout_ms);
     r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, r.free_mono_ms);
-    /* Somebody has just sent it, or may have: its entry of the log gets time to arrive here. One
-     * after the other looks then, so that not all of them begin when it does not. */
+    /* A peer may just have sent the notification, so give its log entry time to arrive. The waits
+     * are staggered so that the peers do not all start together if it never arrives. */
     if (r.sent_mono_ms > 0)
         r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, r.sent_mono_ms + TURNS_SPREAD_MS +
                                                            (int64_t)r.before * TURNS_STAGGER_MS);
-    /* We have failed: another edge may get through where we do not. */
+    /* If this node has failed, let the other edges try first, because they may be able to reach the
+     * receiver. */
     if (has_failed(find(t, asked->group, t->self), asked->due_mono_ms - t->timeout_ms))
         r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, turns_again_ms(t, asked->group));
     r.turn.ask_mono_ms = r.turn.say_mono_ms = TIME_NEVER;

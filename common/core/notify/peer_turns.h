@@ -1,30 +1,32 @@
-/* Whose turn it is to notify a group, among the peers of a cluster.
+/* Decides which peer of a cluster notifies a group, and when. The module owns this node's view of
+ * the peers and their recent announcements.
  *
- * A group's owner is the live peer of ours with the greatest rendezvous hash for it; the others
- * stand behind it in the order of theirs. Whoever begins an attempt announces that, and that it has
- * failed; that it has succeeded is said by its entries in the notification log. So the next one
- * need not wait for as long as an owner could take: its turn comes when those before it are
- * suspected (for a moment), dead, gone, or have failed, and only when nothing at all is heard of
- * them after the peer timeout for each. While somebody is known to be at it, others wait for twice
- * that.
+ * The owner of a group is the live tocsin peer with the highest rendezvous hash for it, and the
+ * other tocsin peers follow in order of their hashes. A peer announces when it starts an attempt
+ * and when the attempt fails. Its notification log entries show that it succeeded. The next peer
+ * therefore does not have to wait for the longest time that an owner could need. Its turn comes as
+ * soon as all peers ahead of it have been suspected for a short time, are dead, have left or have
+ * failed. It waits one peer timeout for each peer ahead that has announced nothing, and twice the
+ * peer timeout for a peer that is known to be sending.
  *
- * Alertmanagers in the cluster know nothing of this: each waits the peer timeout for every live
- * peer whose name comes before its own. So ours share the places that their names have in that
- * order: the owner takes the first of them, the next one, when that is silent, the second. It is
- * the same whoever owns a group, and an Alertmanager that comes or goes behind the first of ours
- * changes nothing for the owner. One that goes before it may just have sent: that is waited for.
- * Those behind it go on waiting for it once they have begun to, and so do ours.
+ * Alertmanager peers do not use this protocol. Each of them waits one peer timeout for every live
+ * peer whose name sorts before its own. The tocsin peers therefore share the positions of their
+ * names in that order. The owner uses the first of these positions, and if the owner is silent, the
+ * next tocsin peer uses the second. This is independent of which peer owns a group, and the owner
+ * is not affected if an Alertmanager joins or leaves behind the first tocsin peer. If an
+ * Alertmanager ahead leaves, it may just have sent the notification, so its log entry is given time
+ * to arrive. Alertmanagers that are already waiting for it keep waiting, and so do tocsin peers.
  *
- * Peers' flushes are out of step, and peers come and go: the time of several may come at once. So
- * whoever is about to begin because others are silent announces that a moment before. Of two who do
- * so at once the one that stands before the other begins.
+ * Peers flush at different times, and they join and leave, so the turns of several peers can come
+ * at the same time. A peer that is about to start because others are silent therefore announces
+ * this shortly beforehand. If two peers announce at the same time, the one that is ahead starts.
  *
- * Whoever has failed leaves the others the time to begin before it tries again, however long its
- * attempt took: else they would wait for ever for one that always is at it and never gets through.
- * Of several who have failed the one whose failure is the oldest comes first.
+ * After a failure, a peer gives the others time to start before it retries, however long its
+ * attempt took. Otherwise they would wait forever for a peer that is always sending and never
+ * succeeds. If several peers have failed, the one with the oldest failure goes first.
  *
- * Absence never suppresses a notification: every wait ends. Whoever sends what somebody else may
- * have sent learns why, for the count. */
+ * Every wait is finite, so a missing peer never suppresses a notification. If a notification may be
+ * a duplicate, the sender is given the cause for its metrics. */
 #pragma once
 
 #include "common/base/now.h"
@@ -32,93 +34,101 @@
 
 struct turns;
 
-#define TURNS_HOLD_MS (2 * MS_PER_S) /* that a suspect has time to refute */
-#define TURNS_SPREAD_MS MS_PER_S     /* until what a peer has sent is known to all */
-#define TURNS_STAGGER_MS 250         /* between those who all waited for that */
-#define TURNS_HEARD_MAX 65536        /* announcements remembered; the oldest one goes first */
-#define TURNS_LOST_MAX 64            /* dead peers remembered */
+#define TURNS_HOLD_MS (2 * MS_PER_S) /* time that a suspected peer gets to refute the suspicion */
+#define TURNS_SPREAD_MS MS_PER_S     /* time for a peer's message to reach all other peers */
+#define TURNS_STAGGER_MS 250         /* offset between peers that wait for the same event */
+#define TURNS_HEARD_MAX 65536 /* limit on stored announcements; the oldest is evicted first */
+#define TURNS_LOST_MAX 64     /* limit on remembered dead peers */
 #define TURNS_LOST_MS (6 * MS_PER_H)
 
-/* Why a notification may be a second one: what is known of a peer that stood before us. */
+/* The reason why a notification may be a duplicate. Most values describe a peer whose turn came
+ * before this node's. */
 enum turn_cause {
-    TURN_OURS,              /* nobody else was to send it */
-    TURN_RESUMED,           /* the same, but we may have sent it before a crash */
-    TURN_SILENT,            /* nothing was heard of it in its time */
-    TURN_SLOW,              /* it had begun, and did not end in twice that */
-    TURN_FAILED,            /* it said that its attempt had failed */
-    TURN_SUSPECTED,         /* it is suspected to be dead */
-    TURN_SUSPECTED_SENDING, /* the same, and it had begun */
-    TURN_DEAD,              /* it is dead, or cut off */
+    TURN_OURS,              /* no other peer was supposed to send it */
+    TURN_RESUMED,           /* this node may have sent it before a crash */
+    TURN_SILENT,            /* the peer announced nothing within its timeout */
+    TURN_SLOW,              /* the peer started, but did not finish within twice the timeout */
+    TURN_FAILED,            /* the peer announced that its attempt failed */
+    TURN_SUSPECTED,         /* the peer is suspected to be dead */
+    TURN_SUSPECTED_SENDING, /* the peer is suspected to be dead and had started sending */
+    TURN_DEAD,              /* the peer is dead or behind a network partition */
     TURN_DEAD_SENDING,
     TURN_CAUSES
 };
-const char *turn_cause_text(enum turn_cause cause); /* a label's value */
+const char *turn_cause_text(enum turn_cause cause); /* Returns the cause as a metric label value. */
 
 struct turn {
-    int64_t at_mono_ms;    /* when it is ours, as far as is known */
-    int64_t say_mono_ms;   /* when we have to announce that we will begin; TIME_NEVER: need not */
-    enum turn_cause cause; /* once it is ours */
-    /* When Alertmanagers before us have to be asked what they have sent, for it may have missed us;
-     * TIME_NEVER: they need not. */
+    int64_t at_mono_ms;    /* when this node's turn comes, based on current information */
+    int64_t say_mono_ms;   /* when to announce the start in advance; TIME_NEVER if not needed */
+    enum turn_cause cause; /* valid once the turn has come */
+    /* When to ask the Alertmanagers ahead of this node what they have sent, because their gossip
+     * may not have arrived. TIME_NEVER if there is no need to ask. */
     int64_t ask_mono_ms;
 };
 
 struct turn_asked {
     uint64_t group;
     int64_t due_mono_ms;
-    int64_t said_mono_ms;  /* when we last announced that we will begin; 0: never */
-    int64_t asked_mono_ms; /* when we have asked Alertmanagers; 0: never */
+    int64_t said_mono_ms;  /* when this node last announced its start in advance; 0 if never */
+    int64_t asked_mono_ms; /* when this node asked the Alertmanagers; 0 if never */
 };
 
 struct turn_peer {
     struct str name;
-    uint64_t address; /* equal for equal ones */
+    uint64_t address; /* opaque value that is equal for equal network addresses */
     bool self;
-    bool ours; /* runs tocsin */
+    bool ours; /* the peer runs tocsin, not Alertmanager */
     enum { TURN_PEER_ALIVE, TURN_PEER_SUSPECT, TURN_PEER_DEAD, TURN_PEER_LEFT } state;
-    int64_t since_mono_ms; /* of the state */
+    int64_t since_mono_ms; /* when the peer entered this state */
 };
 
-/* An announcement: some peer's attempt to notify a group; or, of an alert of a group, that it has
- * ended before that peer was to send it. */
+/* The types of announcement. TURN_OVER reports that an alert of a group resolved before the peer
+ * had to send it. The other types report the state of a peer's attempt to notify a group. */
 enum turn_event { TURN_BEGUN, TURN_HAS_FAILED, TURN_DONE, TURN_OVER, TURN_EVENTS };
 
 struct turns *turns_new(int64_t peer_timeout_ms);
 void turns_free(struct turns *t);
 
-/* A group of a receiver, as all peers call it: equal routes give equal keys. */
+/* Returns the ID of a group and receiver. It is the same on all peers because equal routes produce
+ * equal group keys. */
 uint64_t turns_group(struct str group_key, struct str receiver);
 
-/* The live peer of ours with the greatest one comes first. */
+/* Returns the peer's rendezvous hash for the group. The live tocsin peer with the highest hash goes
+ * first. */
 uint64_t turns_weight(struct str peer, uint64_t group);
 
-/* Who is there: all peers that the cluster knows, dead ones and ourselves included. To be called
- * when one has changed, and at turns_next_ms. True: waits may have become shorter or longer. */
+/* Sets the list of all peers that the cluster knows, including dead peers and this node. Call it
+ * when a peer changes and at turns_next_ms. Returns true if waiting times may have changed. */
 bool turns_peers(struct turns *t, const struct turn_peer *peers, size_t n, struct now now);
 int64_t turns_next_ms(const struct turns *t);
-bool turns_announced(const struct turns *t); /* whether anybody would listen */
-bool turns_behind(const struct turns *t);    /* whether Alertmanagers stand before all of ours */
-bool turns_shared(const struct turns *t);    /* whether any of them is there at all */
+/* Returns true if another live tocsin peer would receive announcements. */
+bool turns_announced(const struct turns *t);
+/* Returns true if a live Alertmanager is ahead of all tocsin peers. */
+bool turns_behind(const struct turns *t);
+/* Returns true if the cluster has any live Alertmanager. */
+bool turns_shared(const struct turns *t);
 
-/* seq: rises with each message of that peer; what is older than what is known is ignored. False:
- * that, or no live peer of ours has that name. */
+/* Records an announcement from a peer. `seq` increases with each message of that peer. Returns
+ * false and ignores the announcement if it is not newer than the stored one, or if no live tocsin
+ * peer has this name. */
 bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
                  enum turn_event event, struct now now);
 
-/* Whether another peer has said since then that the alert is over. */
+/* Returns true if another peer has announced after since_mono_ms that the alert is resolved. */
 bool turns_heard_over(const struct turns *t, uint64_t alert, int64_t since_mono_ms);
-/* Whether another peer has just said something of its attempts. */
+/* Returns true if another peer has recently made an announcement about the group. */
 bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now);
-/* An attempt of ours has failed, and the others know it. */
+/* Records that this node's attempt has failed and that the failure has been announced. */
 void turns_failed(struct turns *t, uint64_t group, struct now now);
-/* What it failed by is mended: it counts no more. */
+/* Forgets this node's last failure for the group, because its cause has been fixed. */
 void turns_mended(struct turns *t, uint64_t group);
-/* Before that we do not try again; 0: whenever we like. */
+/* Returns the earliest time at which this node may retry after a failure, or 0 if it may retry at
+ * any time. */
 int64_t turns_again_ms(struct turns *t, uint64_t group);
 
-/* When we may notify a group that was due then. */
+/* Returns when this node may notify a group that was due at asked->due_mono_ms. */
 struct turn turns_of(struct turns *t, const struct turn_asked *asked, struct now now);
-/* So long the others take our word that we have begun. */
+/* Returns how long other peers wait after this node has announced that it has started. */
 int64_t turns_claim_ms(const struct turns *t);
-/* Whether another live peer is known to be sending it at this moment. */
+/* Returns true if another live peer is known to be notifying the group at the moment. */
 bool turns_busy(struct turns *t, uint64_t group, struct now now);

@@ -48,7 +48,7 @@ void owed_ends_free(struct owed_ends *o)
     free(o);
 }
 
-/* The entry's own key, and the alert's hash. */
+/* Appends the row key, which consists of the log entry's row key and the alert's hash. */
 static void add_row_key(struct buf *b, const struct owed_entry *e, uint64_t alert_hash)
 {
     char entry[2 * SHA256_BYTES + 1];

@@ -1,20 +1,27 @@
-/* Ends that are owed after a restart although the notification log's rows do not say so: the alert
- * has ended while the message that it fires was under way, or before that message's entry was on
- * disk. Each is a row of its own, in the transaction of the end; it goes with the next row of the
- * entry, which says it, too. */
+/* Persists resolved notifications that are still needed after a restart although the notification
+ * log's rows do not show it. This happens if an alert resolves while its firing notification is in
+ * flight, or before that notification's log entry is on disk.
+ *
+ * Each such alert gets a separate row, in the same transaction as its resolution. The row is
+ * deleted the next time the log entry is written, because the entry then carries the same
+ * information. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 struct owed_ends;
 
-struct owed_ends *owed_ends_new(uint32_t row_kind); /* the log's: keys begin as the entry's */
+/* Creates the set. row_kind is the notification log's row kind. Each row key starts with the row
+ * key of its log entry. */
+struct owed_ends *owed_ends_new(uint32_t row_kind);
 void owed_ends_free(struct owed_ends *o);
 
 void owed_ends_add(struct owed_ends *o, struct str key, uint64_t alert_hash, struct out *out);
-/* Of this entry nothing is owed but what its row says. */
+/* Deletes all pending-resolved rows of a log entry, once they add nothing to the entry's own
+ * row. */
 void owed_ends_over(struct owed_ends *o, struct str key, struct out *out);
 
-/* There is such a row. */
+/* Adds an alert whose row already exists in the database. */
 void owed_ends_restore(struct owed_ends *o, struct str key, uint64_t alert_hash);
-void owed_ends_put_again(struct owed_ends *o, struct out *out); /* the store has lost rows */
+/* Writes all rows again. Call it after the database has lost rows. */
+void owed_ends_put_again(struct owed_ends *o, struct out *out);

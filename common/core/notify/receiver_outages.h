@@ -1,5 +1,5 @@
-/* Entries of receivers ("team/webhook[0]") that do not accept what they are sent, since when, and
- * why. One that accepts something is forgotten. */
+/* Tracks which integrations (such as "team/webhook[0]") are failing, since when, and why. An
+ * integration is removed as soon as it accepts a message. */
 #pragma once
 
 #include "common/base/map.h"
@@ -7,22 +7,23 @@
 #include "common/base/str.h"
 
 struct outage {
-    UT_hash_handle hh; /* in outages.all: the next one is hh.next */
+    UT_hash_handle hh; /* in outages.all; iterate with hh.next */
     struct str entry;
-    uint64_t n;                          /* attempts that failed or were refused */
-    int64_t first_mono_ms, last_mono_ms; /* of them */
-    char error[200];                     /* the last one's */
+    uint64_t n;                          /* number of attempts that failed or were rejected */
+    int64_t first_mono_ms, last_mono_ms; /* times of the first and the last failure */
+    char error[200];                     /* error message of the last failure */
 };
 
-struct outages { /* zeroed is empty */
+struct outages { /* A zeroed struct is an empty set. */
     struct outage *all;
 };
 
 void outages_clear(struct outages *o);
 void outages_failed(struct outages *o, struct str entry, const char *error, struct now now);
 void outages_over(struct outages *o, struct str entry);
-/* NULL: it is not known to fail. */
+/* Returns the integration's outage, or NULL if it is not known to be failing. */
 const struct outage *outages_find(const struct outages *o, struct str entry);
 
 struct notifier;
-const struct outages *notifier_outages(const struct notifier *n); /* lent until its next call */
+/* Returns the notifier's outages, which are borrowed until the next call to the notifier. */
+const struct outages *notifier_outages(const struct notifier *n);

@@ -10,7 +10,7 @@ void slots_init(struct slots *p)
     heap_init(&p->probes);
 }
 
-/* ---- entries ---- */
+/* ---- per-integration state ---- */
 
 static struct slot *first_awaiting(const struct entry *e)
 {
@@ -67,7 +67,7 @@ void slots_clear(struct slots *p)
     heap_clear(&p->probes);
 }
 
-/* ---- slots ---- */
+/* ---- acquiring and releasing slots ---- */
 
 static bool is_down(const struct entry *e)
 {
@@ -81,7 +81,8 @@ static bool has_room(const struct slots *p, const struct entry *e)
     return e->taken - e->slow < SLOTS_EACH;
 }
 
-/* Files it by what it has become. */
+/* Updates the integration's membership in the ready list and the probe heap after its state has
+ * changed. */
 static void refile(struct slots *p, struct entry *e)
 {
     bool awaited = first_awaiting(e) != NULL, ready = awaited && has_room(p, e);
@@ -163,7 +164,7 @@ struct slot *slots_next(struct slots *p, struct now now)
     e = TAILQ_FIRST(&p->ready);
     if (e == NULL || p->taken >= SLOTS_ALL)
         return NULL;
-    TAILQ_REMOVE(&p->ready, e, link); /* to the end, if it stays ready */
+    TAILQ_REMOVE(&p->ready, e, link); /* moves it to the end of the list if it stays ready */
     e->ready = false;
     x = first_awaiting(e);
     unqueue(p, x);
@@ -198,7 +199,7 @@ int64_t slots_next_ms(const struct slots *p)
     return min_i64(heap_next_ms(&p->patience), heap_next_ms(&p->probes));
 }
 
-/* ---- what they did ---- */
+/* ---- delivery results ---- */
 
 void entry_accepted(struct slots *p, struct entry *e)
 {

@@ -1,13 +1,17 @@
-/* Who may send now. An entry of a receiver has SLOTS_EACH slots, all entries together have
- * SLOTS_ALL. Who finds none waits for one, first come first served, and entries take turns: so a
- * request that leaves is on the wire at once, nothing is tried in vain, and what is said, and
- * whether it still is to be said, is decided when it leaves. What only repeats something waits
- * behind what is new: else a receiver that takes less than is repeated would never hear of the
- * rest.
+/* Limits the number of concurrent requests to receivers, and owns the per-integration state that
+ * outlives a notification.
  *
- * A request that has no answer for SLOTS_PATIENCE_MS makes room for the next one, until such are
- * half of all: of several servers behind a name one may hang. An entry that fails again and again
- * gets one request a second until it accepts one. */
+ * Each integration has SLOTS_EACH slots, and there are SLOTS_ALL slots in total. If no slot is
+ * free, a sender waits in the integration's FIFO queue, and the integrations are served
+ * round-robin. As a result, a request with a slot is sent immediately and no try is wasted. The
+ * message's content, and whether it is still needed, are decided only at that time. Repeats wait
+ * behind new messages, because otherwise a slow receiver could be kept busy with repeats and never
+ * get the new ones.
+ *
+ * A request without a response after SLOTS_PATIENCE_MS stops counting against its integration's
+ * limit, because only one of several servers behind a name may be hanging. Such slow requests may
+ * use up to half of all slots. An integration that fails repeatedly is limited to one request per
+ * second until it accepts one. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -16,52 +20,55 @@
 #include "common/base/queue.h"
 #include "common/core/integrations/integration.h"
 
-/* The same as the HTTP client's, so that what has a slot here finds one there. */
+/* These limits match the HTTP client's, so a request that has a slot here is not queued again
+ * there. */
 #define SLOTS_EACH 8
 #define SLOTS_ALL 1024
 #define SLOTS_PATIENCE_MS (10 * MS_PER_S)
 
-#define SLOTS_FAILURES SLOTS_EACH /* in a row, from which an entry counts as down */
+#define SLOTS_FAILURES SLOTS_EACH /* consecutive failures after which an integration is down */
 #define SLOTS_PROBE_MS MS_PER_S
 
 struct entry;
 
 enum slot_rank { SLOT_NEW, SLOT_REPEAT, SLOT_RANKS };
 
-/* Belongs to whoever sends. Zeroed: neither waits nor has one. */
+/* A sender's claim on a slot, owned by the sender. A zeroed struct neither holds a slot nor waits
+ * for one. */
 struct slot {
-    struct entry *entry; /* NULL: as zeroed */
+    struct entry *entry; /* NULL if the sender neither holds a slot nor waits for one */
     enum { SLOT_AWAITED, SLOT_TAKEN, SLOT_SLOW } state;
     enum slot_rank rank;
-    TAILQ_ENTRY(slot) link;    /* in entry.queues, while awaited */
-    struct heap_node patience; /* in slots.patience, while taken */
+    TAILQ_ENTRY(slot) link;    /* in entry.queues while waiting */
+    struct heap_node patience; /* in slots.patience while the state is SLOT_TAKEN */
 };
 
-/* An entry of a receiver and what is known of it beyond one notification. Lives on while somebody
- * has a slot or waits for one; else until slots_forget. */
+/* The state of one integration that outlives a single notification. It exists as long as a sender
+ * holds or waits for one of its slots, and after that until slots_forget. */
 struct entry {
     UT_hash_handle hh;
     struct integration_memory m;
-    int64_t failing_since_mono_ms; /* TIME_NEVER: it accepted what it was sent last */
-    int64_t failed_mono_ms;        /* last; with the former */
-    int64_t accepted_mono_ms;      /* anything; 0: never */
-    struct {                       /* notified in its stead since it accepted something */
+    int64_t failing_since_mono_ms; /* TIME_NEVER if the last message was accepted */
+    /* time of the last failure; only valid while the integration is failing */
+    int64_t failed_mono_ms;
+    int64_t accepted_mono_ms; /* when a message was last accepted; 0 if never */
+    struct { /* Uses of the fallback receiver since this integration last accepted a message. */
         uint64_t n;
-        int64_t since_mono_ms; /* with the first */
+        int64_t since_mono_ms; /* time of the first use */
     } fallbacks;
-    struct { /* lines in the log about its failures */
+    struct { /* Rate limit for log lines about this integration's failures. */
         int64_t since_mono_ms;
         unsigned n;
         uint64_t left_out;
     } said;
 
-    /* slots.c's own: */
+    /* Private to send_slots.c. */
     TAILQ_HEAD(slot_queue, slot) queues[SLOT_RANKS];
     TAILQ_ENTRY(entry) link; /* in slots.ready */
-    struct heap_node probe;  /* in slots.probes: when it may be tried again */
+    struct heap_node probe;  /* in slots.probes, keyed by when the integration may be tried again */
     bool ready;
     size_t taken, slow;
-    unsigned failures; /* in a row */
+    unsigned failures; /* number of consecutive failures */
     int64_t tried_mono_ms;
     size_t name_n;
     char name[];
@@ -69,27 +76,33 @@ struct entry {
 
 struct slots {
     struct entry *entries;
-    TAILQ_HEAD(, entry) ready; /* somebody waits, and a slot is free */
+    TAILQ_HEAD(, entry) ready; /* integrations with a waiting sender and a free slot */
     struct heap patience, probes;
     size_t taken, slow, awaited;
-    int64_t now_mono_ms; /* when somebody asked last */
+    int64_t now_mono_ms; /* time of the last slot_take or slots_next call */
 };
 
 void slots_init(struct slots *p);
-void slots_clear(struct slots *p);                           /* nobody may have or await a slot */
-struct entry *slots_entry(struct slots *p, struct str name); /* made when unknown */
-/* What receivers remember of answers may be wrong: of all that nobody needs, nothing is kept. */
+void slots_clear(struct slots *p); /* Frees all state. No sender may hold or wait for a slot. */
+/* Returns the state of the named integration, and creates it if necessary. */
+struct entry *slots_entry(struct slots *p, struct str name);
+/* Discards the state that integrations have cached from responses, because it may be invalid. Also
+ * frees integrations that are idle and not failing. */
 void slots_forget(struct slots *p);
 
-/* Takes a slot. False: there is none, and x waits until slots_next brings it. */
+/* Acquires a slot. Returns false if none is free, in which case `x` is queued until slots_next
+ * returns it. */
 bool slot_take(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
                struct now now);
-/* Whoever comes first and has a slot by now; NULL: nobody. */
+/* Gives a slot to the next waiting sender and returns that sender, or returns NULL if none can get
+ * a slot. */
 struct slot *slots_next(struct slots *p, struct now now);
-int64_t slots_next_ms(const struct slots *p);     /* when that may change by time alone */
-void slot_leave(struct slots *p, struct slot *x); /* whatever its state */
+/* Returns the next time at which a timer may make a slot available. */
+int64_t slots_next_ms(const struct slots *p);
+/* Releases the slot or leaves the queue. It is safe to call in any state. */
+void slot_leave(struct slots *p, struct slot *x);
 
 void entry_accepted(struct slots *p, struct entry *e);
 void entry_failed(struct slots *p, struct entry *e);
-/* Some entry counts as down, and none has accepted what it was sent last. */
+/* Returns true if at least one integration is down and no integration accepted its last message. */
 bool slots_reach_nobody(const struct slots *p);
