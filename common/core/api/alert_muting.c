@@ -1,9 +1,11 @@
 #include "common/core/api/alert_muting.h"
 
-/* Alerts that are looked up for one change. Beyond, asking all of them takes no longer. */
+/* Limit on the alerts that are looked up for one change. Above it, invalidating all alerts is just
+ * as fast. */
 #define LOOKED_UP_MAX 4096
 
-/* The shortest list of those that may be touched; false: there is none that is short. */
+/* Finds the shortest index list that contains all alerts with the labels `l`. Returns false if no
+ * list is short enough. */
 static bool find_touched(const struct alerts *alerts, struct labels l, const uint64_t **ret,
                          size_t *ret_n)
 {
@@ -21,7 +23,8 @@ static bool find_touched(const struct alerts *alerts, struct labels l, const uin
     return *ret_n <= LOOKED_UP_MAX;
 }
 
-/* False: it may be anybody's. */
+/* Invalidates the cache of the alerts that one inhibition change may affect. Returns false if they
+ * cannot be determined, in which case any alert may be affected. */
 static bool forget(const struct alerts *alerts, const struct inhibit *inhibit, uint64_t change)
 {
     struct arena *scratch = arena_new(0);

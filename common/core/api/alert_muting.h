@@ -1,18 +1,19 @@
-/* Whether alerts are silenced or inhibited, for lists that ask it of all of them. Each alert
- * remembers the answer. When silences change, all are asked again; when a source of inhibition
- * comes or goes, only those that share the labels by which it inhibits. */
+/* Caches in each alert whether it is silenced or inhibited, for listings that need this for all
+ * alerts. A change of silences invalidates the cache of every alert. When an inhibiting alert
+ * starts or stops firing, only the alerts that share the labels by which it inhibits are
+ * invalidated. */
 #pragma once
 
 #include "common/core/api/api_v2.h"
 #include "common/core/mute/inhibit.h"
 
 struct alert_muting {
-    uint64_t version;     /* of all that mutes, but for sources of inhibition */
-    uint64_t inhibitions; /* inhibit_changes */
-    uint32_t looked;      /* what alerts have whose answer holds; never 0 */
+    uint64_t version; /* version of everything that mutes alerts, except the inhibiting alerts */
+    uint64_t inhibitions; /* last seen value of inhibit_changes */
+    uint32_t looked;      /* an alert's cache is valid if alert.looked equals this; never 0 */
 };
 
-/* To be called before others are asked, whenever something may have changed. The version is to be
- * another one when inhibit is. */
+/* Invalidates outdated cache entries. Call it before reading the cache whenever something may have
+ * changed. `version` must change whenever `inhibit` is a different object. */
 void alert_muting_renew(struct alert_muting *m, const struct alerts *alerts,
                         const struct inhibit *inhibit, uint64_t version);

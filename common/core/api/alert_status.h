@@ -1,6 +1,6 @@
-/* Whether an alert is suppressed, and by what, as the API shows it. The API does not know what
- * mutes: whoever serves it is asked for each alert that a filter or a listing wants to know of, at
- * the time of the query. */
+/* Describes whether an alert is suppressed and why, as shown by the API. The API code does not
+ * evaluate silences or inhibitions itself. At query time, it calls an alert_status_fn of the
+ * serving tier for each alert whose status a filter or a listing needs. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -10,16 +10,18 @@
 struct alert;
 
 struct alert_status {
-    const struct str *silenced_by; /* ids of silences */
+    const struct str *silenced_by; /* silence IDs */
     size_t silenced_by_n;
-    const struct str *inhibited_by; /* fingerprints, 16 hexadecimal digits */
+    const struct str *inhibited_by; /* fingerprints as 16 hexadecimal digits */
     size_t inhibited_by_n;
-    const struct str *muted_by; /* time intervals; a group's, so always empty in a list of alerts */
+    /* Names of time intervals. They apply to groups, so this is always empty in a list of
+     * alerts. */
+    const struct str *muted_by;
     size_t muted_by_n;
-    bool suppressed; /* one of the lists is not empty */
+    bool suppressed; /* at least one of the lists is not empty */
 };
 
-/* Fills *ret for the alert, firing or not; what it points at lies in the arena or lives until the
- * next change of any silence. */
+/* Fills *ret for an alert, which may be firing or resolved. The data that *ret points to is either
+ * in the arena or valid until any silence changes. */
 typedef void (*alert_status_fn)(void *arg, const struct alert *a, struct now now,
                                 struct arena *arena, struct alert_status *ret);

@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/utf8.h"
 
-#define MARK_BYTES 64 /* what stands for the rest of a value, at most */
+#define MARK_BYTES 64 /* maximum size of the marker that replaces the end of a value */
 
 static size_t text_bytes(struct labels l)
 {
@@ -14,7 +14,8 @@ static size_t text_bytes(struct labels l)
     return n;
 }
 
-/* The greatest length to which longer values can be cut so that all fit into `room`. */
+/* Returns the largest length to which long values can be truncated so that all values fit into
+ * `room`. */
 static size_t level(struct labels l, size_t room)
 {
     size_t longer = l.n, left = room, at = 0;
@@ -44,7 +45,8 @@ static struct str shortened(struct str value, size_t bytes, bool identity, struc
     return arena_fmt(a, STR_FMT "… (cut: %zu bytes)", STR_ARG(head), value.n);
 }
 
-/* Into at most `max` bytes; false when the names leave no room. */
+/* Truncates values until the pairs fit into `max` bytes. Returns false if the names leave no room
+ * for values. */
 static bool fit(struct labels *l, size_t max, bool identity, struct arena *a)
 {
     size_t names = 0, at;
@@ -97,10 +99,10 @@ bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut)
     if (text_bytes(in->annotations) + in->generator_url.n <= API_ANNOTATIONS_BYTES_MAX)
         return true;
     *ret_cut = true;
-    if (in->generator_url.n > API_LABELS_BYTES_MAX) /* a part of it leads nowhere */
+    if (in->generator_url.n > API_LABELS_BYTES_MAX) /* a truncated URL would be useless */
         in->generator_url = STR_EMPTY;
     if (text_bytes(in->annotations) + in->generator_url.n > API_ANNOTATIONS_BYTES_MAX &&
         !fit(&in->annotations, API_ANNOTATIONS_BYTES_MAX - in->generator_url.n, false, a))
-        in->annotations = (struct labels){0}; /* thousands of names */
+        in->annotations = (struct labels){0}; /* the names alone exceed the limit */
     return true;
 }

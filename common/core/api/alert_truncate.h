@@ -1,17 +1,19 @@
-/* Alerts that say too much: nobody is to miss a page for a long text. */
+/* Truncates oversized alerts instead of rejecting them, so that a long text never causes a missed
+ * page. */
 #pragma once
 
 #include "common/core/alerts/alerts.h"
 
-/* Of one alert, names and values. Rows and batches that carry it have bounds of their own, and one
- * that cannot be sent would hold up all behind it. */
+/* Size limits for one alert, counting names and values. The rows and batches that carry an alert
+ * have size limits too, and an alert that cannot be sent would block all later ones. */
 #define API_LABELS_BYTES_MAX 65536
-#define API_ANNOTATIONS_BYTES_MAX 1048576 /* generatorURL included */
+#define API_ANNOTATIONS_BYTES_MAX 1048576 /* includes generatorURL */
 
-/* Names what was done to the labels: they are the alert's identity. */
+/* The annotation that lists the truncated labels. Truncating a label changes the alert's identity,
+ * so it is made visible. */
 #define API_CUT_ANNOTATION "cut_labels"
 
-/* Shortens the longest values until the alert fits, and marks them. A label's value ends with a
- * hash of the whole: so different alerts stay different. Before the fingerprint is computed. False
- * when the names alone are too long. */
+/* Truncates the longest values until the alert fits the limits, and marks them as truncated. A
+ * truncated label value ends with a hash of the full value, so distinct alerts stay distinct. Call
+ * it before computing the fingerprint. Returns false if the label names alone are too long. */
 MUST_CHECK bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut);

@@ -1,11 +1,13 @@
-/* GET /api/v2/alerts, in slices. A listing remembers its filters and where it goes on from: the
- * table may change between two slices, and an alert that is there all the time is listed once.
+/* Implements GET /api/v2/alerts, which is streamed in slices. A listing keeps its filters and its
+ * position. The table may change between slices, but an alert that exists for the whole listing
+ * appears exactly once.
  *
- * Most queries ask for a few alerts by labels that they must have: these are found by the table's
- * index (alerts_with_label) and sorted; all other queries look through the table. */
+ * Most queries select a few alerts by required labels. Those alerts are found through the label
+ * index (alerts_with_label) and then sorted. All other queries scan the table. */
 #include "common/core/api/api_list.h"
 
-/* At least one receiver has the name, and at least one (maybe another) the labels. */
+/* Returns true if one of the alert's receivers matches the name filter and one, possibly a
+ * different one, matches the label filter. */
 static bool receivers_pass(const struct api_filter *f, const struct alert *a)
 {
     bool named = f->receiver == NULL, matched = f->receiver_matchers.n == 0;
@@ -26,7 +28,7 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
 
 /* ---- slices ---- */
 
-#define AT_ONCE 32 /* alerts are fetched from memory */
+#define AT_ONCE 32 /* number of alerts that are prefetched together */
 
 static size_t next_listed(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
 {
@@ -49,7 +51,8 @@ static size_t next_of_table(const struct api_v2 *api, struct api_listing *l, con
     return n;
 }
 
-/* Returns what it has cost. */
+/* Writes the alert if it passes the filters. Returns the cost, which counts toward
+ * API_SLICE_COST_MAX. */
 static size_t list(struct api_v2 *api, struct api_listing *l, const struct alert *a, struct now now,
                    struct buf *b)
 {
@@ -68,7 +71,7 @@ static size_t list(struct api_v2 *api, struct api_listing *l, const struct alert
     return 1 + API_COST_STATUS;
 }
 
-/* The listing goes on with `a`, though it was fetched. */
+/* Rewinds the listing so that the next slice starts with `a`, which was fetched but not written. */
 static void put_back(struct api_listing *l, const struct alert *a)
 {
     l->next_fp = a->fp;

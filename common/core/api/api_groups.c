@@ -1,6 +1,7 @@
-/* GET /api/v2/alerts/groups, in slices: groups by label set and receiver, in each its alerts by
- * job, instance and label set. A listing goes on behind the group it was at, or within it; the
- * alerts of a group are chosen and sorted when it is begun. */
+/* Implements GET /api/v2/alerts/groups, which is streamed in slices. Groups are sorted by label set
+ * and receiver, and their alerts by job, instance and label set. Each slice resumes inside or after
+ * the group where the previous slice stopped. A group's alerts are selected and sorted when the
+ * listing reaches the group. */
 #include "common/core/api/api_list.h"
 
 #include <stdlib.h>
@@ -8,7 +9,8 @@
 struct sorted {
     struct str job, instance;
     const struct alert *alert;
-    struct arena *arena; /* for its labels, when those two do not decide */
+    /* for unpacking `labels`, which is only needed if job and instance are equal */
+    struct arena *arena;
     struct labels labels;
 };
 
@@ -43,8 +45,8 @@ static bool route_passes(const struct api_filter *f, const struct group *group)
     return api_filter_receiver_name(f, r) && api_filter_receiver_labels(f, r);
 }
 
-/* Time intervals are evaluated at the time of the request, not of the group's last flush. The names
- * are in the scratch arena, and ret_names can be NULL. */
+/* Returns true if a time interval mutes the group at the time of the request, regardless of the
+ * group's last flush. The names are allocated in the scratch arena. ret_names may be NULL. */
 static bool is_muted(const struct api_v2 *api, const struct group *group, struct now now,
                      struct str_list *ret_names)
 {
@@ -52,7 +54,8 @@ static bool is_muted(const struct api_v2 *api, const struct group *group, struct
                           api->scratch, ret_names);
 }
 
-/* What all alerts of a group have in common can be judged before they are looked at. */
+/* Applies the filters that depend only on the group, so that its alerts need not be examined if it
+ * fails them. */
 static bool group_may_pass(const struct api_v2 *api, const struct api_filter *f,
                            const struct group *group, struct now now)
 {
@@ -85,7 +88,8 @@ static bool passes(const struct api_v2 *api, const struct api_filter *f, const s
     return api_filter_status(f, &status);
 }
 
-/* The group's alerts that pass, into l->fps; true when there is one. */
+/* Stores the group's alerts that pass the filters in l->fps, in sorted order. Returns true if there
+ * is at least one. */
 static bool choose(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                    struct now now, size_t *cost)
 {
@@ -115,7 +119,7 @@ static bool choose(const struct api_v2 *api, struct api_listing *l, const struct
     return n > 0;
 }
 
-/* The receivers of all groups with the alert that are asked for, by name. */
+/* Returns the sorted receiver names of the alert's groups that pass the receiver filters. */
 static size_t receivers_of(const struct api_filter *f, const struct alert *a, struct arena *arena,
                            struct str **ret)
 {
@@ -155,7 +159,8 @@ static void add_one(const struct api_v2 *api, struct api_listing *l, const struc
     arena_reset(scratch);
 }
 
-/* Alerts of the group that the listing is in; true when it is complete. */
+/* Writes the current group's alerts until the slice is full. Returns true if the group is
+ * complete. */
 static bool fill_group(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                        struct now now, struct buf *b, size_t *cost)
 {
@@ -165,14 +170,15 @@ static bool fill_group(const struct api_v2 *api, struct api_listing *l, const st
 
         l->fps_at++;
         if (a == NULL || !a->firing || group == NULL)
-            continue; /* it has ended since the group was begun */
+            continue; /* the alert has resolved since the listing reached this group */
         add_one(api, l, a, group, now, b);
         *cost += API_COST_STATUS;
     }
     return l->fps_at == l->fps_n;
 }
 
-/* group NULL: it has gone since the slice before. */
+/* Writes the rest of the group's JSON object. `group` is NULL if it was deleted after the previous
+ * slice. */
 static void close_group(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                         struct now now, struct buf *b, size_t *cost)
 {
@@ -188,7 +194,8 @@ static void close_group(const struct api_v2 *api, struct api_listing *l, const s
     buf_add_char(b, '}');
 }
 
-/* The groups of the alerts that the filter can leave, when these are few. */
+/* Restricts the listing to the groups of the candidate alerts, if the label index yields few enough
+ * candidates. */
 static void prepare(struct api_v2 *api, struct api_listing *l)
 {
     size_t fps_n, n = 0, cap = 0;
@@ -207,8 +214,9 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
             l->serials[n++] = group_serial(m->group);
         }
     }
+    /* an empty list selects no group, whereas NULL selects all */
     if (n == 0)
-        l->serials = xcalloc(1, sizeof(*l->serials)); /* none of the groups */
+        l->serials = xcalloc(1, sizeof(*l->serials));
     l->serials_n = api_sort_unique(l->serials, n);
     free(fps);
 }
@@ -228,7 +236,7 @@ static bool is_wanted(const struct api_listing *l, const struct group *group)
            bsearch(&serial, l->serials, l->serials_n, sizeof(*l->serials), compare_serials) != NULL;
 }
 
-/* Into the group, when something of it is to be listed. */
+/* Starts writing the group, if any of its alerts pass the filters. */
 static void enter(const struct api_v2 *api, struct api_listing *l, const struct group *group,
                   struct now now, struct buf *b, size_t *cost)
 {
@@ -244,7 +252,8 @@ static void enter(const struct api_v2 *api, struct api_listing *l, const struct 
     l->element_comma = false;
 }
 
-/* Most groups are small, and each of their alerts is a miss of the cache. */
+/* Prefetches a group's first alerts. Most groups are small, and each of their alerts would cause a
+ * cache miss. */
 static void prefetch_first_alerts(const struct group *group)
 {
     const struct group_alert *m = group != NULL ? group_alerts(group) : NULL;
@@ -255,7 +264,8 @@ static void prefetch_first_alerts(const struct group *group)
     }
 }
 
-/* The place is looked for once a slice: within one, nothing changes. */
+/* Writes one slice. The position is looked up only once per slice because groups do not change
+ * within a slice. */
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
     const struct group *group = l->inside ? groups_at(api->groups, &l->place) : NULL;

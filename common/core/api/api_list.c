@@ -1,3 +1,5 @@
+/* Parses and applies the filters of the alert and group listings, writes alerts as JSON, and
+ * streams listings in slices. */
 #include "common/core/api/api_list.h"
 
 #include "common/base/json/json.h"
@@ -26,8 +28,8 @@ bool api_filter_labels(const struct matchers *m, struct labels l)
     return true;
 }
 
-/* Whether an equality of the filter fails: told from the packed texts, since it is what most
- * filters are made of and most alerts fail. */
+/* Returns true if the alert fails an equality matcher. This fast path reads the packed strings
+ * directly, because most filters consist of equalities and most alerts fail them. */
 static bool unequal(const struct matchers *filter, const struct alert *a)
 {
     for (size_t i = 0; i < filter->n; i++) {
@@ -101,7 +103,7 @@ void api_filter_clear(struct api_filter *f)
     arena_free(f->arena);
 }
 
-/* ---- elements ---- */
+/* ---- JSON output ---- */
 
 void api_add_quoted(struct buf *b, struct str s)
 {
@@ -148,7 +150,8 @@ static void add_receiver(struct buf *b, struct str name, bool last)
     buf_add_str(b, last ? STR("}") : STR("},"));
 }
 
-/* Keys in Alertmanager's order. By hand, since a listing may have a million of them. */
+/* Writes the keys in Alertmanager's order. The JSON is assembled by hand for speed, because a
+ * listing may contain a million alerts. */
 void api_add_alert(struct buf *b, const struct alert *a, const struct alert_status *status,
                    const struct str *receivers, size_t receivers_n, struct arena *scratch)
 {
@@ -245,7 +248,7 @@ void api_v2_free(struct api_v2 *api)
     free(api);
 }
 
-/* A slice as text; *ret_done when it is the last. */
+/* Returns the text of the next slice, and sets *ret_done if it is the last one. */
 static struct str slice(struct api_v2 *api, struct api_listing *l, bool first, struct now now,
                         struct arena *a, bool *ret_done)
 {

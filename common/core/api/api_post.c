@@ -1,6 +1,6 @@
-/* POST /api/v2/alerts. Decoding comes first for the whole body (400), then the schema (422), then
- * the rules for each alert. The answer is Alertmanager's; a breach concerns that alert alone,
- * though. */
+/* Parses POST /api/v2/alerts. The whole body is decoded first (errors give 400), then checked
+ * against the schema (422), and then each alert is validated. The response is the same as
+ * Alertmanager's, but an invalid alert does not cause the other alerts to be dropped. */
 #include "common/core/api/api_v2.h"
 
 #include "common/base/json/json_reader.h"
@@ -11,12 +11,13 @@
 #include <errno.h>
 #include <stdarg.h>
 
-/* A start so far ahead of the end that we have chosen comes from a wrong clock; one that is further
- * ahead was chosen, too. */
+/* For an alert without endsAt, a startsAt that is more than AHEAD_MS after the derived end is
+ * attributed to a wrong clock. A startsAt that is more than AHEAD_MAX_MS in the future is
+ * considered intentional. */
 #define AHEAD_MS MS_PER_MIN
 #define AHEAD_MAX_MS (26 * MS_PER_H)
 
-/* One element of the body, decoded. */
+/* One decoded element of the request body. */
 struct posted {
     bool is_null;
     bool unreadable;
@@ -33,7 +34,7 @@ struct reader {
     struct {
         struct label *v;
         size_t n, cap;
-    } labels; /* of the map at hand */
+    } labels; /* pairs of the JSON object that is being decoded */
     struct {
         struct posted *v;
         size_t n, cap;
@@ -41,11 +42,11 @@ struct reader {
     struct {
         struct str text;
         int64_t wall_ms;
-    } time[2]; /* startsAt and endsAt as read last: those of a post are mostly the same */
+    } time[2]; /* cache of the last startsAt and endsAt, which often repeat within a request */
     struct api_error *error;
 };
 
-/* The first mistake is told. */
+/* Records an error and returns -EINVAL. Only the first error is reported. */
 static int refuse(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
 static int refuse(struct reader *r, int status, int code, const char *fmt, ...)
 {
@@ -65,7 +66,7 @@ static int refuse(struct reader *r, int status, int code, const char *fmt, ...)
 
 /* ---- decoding ---- */
 
-/* "" for null, as Go has it. Texts lie in the body, or in the arena. */
+/* Decodes a string. As in Go, null becomes "". The result points into the body or the arena. */
 static int decode_text(struct reader *r, const char *key, struct str *ret)
 {
     enum json_kind kind = json_reader_kind(&r->json);
@@ -104,14 +105,15 @@ static int decode_time(struct reader *r, const char *key, int64_t *ret)
     }
     if (time_parse(text, ret, &err) < 0)
         return refuse(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
-    if (text.p != r->json.text.p) { /* else it is lent */
+    if (text.p != r->json.text.p) { /* do not cache a string in the reader's temporary buffer */
         r->time[which].text = text;
         r->time[which].wall_ms = *ret;
     }
     return 0;
 }
 
-/* A key may be lent only until the value behind it is read. */
+/* Copies a key if it is in the reader's temporary buffer, which reading the value would
+ * overwrite. */
 static struct str keep(struct reader *r, struct str key)
 {
     return key.p == r->json.text.p ? arena_str(r->a, key) : key;
@@ -207,7 +209,8 @@ static void decode_one(struct reader *r)
     p->unreadable |= r->json.fault != NULL;
 }
 
-/* What follows the list is no affair of Alertmanager's. -EINVAL when there is none. */
+/* Decodes the list of alerts. Like Alertmanager, it ignores anything after the list. Returns
+ * -EINVAL if the body is not a list. */
 static int decode(struct reader *r, struct str body)
 {
     enum json_kind kind;
@@ -234,7 +237,7 @@ static int decode(struct reader *r, struct str body)
     return kind == JSON_ARRAY || r->error->status == 0 ? 0 : -EINVAL;
 }
 
-/* ---- schema ---- */
+/* ---- schema validation ---- */
 
 static bool is_scheme(struct str s)
 {
@@ -272,9 +275,9 @@ static bool escapes_whole(struct str s)
     return true;
 }
 
-/* What Go's url.ParseRequestURI takes, as far as it matters: an absolute path or a scheme, no
- * control characters, whole escapes. Those of a query, and of what follows a scheme without a
- * slash, are nobody's business there. */
+/* Approximates Go's url.ParseRequestURI. A URI must be an absolute path or have a scheme, and must
+ * have no control characters or incomplete percent escapes. Escapes are not checked in the query,
+ * or after a scheme that is not followed by a slash. */
 static bool is_uri(struct str s)
 {
     struct str rest = str_sub(s, 0, str_find_char(s, '?'));
@@ -291,12 +294,14 @@ static bool is_uri(struct str s)
     return !str_starts(rest, STR("/")) || escapes_whole(rest);
 }
 
-/* An alert whose generatorURL is none goes without it. */
+/* Checks the required fields and generatorURL. An alert with an invalid generatorURL is kept
+ * without the URL. */
 static void check_schema(struct reader *r, struct posted *v, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         struct str url = v[i].generator_url;
-        bool checked = i > 0 && str_eq(url, v[i - 1].generator_url); /* alerts of one rule */
+        /* Consecutive alerts of one rule have the same URL, so check it only once. */
+        bool checked = i > 0 && str_eq(url, v[i - 1].generator_url);
 
         if (v[i].is_null)
             (void)refuse(r, 422, 602, "%zu in body is required", i);
@@ -311,10 +316,10 @@ static void check_schema(struct reader *r, struct posted *v, size_t n)
     }
 }
 
-/* ---- rules ---- */
+/* ---- alert validation ---- */
 
-/* The first name that is none; NULL when all are. That names and values are UTF-8 need not be
- * looked at again: the reader gives nothing else. */
+/* Returns the first label with an invalid name, or NULL. UTF-8 is not checked again because the
+ * reader only returns valid UTF-8. */
 static const struct label *bad_name(struct labels l, bool classic_names)
 {
     LABELS_EACH (&l, it) {
@@ -335,12 +340,12 @@ static bool names_valid(struct labels l, const char *what, bool classic_names, s
     return false;
 }
 
-/* Adds the reason to errors when the alert breaks a rule. */
+/* Validates an alert. If it is invalid, appends the reason to `errors` and returns false. */
 static bool check_rules(const struct alert_input *in, bool fits, bool classic_names,
                         struct buf *errors)
 {
     if (errors->n > 0)
-        buf_add_char(errors, '\n'); /* taken back by the caller when all is well */
+        buf_add_char(errors, '\n'); /* the caller removes this newline if the alert is valid */
     if (in->ends_wall_ms < in->starts_wall_ms)
         buf_add_str(errors, STR("start time must be before end time"));
     else if (in->labels.n == 0)
@@ -354,7 +359,8 @@ static bool check_rules(const struct alert_input *in, bool fits, bool classic_na
     return false;
 }
 
-/* An annotation is no reason to lose an alert. */
+/* Returns true if invalid annotation names are the alert's only problem, and removes those
+ * annotations so that the alert is not lost. */
 static bool is_saved(struct alert_input *in, bool fits, bool classic_names, struct arena *a)
 {
     struct label *v;

@@ -1,5 +1,5 @@
-/* The labels of a group's route as the API shows them: templates, rendered against all alerts of
- * the group. One that cannot be rendered is left out. */
+/* Renders the labels of a group's route for the API. They are templates, which are evaluated with
+ * all alerts of the group. A label that fails to render is omitted. */
 #include "common/core/api/api_list.h"
 
 #include "common/core/integrations/notice_alerts.h"

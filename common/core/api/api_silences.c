@@ -25,7 +25,7 @@ static int refuse(struct reader *r, int status, int code, const char *fmt, ...)
 
 #define NOT_DECODED "parsing silence body from \"\" failed, because "
 
-/* ---- decoding: whatever has the wrong type is 400, before anything is missed ---- */
+/* ---- decoding (type errors give 400 and are reported before missing fields) ---- */
 
 struct matcher_in {
     bool is_null, has_name, has_value, has_regex, regex, equal;
@@ -160,7 +160,7 @@ static int decode(struct reader *r, struct json_object *o, struct posted *p)
     return 0;
 }
 
-/* ---- schema: the first thing that is missing, in the framework's order ---- */
+/* ---- schema validation (reports the first missing field, in Alertmanager's order) ---- */
 
 static int check_matchers(struct reader *r, const struct posted *p)
 {
@@ -171,7 +171,7 @@ static int check_matchers(struct reader *r, const struct posted *p)
     for (size_t i = 0; i < p->matchers_n; i++) {
         const struct matcher_in *m = &p->matchers[i];
 
-        if (m->is_null) /* Alertmanager's handler crashes on it */
+        if (m->is_null) /* Alertmanager's handler crashes on a null matcher */
             return refuse(r, 422, 602, "matchers.%zu in body is required", i);
         if (!m->has_regex)
             return refuse(r, 422, 602, "matchers.%zu.isRegex in body is required", i);
@@ -256,7 +256,8 @@ int api_silence_parse(const struct engine_request *r, struct arena *a, struct si
     return rc;
 }
 
-/* Only new silences are checked, so that stored and replicated ones keep their effect. */
+/* Returns true if a regular expression has an unmatched ")". Only new silences are checked, so that
+ * stored and replicated ones keep their effect. */
 static bool has_unbalanced_regex(const struct silence *s)
 {
     for (size_t i = 0; i < s->sets_n; i++) {
@@ -286,7 +287,7 @@ int api_silence_refusal_status(int rc)
     return rc == -ENOENT ? 404 : 400;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 struct str api_silence_created_json(struct str id, struct str warning, struct arena *a)
 {

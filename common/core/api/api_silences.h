@@ -1,31 +1,33 @@
-/* Silences as Alertmanager's API v2 shapes them: the body of POST /api/v2/silences and the elements
- * of lists. */
+/* Converts silences from and to the JSON format of Alertmanager's API v2, for the body of POST
+ * /api/v2/silences and the elements of silence lists. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/core/api/api_v2.h"
 #include "common/core/mute/silence.h"
 
-/* The silence that the body describes, for silence_set_put; its texts lie in the arena. -EINVAL
- * with *ret_error for what Alertmanager's framework refuses: the first of the mistakes, in its
- * order. */
+/* Parses the request body into a silence for silence_set_put. Its strings are allocated in the
+ * arena. If Alertmanager's API framework would reject the body, returns -EINVAL and sets *ret_error
+ * to the first error that the framework would report. */
 MUST_CHECK int api_silence_parse(const struct engine_request *r, struct arena *a,
                                  struct silence *ret, struct api_error *ret_error);
 
-/* What the handler has against it, before the set is asked: a text for api_reply_string with 400;
- * NULL for nothing. */
+/* Runs the handler's checks, which come before those of the silence set. Returns an error message
+ * to send with api_reply_string and status 400, or NULL if the silence is valid. */
 const char *api_silence_objection(const struct silence *s, struct now now);
-/* The status of what silence_set_put and silence_set_expire refuse: 404 or 400. */
+/* Returns the HTTP status, 404 or 400, for an error from silence_set_put or silence_set_expire. */
 int api_silence_refusal_status(int rc);
 
-/* {"silenceID":…}, and what its maker should know; "": nothing */
+/* Returns the response body {"silenceID":…}. It includes `warning` for the silence's author unless
+ * that is empty. */
 struct str api_silence_created_json(struct str id, struct str warning, struct arena *a);
-/* One element. Of several matcher sets, which this API cannot show, `matchers` has the first, and
- * `matcherSets`, our addition, all of them. */
+/* Writes a silence as a JSON object. Alertmanager's API cannot show several matcher sets, so
+ * `matchers` has the first set and the tocsin extension `matcherSets` has all of them. */
 void api_silence_write(struct json_writer *w, const struct silence *s, struct now now);
 
-/* The states that the parameters active, pending and expired ask for: all unless told otherwise. */
+/* Returns the bit mask of the states that the parameters active, pending and expired select. Each
+ * of them defaults to true. */
 unsigned api_silence_states(const struct http_params *q);
-/* A path's silence id as the framework takes it: a UUID, also in upper case, without dashes, in
- * braces or as a URN. */
+/* Returns true if Alertmanager's API framework accepts `id` as a silence ID in a path. It must be a
+ * UUID, which may be in upper case, without dashes, in braces or a URN. */
 bool api_silence_id_valid(struct str id);

@@ -38,9 +38,9 @@ bool api_media_fine(const struct engine_request *r, struct out *out)
     return false;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* A JSON text with Go's newline behind it. */
+/* Appends a newline to the JSON, as Go's encoder does. */
 static struct str line(struct arena *a, struct str json)
 {
     return arena_fmt(a, STR_FMT "\n", STR_ARG(json));

@@ -1,6 +1,7 @@
 #include "common/core/api/cluster_status.h"
 
-/* What stands in a peer's meta behind GOSSIP_OURS, on the host where its gossip is. */
+/* Returns the URL of a peer's API, or "". The scheme, port and path come from the peer's metadata
+ * after GOSSIP_OURS, and the host comes from its gossip address. */
 static struct str url_of(const struct gossip_peer *p, struct str address, struct arena *a)
 {
     struct str web = str_sub(p->meta, sizeof(GOSSIP_OURS), p->meta.n);
@@ -34,7 +35,7 @@ void cluster_status(const struct cluster *m, struct arena *a, struct api_status 
 
         peers[i] = (struct api_peer){
             .name = v[i]->name, .address = address, .url = url_of(v[i], address, a)};
-        if (str_eq(v[i]->name, ret->cluster_name)) /* whoever asks has it */
+        if (str_eq(v[i]->name, ret->cluster_name)) /* the client already knows this node's URL */
             peers[i].url = STR_EMPTY;
     }
     ret->peers = peers;

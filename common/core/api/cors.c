@@ -16,7 +16,7 @@ bool cors_origin_allowed(const struct regex *origins, struct str origin)
     return origins != NULL && origin.n > 0 && regex_match(origins, origin);
 }
 
-/* "host:port" of a URL without path; the default port of its scheme is left out. */
+/* Returns the "host:port" part of a URL. The port is omitted if it is the scheme's default. */
 static struct str authority_of(struct str url)
 {
     struct str rest = url;
@@ -35,12 +35,12 @@ static struct str authority_of(struct str url)
     return rest;
 }
 
-/* The scheme is not compared with ours: before a proxy that ends TLS it is another one. */
+/* The scheme is not compared, because it differs if a proxy terminates TLS. */
 bool cors_same_origin(struct str origin, struct str host, struct str external_url)
 {
     struct str from = authority_of(origin);
 
-    if (from.n == 0) /* "null", and what is no web page */
+    if (from.n == 0) /* the origin is "null" or is not an HTTP URL */
         return false;
     if (str_ends(host, STR(":443")) && str_starts(origin, STR("https://")))
         host = str_sub(host, 0, host.n - 4);
@@ -66,7 +66,8 @@ bool cors_is_preflight(const struct engine_request *r)
     return str_eq_c(r->method, "OPTIONS") && r->cors_method.n > 0;
 }
 
-/* Alertmanager's list has no DELETE, and none of its clients in a browser can do without. */
+/* Returns true if the preflight's method is allowed. As in Alertmanager, DELETE is not among the
+ * allowed methods. */
 static bool method_allowed(const struct engine_request *r, struct str external_url,
                            bool allow_writes)
 {

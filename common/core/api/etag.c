@@ -7,7 +7,7 @@ struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t ve
 {
     uint64_t h = hash_mix(version, (uint64_t)(now.mono_ms / POLL_OLD_MS));
 
-    /* Answers may name who asks. */
+    /* The tag depends on the user because a response may contain the user's name. */
     return arena_fmt(a, "\"" STR_FMT "-%016lx\"", STR_ARG(boot),
                      xxh64(r->who.user.p, r->who.user.n, h));
 }

@@ -1,16 +1,19 @@
-/* A page asks again and again for what has mostly not changed. Its answers have a tag, and a
- * request that names the present one gets a 304 without anything being written for it. */
+/* ETag support for the web interface, which polls for data that rarely changes. Each response has a
+ * tag. A request that sends the current tag gets a 304 response, and no body is generated for
+ * it. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
-/* What no version tells (who pages, how long ago) is shown so late at most. */
+/* Tags change at least this often, which limits how stale unversioned data can be (for example,
+ * which node is paging, or elapsed times). */
 #define POLL_OLD_MS (15 * MS_PER_S)
 
-/* version: another number whenever another answer may be right. In the arena. */
+/* Returns the ETag, allocated in the arena. `version` must change whenever the response may have
+ * changed. */
 struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t version,
                     struct now now, struct arena *a);
-/* True when the tag is the one that the request names: then it has its answer. */
+/* Sends a 304 response and returns true if the request's If-None-Match equals `tag`. */
 bool poll_answered(const struct engine_request *r, struct str tag, struct out *out);
-/* Puts the tag on the answer of this step, if that is a good one. */
+/* Adds the ETag header to the request's response in this step, if its status is 200. */
 void poll_mark(const struct engine_request *r, struct str tag, struct out *out);

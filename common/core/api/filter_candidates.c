@@ -1,11 +1,11 @@
-/* The alerts that a filter can leave, by the table's index of labels. */
+/* Uses the label index of the alert table to find the candidate alerts for a filter. */
 #include "common/core/api/api_list.h"
 
 #include "common/core/model/regex_prefixes.h"
 
 #include <stdlib.h>
 
-/* What one listing may keep of the index: 512 KiB. */
+/* Limit on the fingerprints that one listing copies from the index (512 KiB). */
 #define LISTED_MAX 65536
 
 struct candidates {
@@ -26,7 +26,8 @@ static bool add_list(const struct alerts *alerts, struct str name, struct str va
     return true;
 }
 
-/* The alerts that a matcher leaves; false when it leaves too many, or nobody knows. */
+/* Looks up the candidate alerts for one matcher. Returns false if there are too many, or if the
+ * index cannot be used for this matcher. */
 static bool candidates_of(const struct alerts *alerts, const struct matcher *m,
                           struct candidates *ret)
 {

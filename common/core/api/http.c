@@ -58,7 +58,7 @@ struct str http_media_type(struct str content_type)
     return str_trim(str_sub(content_type, 0, str_find_char(content_type, ';')));
 }
 
-/* "q=0", "q=0.000": not at all. */
+/* Returns true if the media range has a quality of zero, such as "q=0" or "q=0.000". */
 static bool is_refused(struct str range)
 {
     struct str param;

@@ -1,4 +1,4 @@
-/* What the HTTP APIs share: query strings, parameters, routes. */
+/* Helpers that the HTTP APIs share, for parsing query strings and checking media types. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -13,19 +13,24 @@ struct http_params {
     size_t n;
 };
 
-#define HTTP_PARAMS_MAX 256 /* more are ignored */
+#define HTTP_PARAMS_MAX 256 /* further parameters are ignored */
 
-/* name=value&…, '+' and %XX decoded; a pair with a broken escape is left out, as Go does. */
+/* Parses name=value&… and decodes '+' and %XX. As in Go, a pair with an invalid escape is
+ * skipped. */
 struct http_params http_query_parse(struct str query, struct arena *a);
-/* The last one of that name; absent: p == NULL. */
+/* Returns the value of the last parameter with this name. If there is none, the result has p ==
+ * NULL. */
 struct str http_param_get(const struct http_params *q, const char *name);
-/* As Alertmanager reads them: absent or empty gives fallback; 1 true yes ok y on selected checked t
- * enabled give true; anything else false. */
+/* Parses a boolean parameter as Alertmanager does. Returns `fallback` if it is absent or empty. The
+ * values 1, true, yes, ok, y, on, selected, checked, t and enabled are true, and all others are
+ * false. */
 bool http_param_bool(const struct http_params *q, const char *name, bool fallback);
 
-/* May an answer in JSON be given to this Accept header? A range with q=0 is none. */
+/* Returns true if the Accept header allows a JSON response. A media range with q=0 does not
+ * count. */
 bool http_accepts_json(struct str accept);
-/* Whether there is nothing in it but JSON's white space. */
+/* Returns true if the body contains only JSON whitespace. */
 bool http_body_blank(struct str body);
-/* The media type without parameters, lower case not enforced: "application/json". */
+/* Returns the media type without parameters, for example "application/json". It is not converted to
+ * lower case. */
 struct str http_media_type(struct str content_type);

@@ -4,10 +4,10 @@
 
 #include <stdlib.h>
 
-#define KEPT 64 /* answers of each matcher; a power of two */
+#define KEPT 64 /* cached results per matcher; a power of two */
 
 struct answer {
-    struct str value; /* lent by an alert */
+    struct str value; /* borrowed from an alert */
     bool known, matches;
 };
 
@@ -39,7 +39,8 @@ void label_filter_forget(struct label_filter *f)
     memset(f->kept, 0, bytes_kept(f->matchers));
 }
 
-/* By the length and both ends, where values differ. */
+/* Returns the cache slot for a value. Only the length and both ends are hashed, because values
+ * usually differ there. */
 static struct answer *place_of(struct answer *kept, struct str value)
 {
     size_t n = value.n < sizeof(uint64_t) ? value.n : sizeof(uint64_t);

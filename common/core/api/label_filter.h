@@ -1,6 +1,6 @@
-/* Matchers that are asked of many alerts, one after the other: told from the packed texts. What a
- * regular expression has said of a value is remembered, since of 100 000 alerts most have few
- * severities. */
+/* Evaluates matchers against many alerts in a row, directly on their packed strings. Regular
+ * expression results are cached by label value, because even 100,000 alerts usually have only a few
+ * distinct values for a label such as severity. */
 #pragma once
 
 #include "common/core/alerts/alerts.h"
@@ -8,8 +8,9 @@
 
 struct label_filter;
 
-struct label_filter *label_filter_new(const struct matchers *m); /* lent until it is freed */
+/* Creates a filter. `m` is borrowed until the filter is freed. */
+struct label_filter *label_filter_new(const struct matchers *m);
 void label_filter_free(struct label_filter *f);
-/* To be called when alerts may have changed since it was asked last. */
+/* Clears the cache. Call it if alerts may have changed since the filter was last used. */
 void label_filter_forget(struct label_filter *f);
 bool label_filter_passes(struct label_filter *f, const struct alert *a);

@@ -34,7 +34,7 @@ static bool resembles(struct str key, const struct restricting_field *f, bool al
     return false;
 }
 
-/* Whether the value says the same as leaving the field out. */
+/* Returns true if the value has the same effect as omitting the field. */
 static bool is_default(struct json_object *value, const struct restricting_field *f)
 {
     switch (json_object_get_type(value)) {

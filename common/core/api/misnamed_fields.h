@@ -17,10 +17,12 @@ struct restricting_field {
     bool true_by_default;
 };
 
-/* Both return -EINVAL and name the unknown field and the correct one. body is an object or NULL. */
+/* Checks a request body for misnamed fields. If it finds one, returns -EINVAL with an error that
+ * names the unknown field and the correct one. `body` is an object or NULL. */
 MUST_CHECK int misnamed_check(struct json_object *body, const struct restricting_field *fields,
                               size_t n, struct err *err);
-/* For a request that reads its fields from the body only. */
+/* Returns -EINVAL if a restricting field appears in the query string. Use it for requests that read
+ * their fields only from the body. */
 MUST_CHECK int misnamed_check_query(const struct http_params *query,
                                     const struct restricting_field *fields, size_t n,
                                     struct err *err);

@@ -9,9 +9,10 @@
 #include <assert.h>
 #include <errno.h>
 
-#define LATE_ROWS 20 /* a row is written when it is behind by this part of the interval … */
-#define LATE_ROW_MS_MAX MS_PER_MIN /* … or so much */
-#define WORDS 8                    /* in each interval, so that some may be lost */
+#define LATE_ROWS 20 /* a row is rewritten once it lags by the interval divided by this */
+#define LATE_ROW_MS_MAX MS_PER_MIN /* a row is rewritten once it lags by this much, at the latest \
+                                    */
+#define WORDS 8                    /* reports per interval, so that losing a few is harmless */
 #define WORD_MS_MAX (30 * MS_PER_S)
 
 void monitors_clear(struct monitors *m)
@@ -44,7 +45,8 @@ static struct monitor *add(struct monitors *m, struct str name, struct now now)
     return of;
 }
 
-/* By another interval who was missing may be in time, but nobody is late at once. */
+/* Recomputes the deadline after the interval has changed. A missing monitor may become healthy, but
+ * a healthy one gets a grace period instead of becoming missing immediately. */
 static void set_due(struct monitor *m, struct now now)
 {
     m->due_mono_ms = m->since_mono_ms + m->every_ms;
@@ -72,10 +74,10 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
     m->say_mono_ms = rules->n > 0 ? now.mono_ms : TIME_NEVER;
 }
 
-/* ---- rows ---- */
+/* ---- persistence ---- */
 
 struct monitor_row {
-    int64_t since_ms; /* wall */
+    int64_t since_ms; /* wall-clock time */
     bool heard, missing;
 };
 
@@ -103,7 +105,7 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     json_object_put(o);
     if (r < 0)
         return r;
-    if (of == NULL) /* it is to go, with its row */
+    if (of == NULL) /* Add a monitor without a rule, so that monitors_put_rows deletes its row. */
         of = add(m, key, now);
     ago_ms = max_i64(now.wall_ms - row.since_ms, 0);
     of->since_wall_ms = of->stored_wall_ms = min_i64(row.since_ms, now.wall_ms);
@@ -155,7 +157,7 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out)
     m->changed = false;
 }
 
-/* ---- time ---- */
+/* ---- heartbeats and deadlines ---- */
 
 void monitors_give_time(struct monitors *m, struct now now)
 {
@@ -188,7 +190,7 @@ void monitors_heard(struct monitors *m, struct monitor *of, struct now now)
 {
     monitors_heard_ago(m, of, 0, now);
     of->own_mono_ms = now.mono_ms;
-    if (of->missing) /* the others are to hear it at once */
+    if (of->missing) /* report the recovery to the other nodes immediately */
         m->say_mono_ms = now.mono_ms;
 }
 
@@ -209,7 +211,7 @@ int64_t monitors_run(struct monitors *m, struct now now)
     return m->run_mono_ms;
 }
 
-/* ---- messages ---- */
+/* ---- cluster messages ---- */
 
 enum { SAID_SITE = 1, SAID_MONITOR = 2 };
 enum { MONITOR_NAME = 1, MONITOR_AGO = 2 };
@@ -275,7 +277,7 @@ int monitors_take(struct monitors *m, struct str site, struct str data, struct n
     struct str of_site = STR_EMPTY;
     struct pb_field f;
 
-    while (pb_next(&r, &f)) { /* the site comes first */
+    while (pb_next(&r, &f)) { /* the site field precedes the monitors */
         struct monitor *of;
         struct said said;
 
@@ -291,7 +293,7 @@ int monitors_take(struct monitors *m, struct str site, struct str data, struct n
     return pb_result(&fault, "message about heartbeats", err);
 }
 
-/* ---- who asks ---- */
+/* ---- API output and metrics ---- */
 
 const char *monitor_state(const struct monitor *m)
 {

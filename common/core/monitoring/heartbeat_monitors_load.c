@@ -5,7 +5,8 @@
 
 #define TITLE_MAX 200
 
-/* Prometheus repeats an alert after one or two minutes; one repetition may be lost. */
+/* Shortest interval without a warning. Prometheus repeats an alert every one or two minutes, and
+ * one repeat may be lost. */
 #define EVERY_MS_SAFE (3 * MS_PER_MIN)
 
 #define NAME_KEY \

@@ -1,4 +1,5 @@
-/* `heartbeats` in configuration files: who has to be heard of, and how often. */
+/* Loads the `heartbeats` section of a configuration file, which lists the expected heartbeats and
+ * their intervals. */
 #pragma once
 
 #include "common/core/schema/schema.h"
@@ -8,11 +9,13 @@
 #define MONITOR_ALERTNAME "TocsinHeartbeatMissing"
 
 struct monitor_rule {
-    struct str name;          /* 1 to 63 of a-z, A-Z, 0-9, '.', '_' and '-'; unique */
-    struct matchers matchers; /* edge: which alerts are its sign of life */
+    struct str name;          /* unique; 1 to 63 characters from a-z, A-Z, 0-9, '.', '_' and '-' */
+    struct matchers matchers; /* selects the alerts that count as heartbeats (edge only) */
     int64_t every_ms;
-    struct str severity;  /* of the alert, like the labels */
-    struct labels labels; /* sorted; none of those that the alert has anyway */
+    struct str severity; /* severity of the missing-heartbeat alert */
+    /* Extra labels for the missing-heartbeat alert. They are sorted and exclude its built-in
+     * labels. */
+    struct labels labels;
 };
 
 struct monitor_rules {
@@ -20,15 +23,18 @@ struct monitor_rules {
     size_t n;
 };
 
-/* An edge's, which alerts are the signs of life of, and the global tier's: jobs, which say so. */
+/* The schemas of a monitor on an edge, where alerts are the heartbeats, and on the global tier,
+ * where jobs post them. */
 extern const struct config_section monitor_section, monitor_job_section;
 
-/* Parsers of a field that is a struct monitor_rules. Its regexes are the caller's to clear. */
+/* These two functions parse a field of type struct monitor_rules. The caller must free its regular
+ * expressions with monitor_rules_clear. */
 void monitor_rules_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
 void monitor_jobs_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
 void monitor_rules_clear(struct monitor_rules *r);
 
-/* What an incident is called in which an alert of that alertname, and label `name`, joins those
- * that gave it the title, "" for none: TocsinHeartbeatMissing is told with whose heartbeat it is,
- * all else by its alertname. May be lent from the arguments. */
+/* Returns the title of an incident after an alert with this alertname and `name` label has joined
+ * it. `title` is the current title, or "" if there is none. For TocsinHeartbeatMissing, the title
+ * lists the names of the missing heartbeats. For other alerts, it is the first alertname. The
+ * result may point into the arguments. */
 struct str monitor_title(struct str title, struct str alertname, struct str name, struct arena *a);

@@ -3,7 +3,7 @@
 #include "common/core/metrics/metrics.h"
 
 #define ATTEMPT_MS (10 * MS_PER_S)
-#define AGAIN 4 /* after a failure: the interval's part until the next one */
+#define AGAIN 4 /* a failed ping is retried after the interval divided by this */
 
 #define KEYS_OF struct snitch_config
 static const struct config_field fields[] = {

@@ -1,6 +1,6 @@
-/* `snitch`: this node says to a service outside that it is well, again and again, and keeps silent
- * as soon as it is not, or nobody is there to say it. The service then tells people, by ways that
- * do not lead through here: a dead man's switch. */
+/* Implements the `snitch` setting, a dead man's switch. While this node is healthy, it regularly
+ * pings an external service. If the node is unhealthy or down, the pings stop, and the service
+ * alerts people through channels that do not depend on tocsin. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -10,26 +10,28 @@ struct http_config;
 struct metrics;
 
 struct snitch_config {
-    struct str url; /* "": there is none */
+    struct str url; /* "" if no snitch is configured */
     int64_t every_ms;
 };
 extern const struct config_section snitch_section;
 
-struct snitch {            /* zeroed at first */
-    uint64_t send_id;      /* under way; 0: nothing is */
-    int64_t last_mono_ms;  /* when one was due last; 0: never */
-    int64_t again_mono_ms; /* earlier than its interval later: that one has failed; 0: it has not */
-    const char *why;       /* constant: why it keeps silent; NULL: it does not */
-    bool failing;          /* the last one was not accepted */
+struct snitch {            /* Initialize it with zeros. */
+    uint64_t send_id;      /* the request in flight, or 0 */
+    int64_t last_mono_ms;  /* when the last ping was due; 0 if never */
+    int64_t again_mono_ms; /* time of the early retry after a failed ping, or 0 */
+    const char *why;       /* why pings are withheld (a string constant); NULL if they are not */
+    bool failing;          /* the last ping was not accepted */
     uint64_t accepted, failed, withheld;
 };
 
-int64_t snitch_next_ms(const struct snitch *s, const struct snitch_config *c); /* mono */
-/* When it is due. why: what is wrong here, a constant; NULL: nothing. http is lent like the
- * configuration. Returns when to come again. */
+/* Returns the monotonic time at which the next ping is due. */
+int64_t snitch_next_ms(const struct snitch *s, const struct snitch_config *c);
+/* Sends a ping, unless the node is unhealthy. Call it when a ping is due. `why` is a string
+ * constant that describes the problem, or NULL if the node is healthy. `http` is borrowed for the
+ * lifetime of the configuration. Returns when to call it again. */
 int64_t snitch_run(struct snitch *s, const struct snitch_config *c, const struct http_config *http,
                    const char *why, struct now now, struct out *out);
-/* False: the send was not the snitch's. */
+/* Handles the result of a request. Returns false if the request was not a snitch ping. */
 bool snitch_delivered(struct snitch *s, const struct snitch_config *c,
                       const struct engine_delivery *d, struct now now, struct out *out);
 void snitch_metrics(const struct snitch *s, const struct snitch_config *c, struct metrics *m);

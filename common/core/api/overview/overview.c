@@ -1,4 +1,5 @@
-/* Questions, who waits for an answer, and walks in turn. */
+/* Manages the cache of queries and the requests that wait for a response, and runs the walks
+ * round-robin. */
 #include "common/core/api/overview/overview_internal.h"
 
 #include "common/base/vec.h"
@@ -7,7 +8,9 @@
 struct waiting {
     uint64_t request_id;
     struct overview *on;
-    bool misses; /* the walk under way, which began before what it may have seen elsewhere */
+    /* The request must wait for the next walk, because the current one started before a change that
+     * the client may already have seen. */
+    bool misses;
 };
 
 struct overviews {
@@ -47,7 +50,7 @@ void overviews_metrics(const struct overviews *o, struct metrics *m)
                     o->walks);
 }
 
-/* No answer comes of it, or it has been made. */
+/* Ends a walk that is complete or is not needed anymore. */
 static void stop_walk(struct overviews *o, struct overview *v)
 {
     if (v->state == OVERVIEW_IDLE)
@@ -82,7 +85,7 @@ void overviews_free(struct overviews *o)
     free(o);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static struct str tag_of(struct str boot, uint64_t version, struct arena *a)
 {
@@ -123,7 +126,8 @@ static struct overview *find(const struct overviews *o, struct str key)
     return NULL;
 }
 
-/* NULL when all that are kept are being worked on. */
+/* Adds a cache entry, evicting the least recently used idle one if the cache is full. Returns NULL
+ * if all entries are busy. */
 static struct overview *make(struct overviews *o, struct str key)
 {
     struct overview *v = TAILQ_FIRST(&o->kept);
@@ -147,13 +151,15 @@ static void refuse(struct overviews *o, uint64_t request_id, int status, struct 
                    struct out *out)
 {
     o->refused++;
-    if (status == 503 && (o->refused & (o->refused - 1)) == 0) /* 1, 2, 4, 8 …: it may go on */
+    /* log only the 1st, 2nd, 4th, 8th … rejection, to avoid flooding the log */
+    if (status == 503 && (o->refused & (o->refused - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "web", "a page was refused its list of alerts: too many ask",
                 KV("refused", o->refused));
     out_reply_error(out, request_id, status, STR_FMT, STR_ARG(why));
 }
 
-/* What is to be answered, newly parsed if nobody has asked it lately; NULL: refused. */
+/* Returns the cache entry for the request's query, and parses the query if it is not cached.
+ * Returns NULL after sending an error response. */
 static struct overview *asked(struct overviews *o, const struct engine_request *r, bool completes,
                               enum matcher_mode mode, struct out *out)
 {
@@ -265,7 +271,8 @@ static void tell(struct overviews *o, const struct overview *v, struct str boot,
             reply(o, w.request_id, tag, buf_str(&v->body), out);
             continue;
         }
-        w.misses = w.misses && w.on != v; /* the next walk is begun now */
+        /* the request will be answered by the next walk, which is queued now */
+        w.misses = w.misses && w.on != v;
         o->waiting.v[left++] = w;
     }
     o->waiting.n = left;
@@ -288,7 +295,7 @@ static void finish(struct overviews *o, struct overview *v, struct str boot, str
     TAILQ_INSERT_TAIL(&o->work, v, work);
 }
 
-/* The others' turn; not more than a few hold memory at the same time. */
+/* Lets the other walks run. Only the first OVERVIEW_WALKS_MAX take turns, to limit memory use. */
 static void pass_on(struct overviews *o, struct overview *v)
 {
     struct overview *last = v;

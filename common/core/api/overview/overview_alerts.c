@@ -1,17 +1,19 @@
-/* The alerts of an edge, as overviews ask for them: by the table, or by its index of labels when
- * the filter leaves few. */
+/* Provides an edge's alerts to the overview. It scans the alert table, or uses the label index if
+ * the filter selects few alerts. */
 #include "common/core/api/overview/overview_alerts.h"
 
 #include "common/base/hash.h"
 #include "common/base/json/json.h"
 #include "common/core/api/label_filter.h"
 
-#define BATCH 32 /* alerts whose memory is on its way to the processor at the same time */
+#define BATCH 32 /* number of alerts that are prefetched together */
 
 struct walk {
     struct label_filter *filter;
-    size_t place;  /* in the table */
-    uint64_t *fps; /* NULL: the whole table; else these, from fps_at on; owned */
+    size_t place; /* cursor for alerts_next */
+    /* Fingerprints to visit, starting at fps_at, or NULL to scan the whole table. Owned by the
+     * walk. */
+    uint64_t *fps;
     size_t fps_n, fps_at;
 };
 
@@ -40,8 +42,8 @@ static void end(void *arg UNUSED, void *walk)
     free(w);
 }
 
-/* The next ones; 0 at the end. Most of a walk's time goes by waiting for memory, so that is asked
- * for in advance, link by link. */
+/* Fetches the next batch of alerts and returns its size, or 0 at the end. A walk spends most of its
+ * time waiting for memory, so each level of pointers is prefetched for the whole batch. */
 static size_t next_alerts(const struct alerts *alerts, struct walk *w, bool texts,
                           const struct overview_tally *t, struct alert **v)
 {
@@ -101,7 +103,8 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
 {
     const struct api_filter *f = &q->filter;
     bool any_receiver = f->receiver == NULL && f->receiver_matchers.n == 0;
-    bool listed = a->groups == NULL && any_receiver; /* refused: there are too many groups */
+    /* an alert has no group if the group limit was reached */
+    bool listed = a->groups == NULL && any_receiver;
     bool suppressed = a->silenced || a->inhibited, active = listed && !suppressed;
     struct overview_item item = {.ref = {{a->fp}},
                                  .severity = a->severity - 1U,
@@ -134,7 +137,8 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
         count_in_group(t, q, NULL, &item);
 }
 
-/* An alert's labels never change, and what mutes it seldom does: so it remembers what was found. */
+/* Caches the alert's muting state and severity in the alert. Its labels never change, and its
+ * muting state rarely does. */
 static void learn(const struct overview_alerts *s, struct alert *a, struct now now,
                   struct arena *scratch)
 {
@@ -188,7 +192,7 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
     return n == 0;
 }
 
-/* ---- showing ---- */
+/* ---- JSON output ---- */
 
 static const struct group *group_of(const struct alert *a, uint64_t serial)
 {
@@ -258,14 +262,15 @@ static void put_inhibitors(const struct overview_alerts *s, const struct alert_s
             by = alerts_find(s->api->alerts, fp);
         json_open_object(w);
         json_put_str(w, "fingerprint", text);
-        if (by != NULL) /* else another edge's */
+        if (by != NULL) /* otherwise the inhibiting alert is on another edge */
             json_put_str(w, "alertname", alert_label(by, STR("alertname")));
         json_close_object(w);
     }
     json_close_array(w);
 }
 
-/* Of the groups that it is in: when all are muted, nobody is notified of it. */
+/* Writes muted_by. The list is empty unless all of the alert's groups are muted, because only then
+ * is the alert not notified. */
 static void put_muted(const struct alert *a, struct json_writer *w)
 {
     struct str_list muted_by = {0};

@@ -1,4 +1,4 @@
-/* Counting, and choosing what is shown. */
+/* Counts alerts by group for an overview, and selects the groups and alerts to show. */
 #include "common/core/api/overview/overview.h"
 
 #include "common/base/hash.h"
@@ -9,9 +9,10 @@
 static const char *const severities[] = {"critical", "page", "error", "warning", "info"};
 #define RANK_OTHER ARRAY_SIZE(severities)
 _Static_assert(RANK_OTHER + 1 == OVERVIEW_RANKS, "");
-#define RANK_QUIET (RANK_OTHER + 1) /* nobody is notified of it */
+#define RANK_QUIET (RANK_OTHER + 1) /* rank of suppressed alerts, which sort last */
 
-#define RANK_SHIFT 56 /* below it: what is to be great */
+#define RANK_SHIFT 56 /* the lower bits hold an inverted value, so that larger values sort first \
+                       */
 
 static uint64_t order_of(unsigned rank, uint64_t great)
 {
@@ -34,7 +35,7 @@ const char *overview_severity(const struct overview_pick *p)
     return rank < ARRAY_SIZE(severities) ? severities[rank] : "";
 }
 
-/* The first letters as a number of the same order. */
+/* Packs the first 8 bytes of a string into a number that sorts in the same order. */
 static uint64_t word_of(struct str s)
 {
     uint64_t word = 0;
@@ -81,7 +82,8 @@ static void replace_worst(struct overview_picks *p, const struct overview_pick *
     set_worst(p, worst);
 }
 
-/* Whether it may be one of them: its word is not needed to say no. */
+/* Returns true if an entry with this order may be among the top `max`. This avoids fetching the
+ * tie-breaker string of most entries. */
 static bool may_keep(const struct overview_picks *p, size_t max, uint64_t order)
 {
     return p->n < max || (max > 0 && order <= p->worst_order);
@@ -92,7 +94,7 @@ static void keep_best(struct overview_picks *p, size_t max, const struct overvie
 {
     if (!may_keep(p, max, pick->order))
         return;
-    if (p->n >= max) { /* more: max was greater before */
+    if (p->n >= max) { /* n can exceed max because max shrinks as groups are added */
         if (compare(pick, &p->v[p->worst]) < 0)
             replace_worst(p, pick);
         return;
@@ -140,7 +142,7 @@ static void widen(struct overview_tally *t)
         *slot_of(t, t->v[i].key) = (uint32_t)(i + 1);
 }
 
-/* The group of that key, made when it is new; NULL when there are too many. */
+/* Finds or creates the group with this key. Returns NULL if there are too many groups. */
 static struct overview_group *find(struct overview_tally *t, uint64_t key)
 {
     uint32_t *slot;
@@ -247,9 +249,10 @@ struct overview_picks overview_best(struct overview_tally *t, size_t max)
     return best;
 }
 
-/* ---- names and values ---- */
+/* ---- completion of label names and values ---- */
 
-/* How well it fits what somebody types: it begins so, contains it, or neither. */
+/* Ranks a completion. Returns 0 if it starts with the typed text, 1 if it contains the text, and
+ * OVERVIEW_UNFIT otherwise. */
 static uint64_t fit_of(struct str text, struct str like)
 {
     for (size_t i = 0; i + like.n <= text.n; i++) {
@@ -274,7 +277,8 @@ static void count_text(struct overview_tally *t, const struct overview_query *q,
         g->first = word_of(str_sub(text, sizeof(uint64_t), text.n));
         g->best.ref.v[0] = fit_of(text, q->like);
     }
-    g->best.order = order_of((unsigned)g->best.ref.v[0], g->alerts); /* most of them first */
+    /* Within a rank, the completion with the most alerts comes first. */
+    g->best.order = order_of((unsigned)g->best.ref.v[0], g->alerts);
 }
 
 void overview_count_texts(struct overview_tally *t, const struct overview_query *q, struct labels l)

@@ -1,5 +1,5 @@
-/* What is asked of an overview: the filters of Alertmanager's lists, and how much is to be shown.
- */
+/* Parses overview queries, which consist of the filters of Alertmanager's listings and limits on
+ * how much to show. */
 #include "common/core/api/overview/overview_internal.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* What an answer says, within its bounds. */
+/* Writes the JSON response of an overview, within its size limits. */
 #include "common/core/api/overview/overview_internal.h"
 
 #include "common/base/json/json.h"
@@ -61,9 +61,9 @@ void overview_add_silence(struct json_writer *w, const struct silence *s)
 }
 
 struct room {
-    size_t each;   /* alerts of a group */
-    size_t alerts; /* left in all */
-    size_t until;  /* bytes, at this group's end */
+    size_t each;   /* limit on alerts per group */
+    size_t alerts; /* number of alerts that the response may still include */
+    size_t until;  /* response size at which the current group must end */
 };
 
 static void add_group(struct overview *o, const struct overview_source *s, struct overview_group *g,
@@ -96,7 +96,8 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
     json_put_u64(w, "matching_groups", o->tally.n);
     json_key_array(w, "groups");
     for (size_t i = 0; i < best.n && w->out->n < OVERVIEW_BYTES_MAX; i++) {
-        /* None takes more than its part of the room, so that long texts of one hide no other. */
+        /* Each group gets an equal share of the remaining space, so that long texts in one group do
+         * not crowd out the others. */
         room.until = w->out->n + (OVERVIEW_BYTES_MAX - w->out->n) / (best.n - i);
         add_group(o, s, &o->tally.v[best.v[i].ref.v[1]], &room, now, w);
     }
@@ -111,7 +112,8 @@ static void add_completions(struct overview *o, struct json_writer *w)
     for (size_t i = 0; i < best.n; i++) {
         const struct overview_group *g = &o->tally.v[best.v[i].ref.v[1]];
 
-        if (g->best.ref.v[0] == OVERVIEW_UNFIT) /* it does not contain what was asked for */
+        /* this and all later entries lack the typed substring */
+        if (g->best.ref.v[0] == OVERVIEW_UNFIT)
             break;
         json_open_object(w);
         json_put_str(w, "text", g->text);
