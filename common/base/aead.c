@@ -9,13 +9,14 @@
 
 #define TAG_BYTES 16
 
-/* Writes in.n bytes to `ret`. `tag` is written when encrypting and checked when decrypting. */
+/* Encrypts or decrypts `in` and writes in.n bytes to `ret`. `tag` is written when encrypting and
+ * checked when decrypting. */
 static bool run_siv(bool encrypt, struct str secret, struct str purpose, struct str in,
                     uint8_t tag[TAG_BYTES], uint8_t *ret)
 {
     EVP_CIPHER *cipher = EVP_CIPHER_fetch(NULL, "AES-128-SIV", NULL);
     EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
-    uint8_t key[SHA256_BYTES]; /* AES-128-SIV takes two keys of 128 bits */
+    uint8_t key[SHA256_BYTES]; /* AES-128-SIV uses two 128-bit keys. */
     int n = 0;
     bool ok;
 

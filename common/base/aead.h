@@ -1,13 +1,15 @@
-/* Authenticated encryption of short texts with AES-SIV (RFC 5297). It needs no nonce, so the core
- * can use it without entropy. The same text and key always give the same result. */
+/* Authenticated encryption of short strings with AES-SIV (RFC 5297). AES-SIV needs no nonce, so the
+ * core can use it without a source of entropy. The same plaintext and key always give the same
+ * ciphertext. */
 #pragma once
 
 #include "common/base/buf.h"
 
-/* Appends the encrypted text in base64. `secret` may have any length, and `purpose` separates its
- * uses. Returns false if the text is empty or the library has no AES-SIV. */
+/* Encrypts `text` and appends the result to b in base64. `secret` may have any length. Each
+ * `purpose` derives a different key from it. Returns false if the text is empty or OpenSSL does not
+ * provide AES-SIV. */
 MUST_CHECK bool seal_text(struct buf *b, struct str secret, struct str purpose, struct str text);
-/* Appends the original text. Returns false if the secret or purpose differs, or `sealed` is
- * damaged. */
+/* Decrypts `sealed` and appends the plaintext to b. Returns false if `sealed` is damaged or was
+ * encrypted with a different secret or purpose. */
 MUST_CHECK bool unseal_text(struct buf *b, struct str secret, struct str purpose,
                             struct str sealed);

@@ -1,3 +1,4 @@
+/* Implements the allocation functions declared in base.h, which abort when memory runs out. */
 #include "common/base/base.h"
 
 #include <stdlib.h>
@@ -6,7 +7,7 @@
 static void *check(void *p)
 {
     if (p == NULL)
-        abort(); /* out of memory */
+        abort(); /* Out of memory. */
     return p;
 }
 
@@ -16,7 +17,7 @@ static size_t product(size_t count, size_t size)
 
     if (__builtin_mul_overflow(count, size, &n))
         abort();
-    return n != 0 ? n : 1; /* malloc(0) may return NULL */
+    return n != 0 ? n : 1; /* Avoid malloc(0), which may return NULL. */
 }
 
 void *xmalloc(size_t n)
@@ -50,7 +51,7 @@ char *xstrdup(const char *s)
 
 char *xstrndup(const char *s, size_t n)
 {
-    size_t length = n > 0 ? strnlen(s, n) : 0; /* an empty struct str may point nowhere */
+    size_t length = n > 0 ? strnlen(s, n) : 0; /* If n is 0, s may be NULL. */
     char *copy = xmalloc(length + 1);
 
     if (length > 0)

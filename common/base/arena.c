@@ -7,20 +7,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Where poison shows an overrun, pieces stand apart. */
+/* Under AddressSanitizer, a poisoned gap follows each allocation so that overruns are detected. */
 #define GAP (POISONS ? 16 : 0)
 
 #define ALIGNMENT _Alignof(max_align_t)
 #define BLOCK_BYTES_DEFAULT KIB(16)
 
 struct block {
-    struct block *next; /* older */
+    struct block *next; /* Next older block. */
     size_t used, cap;
     _Alignas(max_align_t) char data[];
 };
 
-/* The first block is the one in use; pieces too large for a block get one of their own, filed
- * behind it. */
+/* New allocations come from the first block. An oversized allocation gets a dedicated block, which
+ * is linked in after the first block. */
 struct arena {
     struct block *first;
     size_t block_bytes;
@@ -73,7 +73,8 @@ void arena_reset(struct arena *a)
     for (struct block *b = a->first; b != NULL; b = next) {
         next = b->next;
         if (kept == NULL && b->cap == a->block_bytes) {
-            kept = b; /* never an outsize one: it would stay for good */
+            /* Only keep a standard-size block, because an oversized one would never be released. */
+            kept = b;
             kept->used = 0;
             POISON(kept->data, kept->cap);
         } else {

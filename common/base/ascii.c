@@ -21,7 +21,7 @@ bool ascii_is_token(struct str s)
     return s.n > 0;
 }
 
-/* ---- hexadecimal ---- */
+/* ---- Hexadecimal ---- */
 
 void hex_text(const void *p, size_t n, char *ret)
 {
@@ -62,17 +62,17 @@ int hex_read(struct str hex, struct arena *a, struct str *ret, struct err *err)
     return 0;
 }
 
-/* ---- base 62 ---- */
+/* ---- Base62 ---- */
 
 static const char digits62[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/* One number, the greatest byte first, with a 1 in front for the zeros that it may begin with. */
+/* Encodes the bytes as one big-endian number. A 1 byte is prepended to preserve leading zeros. */
 void base62_add(struct buf *b, struct str bytes)
 {
     struct arena *a = arena_new(0);
     size_t n = bytes.n + 1, digits_n = 0;
     uint8_t *v = ARENA_ARRAY(a, uint8_t, n);
-    char *digits = ARENA_ARRAY(a, char, 2 * n); /* last one first */
+    char *digits = ARENA_ARRAY(a, char, 2 * n); /* Least significant digit first. */
 
     v[0] = 1;
     if (bytes.n > 0)
@@ -96,7 +96,7 @@ void base62_add(struct buf *b, struct str bytes)
 
 int base62_read(struct str text, struct arena *a, struct str *ret, struct err *err)
 {
-    uint8_t *v = ARENA_ARRAY(a, uint8_t, text.n + 1); /* the smallest byte first */
+    uint8_t *v = ARENA_ARRAY(a, uint8_t, text.n + 1); /* Least significant byte first. */
     size_t n = 0;
 
     for (size_t i = 0; i < text.n; i++) {
@@ -125,7 +125,7 @@ int base62_read(struct str text, struct arena *a, struct str *ret, struct err *e
     return 0;
 }
 
-/* ---- base64 ---- */
+/* ---- Base64 ---- */
 
 void base64_add(struct buf *b, struct str bytes, bool for_url)
 {
@@ -181,7 +181,7 @@ bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_wrong
     return i == text.n && (digits + pads) % 4 == 0;
 }
 
-/* ---- URLs ---- */
+/* ---- URL encoding ---- */
 
 void url_escape(struct buf *b, struct str s, const char *also)
 {

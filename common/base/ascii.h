@@ -1,5 +1,5 @@
-/* ASCII and what is written in it, whatever the locale says: classes of characters, hexadecimal
- * digits, base64, the escapes of URLs. A byte beyond ASCII is in no class. */
+/* Locale-independent ASCII helpers: character classes, and hexadecimal, base64, base62 and URL
+ * encoding. Non-ASCII bytes belong to no character class. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -21,7 +21,8 @@ static inline bool ascii_is_alnum(char c)
     return ascii_is_digit(c) || ascii_is_letter(c);
 }
 
-static inline bool ascii_is_space(char c) /* as in HTML, CSS and RE2: not the vertical tab */
+/* Matches whitespace as HTML, CSS and RE2 define it, which excludes the vertical tab. */
+static inline bool ascii_is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
 }
@@ -31,42 +32,47 @@ static inline char ascii_lower(char c)
     return (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
 }
 
-struct str ascii_lower_copy(struct str s, struct arena *a); /* NUL-terminated */
-bool ascii_is_token(struct str s); /* of HTTP (RFC 9110 §5.6.2): a method, a header's name */
+/* Returns a NUL-terminated lowercase copy of s. */
+struct str ascii_lower_copy(struct str s, struct arena *a);
+/* Returns true if s is an HTTP token (RFC 9110 §5.6.2), such as a method or a header name. */
+bool ascii_is_token(struct str s);
 
-/* ---- hexadecimal: written in lower case, read in either ---- */
+/* ---- Hexadecimal (output is lowercase, input may use either case) ---- */
 
-static inline int hex_digit(char c) /* its value, or -1 */
+static inline int hex_digit(char c) /* Returns the digit's value, or -1 if c is not a hex digit. */
 {
     return ascii_is_digit(c)                        ? c - '0'
            : (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10
                                                     : -1;
 }
 
-void hex_text(const void *p, size_t n, char *ret); /* 2 * n digits and a NUL */
+void hex_text(const void *p, size_t n, char *ret); /* Writes 2 * n hex digits and a NUL to ret. */
 void hex_add(struct buf *b, struct str bytes);
-/* The bytes lie in the arena. -EINVAL: something else than digits, or half a byte. */
+/* Decodes a hex string into the arena. Returns -EINVAL if the input has an odd length or contains a
+ * character that is not a hex digit. */
 MUST_CHECK int hex_read(struct str hex, struct arena *a, struct str *ret, struct err *err);
 
-/* ---- base64, padded; for URLs with - and _ instead of + and / ---- */
+/* ---- Base64 with padding (for_url uses - and _ instead of + and /) ---- */
 
 void base64_add(struct buf *b, struct str bytes, bool for_url);
-/* As Go reads it: line ends are skipped, padding is demanded, stray bits are not looked at. False:
- * *ret_wrong, if wanted, is the place of the first byte that does not fit. */
+/* Decodes base64 as Go does: line breaks are skipped, padding is required, and unused trailing bits
+ * are ignored. Returns false on invalid input, and sets *ret_error_at (which is optional) to the
+ * offset of the first invalid byte. */
 MUST_CHECK bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_wrong);
 
-/* ---- base 62: letters and digits alone, so that no text around it reads a mark in it ---- */
+/* ---- Base62 (only letters and digits, so no part can be mistaken for markup) ---- */
 
-/* A third shorter than in hexadecimal. It takes the square of the length: for keys, not for texts.
- */
+/* Appends the bytes in base62, which is a third shorter than hexadecimal. Encoding takes quadratic
+ * time, so use it only for short values such as keys. */
 void base62_add(struct buf *b, struct str bytes);
-/* The bytes lie in the arena. -EINVAL: no such text. */
+/* Decodes base62 into the arena. Returns -EINVAL if the input is not a valid encoding. */
 MUST_CHECK int base62_read(struct str text, struct arena *a, struct str *ret, struct err *err);
 
-/* ---- URLs ---- */
+/* ---- URL encoding ---- */
 
-/* Letters, digits, -_.~ and what is in `also` stay, all else is %XX. A blank in `also` stands for
- * the + that it is in a query and in a form. */
+/* Percent-encodes every byte except letters, digits, -_.~ and the characters in `also`. If `also`
+ * contains a space, spaces are written as +, as in queries and forms. */
 void url_escape(struct buf *b, struct str s, const char *also);
-/* False where a % stands before no two digits: *ret_wrong, if wanted, is its place. */
+/* Decodes a percent-encoded string. Returns false if a % is not followed by two hex digits, and
+ * sets *ret_error_at (which is optional) to the offset of that %. */
 bool url_unescape(struct buf *b, struct str s, bool plus_is_blank, size_t *ret_wrong);

@@ -1,5 +1,5 @@
-/* Functions that are too easy to get wrong; using one is a compile error. Included by force into
- * every C file. */
+/* Bans libc functions that are easy to misuse, so that calling one is a compile error. The build
+ * includes this header in every C file. */
 #pragma once
 
 #ifndef __cplusplus

@@ -1,6 +1,9 @@
-/* What every other header may take for granted: attributes, array length, allocation that cannot
- * fail. Allocation aborts when memory is out: the store makes a crash a restart, and everything
- * that comes from outside is bounded before it is kept. */
+/* Basic definitions that every other header relies on: attributes, units, array length and
+ * allocation functions.
+ *
+ * Allocation never returns NULL. It aborts when memory runs out, which is safe because a restarted
+ * node recovers its state from the database, and because all external input is checked against size
+ * limits before it is kept. */
 #pragma once
 
 #include <stdbool.h>
@@ -36,10 +39,12 @@ static inline int64_t clamp_i64(int64_t v, int64_t low, int64_t high)
     return v < low ? low : v > high ? high : v;
 }
 
-/* malloc and friends that abort instead of returning NULL. The result is freed by free(). */
+/* Allocation functions that abort instead of returning NULL. Release the result with free(). */
 void *xmalloc(size_t n);
-void *xcalloc(size_t count, size_t size); /* zeroed; aborts when count * size overflows */
-/* The same of a hash table: a new page that is read before it is written costs two faults. */
+/* Returns zeroed memory. Aborts if count * size overflows. */
+void *xcalloc(size_t count, size_t size);
+/* Works like xcalloc, but writes to every page up front. This is meant for hash tables, because a
+ * new page that is read before it is written causes two page faults. */
 void *xcalloc_table(size_t count, size_t size);
 void *xrealloc(void *p, size_t count, size_t size);
 char *xstrdup(const char *s);

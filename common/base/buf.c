@@ -39,7 +39,7 @@ void buf_reset(struct buf *b)
         b->p[0] = '\0';
 }
 
-/* cap counts the terminator, n and max don't. */
+/* `cap` includes the NUL terminator, but `n` and `max` do not. */
 void buf_reserve(struct buf *b, size_t more)
 {
     size_t want = more < b->max - b->n ? b->n + more + 1 : b->max + 1, cap = b->cap;
@@ -120,7 +120,8 @@ void buf_add_u64(struct buf *b, uint64_t v)
     char digits[2 * DIGITS_MAX] = "";
     size_t at = DIGITS_MAX;
 
-    for (; v >= 100; v /= 100) { /* each division waits for the one before */
+    for (; v >= 100; v /= 100) {
+        /* Produce two digits at a time, because each division has to wait for the previous one. */
         unsigned two = (unsigned)(v % 100);
 
         digits[--at] = (char)('0' + two % 10);

@@ -1,5 +1,6 @@
-/* For loops over millions of short texts, where a call of memcpy or memcmp costs more than the
- * work; and numbers of a varying length, for formats of our own. */
+/* Inline comparison and copying for hot loops over millions of short strings, where calling memcpy
+ * or memcmp costs more than the work itself. Also provides variable-length integers for tocsin's
+ * internal binary formats. */
 #pragma once
 
 #include "common/base/str.h"
@@ -20,7 +21,7 @@ static inline uint32_t bytes_load4(const char *p)
     return v;
 }
 
-/* By pieces that overlap in the middle. */
+/* Compares n bytes. Short inputs are compared as a head and a tail, which may overlap. */
 static inline bool bytes_eq(const char *a, const char *b, size_t n)
 {
     if (n > 16)
@@ -39,7 +40,7 @@ static inline bool bytes_eq_str(struct str a, struct str b)
     return a.n == b.n && bytes_eq(a.p, b.p, a.n);
 }
 
-/* Returns where the copy ends. */
+/* Copies s to `to` and returns the end of the copy. */
 static inline char *bytes_put(char *to, struct str s)
 {
     if (s.n > 32) {
@@ -61,7 +62,7 @@ static inline char *bytes_put(char *to, struct str s)
     return to + s.n;
 }
 
-/* ---- seven bits a byte, the lowest first; the eighth says that more follow ---- */
+/* ---- Varints (7 bits per byte, low bits first, top bit set if more bytes follow) ---- */
 
 #define BYTES_NUMBER_MAX 10
 
@@ -73,7 +74,8 @@ static inline char *bytes_put_number(char *to, uint64_t v)
     return to;
 }
 
-/* Reading beyond the end gives 0 and "", and is remembered: look at `broken` once, at the end. */
+/* Reading past the end returns 0 or "" and sets `broken`, so the caller only needs to check for
+ * errors once, at the end. */
 struct bytes_reader {
     const char *at, *end;
     bool broken;
@@ -118,7 +120,7 @@ static inline struct str bytes_take(struct bytes_reader *r, uint64_t n)
     return (struct str){.p = r->at - n, .n = n};
 }
 
-/* Behind its length. */
+/* Writes s, preceded by its length as a varint. */
 static inline char *bytes_put_text(char *to, struct str s)
 {
     return bytes_put(bytes_put_number(to, s.n), s);

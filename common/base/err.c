@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* The length without a rune that has lost its end. */
+/* Returns the length of s, excluding an incomplete UTF-8 sequence at its end. */
 static size_t whole_runes(struct str s)
 {
     for (size_t back = 1; back <= 3 && back <= s.n; back++) {
@@ -21,8 +21,8 @@ static size_t whole_runes(struct str s)
     return s.n;
 }
 
-/* Texts quote what users sent: a rune cut at the end goes, other bytes that are no UTF-8 become
- * '?', so that the text can stand in any answer or log. */
+/* Makes an error message valid UTF-8, because messages quote user input and end up in responses and
+ * logs. Removes a rune that was split by truncation and replaces other invalid bytes with '?'. */
 static void make_utf8(char *text, size_t size, size_t wanted)
 {
     struct str s = {.p = text, .n = strlen(text)};

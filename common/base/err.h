@@ -1,5 +1,6 @@
-/* Why something failed, for a person. Functions return 0 or a negative errno and fill *err (last
- * parameter, may be NULL) on failure only. Fixed size: an error never allocates. */
+/* Human-readable error reporting. By convention, a function returns 0 or a negative errno, and
+ * fills in *err (its last parameter, which may be NULL) only on failure. struct err has a fixed
+ * size, so reporting an error never allocates. */
 #pragma once
 
 #include "common/base/base.h"
@@ -7,26 +8,27 @@
 #include <errno.h>
 
 struct err {
-    int code; /* negative errno */
+    int code; /* Negative errno. */
     char text[1000];
 };
 
-/* Both return code / err->code, so that `return err_set(err, -EINVAL, …)` reads well. */
+/* Fills in *err and returns `code`, so that callers can write `return err_set(err, -EINVAL, …)`. */
 int err_set(struct err *err, int code, const char *fmt, ...) PRINTF_LIKE(3, 4);
-int err_wrap(struct err *err, const char *fmt, ...)
-    PRINTF_LIKE(2, 3); /* prepends "fmt: "; returns err->code, or
-                         -EINVAL when err is NULL */
+/* Prepends the formatted text and ": " to the message. Returns err->code, or -EINVAL if err is
+ * NULL. */
+int err_wrap(struct err *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/* Several mistakes of one file, each with its place, so that a person can mend them all at once. */
+/* A list of the errors found in one file, with line numbers, so that the user can fix them all in
+ * one pass. */
 struct mistakes {
     struct mistake {
-        int line;  /* 1-based; 0 when no line applies */
-        bool note; /* advice about valid input, kept in a list of warnings */
+        int line;  /* 1-based, or 0 if no line applies. */
+        bool note; /* True for advice about valid input. Notes are stored in a list of warnings. */
         char text[480];
     } * v;
     size_t n, cap;
-    size_t left_out; /* beyond MISTAKES_MAX */
-    size_t notes;    /* how many entries of v are notes */
+    size_t left_out; /* Number of errors dropped because of MISTAKES_MAX. */
+    size_t notes;    /* Number of entries in v that are notes. */
 };
 
 #define MISTAKES_MAX 100

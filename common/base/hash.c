@@ -42,7 +42,7 @@ void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4])
     ret[3] = fnv1a_64(d, v[3].p + n, v[3].n - n);
 }
 
-/* xxHash64 as its specification (xxhash.com, doc/xxhash_spec.md) names the steps. */
+/* xxHash64. The names follow the specification (xxhash.com, doc/xxhash_spec.md). */
 #define P1 UINT64_C(0x9e3779b185ebca87)
 #define P2 UINT64_C(0xc2b2ae3d27d4eb4f)
 #define P3 UINT64_C(0x165667b19e3779f9)
@@ -119,7 +119,8 @@ uint64_t xxh64(const void *p, size_t n, uint64_t seed)
     return h ^ h >> 32;
 }
 
-/* One nibble at a time: small, and only where the processor has no instruction for it. */
+/* Processes one nibble at a time to keep the table small. This fallback is only used if the CPU has
+ * no CRC instruction. */
 static uint32_t crc32c_table(uint32_t crc, const uint8_t *p, size_t n)
 {
     static const uint32_t table[16] = {
@@ -183,7 +184,7 @@ uint32_t crc32_ieee(uint32_t crc, const void *p, size_t n)
     return ~crc;
 }
 
-/* The finaliser of MurmurHash3 over a sum that tells (a, b) from (b, a). */
+/* Applies the MurmurHash3 finalizer to an asymmetric sum, so that (a, b) and (b, a) differ. */
 uint64_t hash_mix(uint64_t a, uint64_t b)
 {
     uint64_t h = rotl(a, 29) * P1 + b * P2 + P3;
@@ -193,8 +194,8 @@ uint64_t hash_mix(uint64_t a, uint64_t b)
     return h ^ h >> 33;
 }
 
-/* What OpenSSL is asked for by name is kept: the look-up takes longer than a short text's hash. It
- * fails only without memory or provider. */
+/* Returns OpenSSL's SHA-256 implementation. It is cached because looking it up by name takes longer
+ * than hashing a short string. The lookup fails only if memory or the provider is missing. */
 static const EVP_MD *sha256_method(void)
 {
     static EVP_MD *_Atomic kept;
@@ -204,7 +205,7 @@ static const EVP_MD *sha256_method(void)
         return method;
     method = EVP_MD_fetch(NULL, "SHA256", NULL);
     if (!atomic_compare_exchange_strong(&kept, &none, method))
-        EVP_MD_free(method); /* another thread was first */
+        EVP_MD_free(method); /* Another thread filled the cache first. */
     return kept;
 }
 
@@ -274,7 +275,7 @@ uint64_t md5_48(const void *p, size_t n)
     uint64_t v = 0;
 
     if (EVP_Digest(n != 0 ? p : "", n, digest, &length, EVP_md5(), NULL) != 1)
-        return 0; /* FIPS */
+        return 0; /* MD5 is disabled in FIPS mode. */
     for (unsigned i = 6; i-- > 0;)
         v = v << 8 | digest[i];
     return v;

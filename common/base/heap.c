@@ -16,7 +16,7 @@ static void put(struct heap *h, size_t i, struct heap_node *node)
     node->place = i + 1;
 }
 
-/* Moves the node, now thought to be at i, up or down to where it belongs. */
+/* Moves the node up or down from index i until the heap order is restored. */
 static void sift(struct heap *h, size_t i, struct heap_node *node)
 {
     while (i > 0 && before(node, h->v[(i - 1) / 2])) {
@@ -52,7 +52,7 @@ void heap_clear(struct heap *h)
 void heap_set(struct heap *h, struct heap_node *node, int64_t at_ms)
 {
     if (node->place == 0) {
-        *VEC_PUSH(h) = node; /* NOLINT(bugprone-sizeof-expression): of pointers */
+        *VEC_PUSH(h) = node; /* NOLINT(bugprone-sizeof-expression): the elements are pointers */
         node->place = h->n;
     }
     assert(node->place <= h->n && h->v[node->place - 1] == node);

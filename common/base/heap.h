@@ -1,14 +1,14 @@
-/* A binary min-heap of deadlines, intrusive: the element carries its place, so that it can be moved
- * or removed in O(log n). Equal deadlines come out in the order in which they were put in, so that
- * runs repeat. */
+/* An intrusive binary min-heap of deadlines. The caller owns the nodes. Each node stores its
+ * position, so it can be rescheduled or removed in O(log n). Nodes with equal deadlines come out in
+ * insertion order, which keeps runs deterministic. */
 #pragma once
 
 #include "common/base/base.h"
 
 struct heap_node {
-    int64_t at_ms;  /* the deadline; the clock is the user's choice, one per heap */
-    uint64_t order; /* set by the heap */
-    size_t place;   /* index + 1; 0 when in no heap */
+    int64_t at_ms;  /* The deadline. All nodes in a heap must use the same clock. */
+    uint64_t order; /* Insertion sequence number, set by the heap to break ties. */
+    size_t place;   /* Array index + 1, or 0 if the node is not in a heap. */
 };
 
 struct heap {
@@ -18,13 +18,17 @@ struct heap {
 };
 
 void heap_init(struct heap *h);
-void heap_clear(struct heap *h); /* the nodes stay the caller's */
-void heap_set(struct heap *h, struct heap_node *node, int64_t at_ms); /* inserts or moves */
-void heap_remove(struct heap *h, struct heap_node *node); /* no-op when not in the heap */
-struct heap_node *heap_first(const struct heap *h);       /* NULL when empty */
-int64_t heap_next_ms(const struct heap *h);               /* TIME_NEVER when empty */
+void heap_clear(struct heap *h); /* Empties the heap without freeing the nodes. */
+/* Inserts the node, or updates its deadline if it is already in the heap. */
+void heap_set(struct heap *h, struct heap_node *node, int64_t at_ms);
+/* Removes the node. Does nothing if it is not in the heap. */
+void heap_remove(struct heap *h, struct heap_node *node);
+/* Returns the node with the earliest deadline, or NULL if the heap is empty. */
+struct heap_node *heap_first(const struct heap *h);
+/* Returns the earliest deadline, or TIME_NEVER if the heap is empty. */
+int64_t heap_next_ms(const struct heap *h);
 
-/* A node will be inserted soon: the one that it is compared with first is fetched meanwhile. */
+/* Prefetches the node that the next insertion will be compared with first. */
 static inline void heap_expect(const struct heap *h)
 {
     if (h->n > 0)

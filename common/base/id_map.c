@@ -67,7 +67,8 @@ struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id
     return NULL;
 }
 
-/* What stands behind it may stand there only because the slot was taken. */
+/* Frees the slot and reinserts the entries that follow it, because a collision with this slot may
+ * have displaced them. */
 void id_map_remove(struct id_map *t, struct id_slot *p)
 {
     size_t mask = t->cap - 1;

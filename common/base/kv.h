@@ -1,4 +1,4 @@
-/* A name and a value: a field of a log record, or of a JSON object (JSON_PUT). */
+/* A typed key-value pair, used for the fields of log records and JSON objects (see JSON_PUT). */
 #pragma once
 
 #include "common/base/str.h"
@@ -8,7 +8,7 @@ struct kv {
     enum { KV_STR, KV_I64, KV_U64, KV_BOOL, KV_HEX, KV_TIME } kind;
     union {
         struct str s;
-        int64_t i; /* KV_TIME: wall_ms, written as RFC 3339 */
+        int64_t i; /* Also holds the wall_ms of a KV_TIME, which is written in RFC 3339 format. */
         uint64_t u;
         bool b;
     };
@@ -51,6 +51,6 @@ static inline struct kv kv_bool(const char *key, bool v)
         unsigned: kv_u64,                                                                                          \
         unsigned long: kv_u64,                                                                                     \
         unsigned long long: kv_u64)(key, value)
-/* 16 hexadecimal digits, as text; a time as text */
+/* KV_HEX writes a number as a string of 16 hex digits. KV_TIME writes an RFC 3339 timestamp. */
 #define KV_HEX(name, value) ((struct kv){.key = (name), .kind = KV_HEX, .u = (value)})
 #define KV_TIME(name, wall_ms) ((struct kv){.key = (name), .kind = KV_TIME, .i = (wall_ms)})

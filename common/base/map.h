@@ -1,5 +1,5 @@
-/* uthash with our hash function and our way to fail. Tables iterate in insertion order, so runs
- * repeat. */
+/* Configures uthash to use xxHash64 and to abort when memory runs out. Tables iterate in insertion
+ * order, which keeps runs deterministic. */
 #pragma once
 
 #include "common/base/hash.h"
@@ -15,8 +15,8 @@ static inline unsigned map_hash(const void *key, size_t n)
 #define uthash_fatal(msg) abort()
 #include <uthash.h>
 
-/* A table grows when a chain gets so long. Each link is a miss of the cache: at uthash's 10 a
- * look-up among 100 000 takes half a microsecond. At 5 tables are mostly empty, and doubling
- * one stops the loop for longer. */
+/* A table grows when a bucket chain reaches this length. Each link costs a cache miss, so with
+ * uthash's default of 10 a lookup among 100,000 entries takes half a microsecond. With 5, tables
+ * are mostly empty, and doubling one blocks the event loop for longer. */
 #undef HASH_BKT_CAPACITY_THRESH
 #define HASH_BKT_CAPACITY_THRESH 7U

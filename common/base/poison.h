@@ -1,5 +1,5 @@
-/* Under AddressSanitizer memory that is kept, but not handed out, is poisoned: whoever uses it is
- * seen. */
+/* Macros that mark reserved but unallocated memory as poisoned, so that AddressSanitizer reports
+ * any access to it. They do nothing in other builds. */
 #pragma once
 
 #if defined(__has_feature)

@@ -1,4 +1,4 @@
-/* BSD queues plus the _SAFE loop that glibc's sys/queue.h lacks. */
+/* BSD queue macros, plus TAILQ_FOREACH_SAFE, which glibc's sys/queue.h lacks. */
 #pragma once
 
 #include <sys/queue.h>

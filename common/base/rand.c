@@ -7,7 +7,8 @@ static uint64_t rotl(uint64_t x, int k)
     return x << k | x >> (64 - k);
 }
 
-/* splitmix64 (Steele, Lea & Flood 2014): no seed gives the forbidden all-zero state. */
+/* Expands the seed with splitmix64 (Steele, Lea & Flood 2014), which never produces the all-zero
+ * state that xoshiro forbids. */
 void rand_seed(struct rand *r, uint64_t seed)
 {
     for (size_t i = 0; i < ARRAY_SIZE(r->s); i++) {
@@ -34,7 +35,8 @@ uint64_t rand_u64(struct rand *r)
 
 uint64_t rand_below(struct rand *r, uint64_t n)
 {
-    uint64_t v, low = -n % n; /* 2^64 mod n: values below it would be one time too many */
+    /* `low` is 2^64 mod n. Values below it are discarded to avoid modulo bias. */
+    uint64_t v, low = -n % n;
 
     assert(n > 0);
     do
@@ -61,8 +63,8 @@ void rand_uuid(struct rand *r, char ret[37])
     uint64_t half[2] = {rand_u64(r), rand_u64(r)};
     size_t at = 0;
 
-    half[0] = (half[0] & ~UINT64_C(0xf000)) | UINT64_C(0x4000);     /* version 4 */
-    half[1] = (half[1] & ~(UINT64_C(3) << 62)) | UINT64_C(1) << 63; /* RFC 9562's variant */
+    half[0] = (half[0] & ~UINT64_C(0xf000)) | UINT64_C(0x4000);     /* UUID version 4. */
+    half[1] = (half[1] & ~(UINT64_C(3) << 62)) | UINT64_C(1) << 63; /* RFC 9562 variant. */
     for (size_t i = 0; i < 32; i++) {
         if (i == 8 || i == 12 || i == 16 || i == 20)
             ret[at++] = '-';

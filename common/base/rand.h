@@ -1,6 +1,6 @@
-/* A seeded generator (xoshiro256**, Blackman & Vigna 2018, seeded by splitmix64). The seed comes
- * from io (getrandom) or from the simulator; the same seed gives the same sequence everywhere. Not
- * for secrets. */
+/* A deterministic pseudorandom generator (xoshiro256**, Blackman & Vigna 2018, seeded with
+ * splitmix64). The seed comes from the I/O layer (getrandom) or from the simulator, and the same
+ * seed gives the same sequence on every platform. Do not use it for secrets. */
 #pragma once
 
 #include "common/base/base.h"
@@ -11,7 +11,10 @@ struct rand {
 
 void rand_seed(struct rand *r, uint64_t seed);
 uint64_t rand_u64(struct rand *r);
-uint64_t rand_below(struct rand *r, uint64_t n);                 /* [0, n); n > 0; unbiased */
-int64_t rand_between(struct rand *r, int64_t low, int64_t high); /* [low, high] */
+/* Returns an unbiased value in [0, n). n must be greater than 0. */
+uint64_t rand_below(struct rand *r, uint64_t n);
+/* Returns a value between low and high, inclusive. */
+int64_t rand_between(struct rand *r, int64_t low, int64_t high);
 bool rand_chance(struct rand *r, unsigned per_10000);
-void rand_uuid(struct rand *r, char ret[37]); /* version 4, lower case, NUL-terminated */
+/* Writes a lowercase, NUL-terminated version 4 UUID. */
+void rand_uuid(struct rand *r, char ret[37]);

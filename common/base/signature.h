@@ -1,14 +1,14 @@
-/* Signatures by Ed25519 (RFC 8032). The same bytes have the same signature, with no entropy. */
+/* Ed25519 signatures (RFC 8032). Signing is deterministic, so it needs no source of entropy. */
 #pragma once
 
 #include "common/base/str.h"
 
-#define SIGN_SEED_BYTES 32 /* the private key; the public one is made of it */
+#define SIGN_SEED_BYTES 32 /* Size of the private key, from which the public key is derived. */
 #define SIGN_BYTES 64
 
-/* False: the library has no Ed25519. */
+/* Signs the text. Returns false if OpenSSL does not provide Ed25519. */
 MUST_CHECK bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
                           uint8_t ret[SIGN_BYTES]);
-/* Whether this is the signature of the text by that key. */
+/* Returns true if `signature` is a valid signature of the text under this key. */
 MUST_CHECK bool sign_holds(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
                            struct str signature);

@@ -8,7 +8,7 @@ void skip_init(struct skip *s, skip_compare compare)
     *s = (struct skip){.compare = compare};
 }
 
-/* The links that lead to where the node is or would be, on every level. */
+/* Finds, on every level, the link that points to the node or to where it would be inserted. */
 static void path_to(struct skip *s, const struct skip_node *node,
                     struct skip_node **path[SKIP_HEIGHT_MAX])
 {
@@ -27,7 +27,8 @@ void skip_insert(struct skip *s, struct skip_node *node, uint64_t hash)
 
     assert(node->next == NULL);
     node->height = 1;
-    while (node->height < SKIP_HEIGHT_MAX && (hash & 3) == 0) { /* a quarter goes one up */
+    while (node->height < SKIP_HEIGHT_MAX && (hash & 3) == 0) {
+        /* A quarter of the nodes on each level also appear on the next level. */
         node->height++;
         hash >>= 2;
     }

@@ -1,6 +1,6 @@
-/* A sorted list with logarithmic search: a skip list (Pugh 1990), intrusive. The height of a node
- * comes from a hash that the caller gives, so that runs repeat. For what is listed in order, in
- * slices, while it changes. */
+/* An intrusive skip list (Pugh 1990): a sorted list with logarithmic search, for collections that
+ * are listed in order, a part at a time, while they change. A node's height is derived from a hash
+ * that the caller supplies, which keeps runs deterministic. */
 #pragma once
 
 #include "common/base/base.h"
@@ -8,13 +8,14 @@
 #define SKIP_HEIGHT_MAX 20
 
 struct skip_node {
-    struct skip_node **next; /* `height` of them, owned by the list; NULL when in no list */
+    /* Array of `height` links, owned by the list. NULL if the node is not in a list. */
+    struct skip_node **next;
     unsigned height;
 };
 
-/* <0, 0, >0; no two nodes of a list are equal. */
+/* Returns a negative, zero or positive value, like strcmp. No two nodes in a list may be equal. */
 typedef int (*skip_compare)(const struct skip_node *a, const struct skip_node *b);
-/* Whether the node stands before the place or at it. */
+/* Returns true if the node sorts at or before the position `place`. */
 typedef bool (*skip_before)(const struct skip_node *node, const void *place);
 
 struct skip {
@@ -24,8 +25,10 @@ struct skip {
 
 void skip_init(struct skip *s, skip_compare compare);
 void skip_insert(struct skip *s, struct skip_node *node, uint64_t hash);
-void skip_remove(struct skip *s, struct skip_node *node); /* it must be in the list */
-/* The first node that does not stand before the place; NULL at the end. place NULL: the first. */
+/* Removes the node, which must be in the list. */
+void skip_remove(struct skip *s, struct skip_node *node);
+/* Returns the first node for which `before` is false, or NULL if there is none. If `place` is NULL,
+ * returns the first node of the list. */
 struct skip_node *skip_find(const struct skip *s, skip_before before, const void *place);
 
 static inline struct skip_node *skip_next(const struct skip_node *node)

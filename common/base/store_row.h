@@ -1,5 +1,5 @@
-/* One change to the store, as the core emits it and io carries it out. Shared by both; the kind is
- * the core's affair and opaque to io. */
+/* Defines a change to one database row. The core emits these changes and the I/O layer applies
+ * them. The core defines the row kinds, and the I/O layer treats them as opaque numbers. */
 #pragma once
 
 #include "common/base/str.h"
@@ -7,7 +7,7 @@
 #define ROW_KEY_MAX KIB(8)
 #define ROW_VALUE_MAX MIB(16)
 
-/* A set of kinds is a bit for each; those from 64 on are in none. */
+/* A set of row kinds is a 64-bit mask, so kinds from 64 upward are never in a set. */
 #define ROW_KIND(kind) (UINT64_C(1) << (kind))
 
 static inline bool row_kinds_have(uint64_t kinds, uint32_t kind)
@@ -15,11 +15,11 @@ static inline bool row_kinds_have(uint64_t kinds, uint32_t kind)
     return kind < 64 && (kinds & ROW_KIND(kind)) != 0;
 }
 
-/* Sets the value of (kind, key), or removes the row. Setting is an upsert of the whole value and
- * removing an absent row is no mistake: a row operation may be carried out twice. */
+/* Sets or removes the row (kind, key). The operation is idempotent, because setting replaces the
+ * whole value and removing a missing row is not an error. */
 struct row_op {
     uint32_t kind;
-    struct str key;   /* at most ROW_KEY_MAX bytes, compared bytewise */
-    struct str value; /* at most ROW_VALUE_MAX bytes; ignored when remove */
+    struct str key;   /* At most ROW_KEY_MAX bytes. Keys are compared bytewise. */
+    struct str value; /* At most ROW_VALUE_MAX bytes. Ignored if `remove` is set. */
     bool remove;
 };

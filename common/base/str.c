@@ -19,7 +19,7 @@ bool str_eq_nocase(struct str a, struct str b)
 {
     if (a.n != b.n)
         return false;
-    if (str_eq(a, b)) /* mostly */
+    if (str_eq(a, b)) /* Fast path for the common case. */
         return true;
     for (size_t i = 0; i < a.n; i++)
         if (ascii_lower(a.p[i]) != ascii_lower(b.p[i]))
@@ -82,7 +82,7 @@ bool str_to_u64(struct str s, uint64_t *ret)
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] < '0' || s.p[i] > '9')
             return false;
-        if (i < 19) /* so many digits always fit */
+        if (i < 19) /* 19 digits cannot overflow. */
             v = v * 10 + (uint64_t)(s.p[i] - '0');
         else if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
                  __builtin_add_overflow(v, (uint64_t)(s.p[i] - '0'), &v))

@@ -2,8 +2,8 @@
 
 #define REPLACEMENT 0xFFFDU
 
-/* Runes from U+0080 on that Go's strconv.IsPrint refuses (Unicode 15: controls, separators, private
- * use, unassigned), as ranges. */
+/* Ranges of non-ASCII runes that Go's strconv.IsPrint considers unprintable: the control,
+ * separator, private-use and unassigned code points of Unicode 15. */
 static const struct {
     uint32_t first, last;
 } unprintable[] = {
@@ -187,8 +187,8 @@ static const struct {
     {0x3134b, 0x3134f}, {0x323b0, 0xe00ff}, {0xe01f0, 0x10ffff},
 };
 
-/* The length of the valid rune at p, or 0. The second byte's range shuts out overlong forms,
- * surrogates and what lies beyond U+10FFFF (Unicode, table 3-7). */
+/* Returns the length of the rune at p, or 0 if it is invalid. The range check on the second byte
+ * rejects overlong forms, surrogates and values above U+10FFFF (Unicode table 3-7). */
 static size_t rune_length(const uint8_t *p, size_t n)
 {
     uint8_t low = 0x80, high = 0xBF;
@@ -217,7 +217,7 @@ static size_t rune_length(const uint8_t *p, size_t n)
     return length;
 }
 
-/* How many of the first n bytes are a run of ASCII. */
+/* Returns the number of leading ASCII bytes, at most n. */
 static size_t ascii_run(const uint8_t *p, size_t n)
 {
     size_t i = 0;
@@ -270,7 +270,7 @@ size_t utf8_decode(struct str s, uint32_t *ret_rune)
         *ret_rune = REPLACEMENT;
         return 0;
     }
-    if (p[0] < 0x80) { /* nearly always, and texts may be long */
+    if (p[0] < 0x80) { /* Fast path for ASCII, which makes up nearly all input. */
         *ret_rune = p[0];
         return 1;
     }

@@ -1,21 +1,25 @@
-/* UTF-8 as Go reads it. */
+/* UTF-8 validation, decoding and quoting, compatible with Go. */
 #pragma once
 
 #include "common/base/buf.h"
 
-bool utf8_valid(struct str s);       /* no overlong forms, no surrogates, at most U+10FFFF */
-size_t utf8_valid_run(struct str s); /* how many bytes at the start are valid */
+/* Rejects overlong forms, surrogates and code points above U+10FFFF. */
+bool utf8_valid(struct str s);
+size_t utf8_valid_run(struct str s); /* Returns the length of the longest valid prefix. */
 
-/* Decodes the first rune of s; returns its length in bytes (≥ 1 when s is not empty). An invalid
- * byte gives U+FFFD and length 1. */
+/* Decodes the first rune of s and returns its length in bytes, which is at least 1 unless s is
+ * empty. An invalid byte decodes as U+FFFD with length 1. */
 size_t utf8_decode(struct str s, uint32_t *ret_rune);
 void utf8_encode(struct buf *b, uint32_t rune);
-size_t utf8_cut(struct str s,
-                size_t max_bytes); /* the greatest length ≤ max_bytes that splits no rune */
-void utf8_add_repaired(struct buf *b, struct str s); /* each invalid byte as U+FFFD */
+/* Returns the greatest length, up to max_bytes, at which s can be truncated without splitting a
+ * rune. */
+size_t utf8_cut(struct str s, size_t max_bytes);
+/* Appends s, replacing each invalid byte with U+FFFD. */
+void utf8_add_repaired(struct buf *b, struct str s);
 
-bool utf8_printable(uint32_t rune); /* Go's strconv.IsPrint */
+bool utf8_printable(uint32_t rune); /* Equivalent to Go's strconv.IsPrint. */
 
-/* Go's strconv.Quote: quotes included; \a\b\f\n\r\t\v\\\" escaped, other control characters and
- * invalid bytes as \xNN, non-printable runes as \uNNNN or \UNNNNNNNN. */
+/* Appends s in double quotes, like Go's strconv.Quote. Uses the escapes \a \b \f \n \r \t \v \\ and
+ * \", writes other control characters and invalid bytes as \xNN, and writes non-printable runes as
+ * \uNNNN or \UNNNNNNNN. */
 void go_quote(struct buf *b, struct str s);

@@ -1,4 +1,5 @@
-/* Growable arrays without a type of their own: any struct with `v`, `n` and `cap` will do.
+/* Macros for growable arrays. They work on any struct with the members `v`, `n` and `cap`:
+ *
  *     struct names { struct str *v; size_t n, cap; } names = {0};
  *     *VEC_PUSH(&names) = name;
  *     VEC_EACH(&names, struct str, it) …
@@ -9,16 +10,19 @@
 
 #include <stdlib.h>
 
-void *vec_grow(void *v, size_t n, size_t *cap, size_t size); /* room for one more than n */
+/* Grows the array if necessary so that it can hold n + 1 elements. */
+void *vec_grow(void *v, size_t n, size_t *cap, size_t size);
 
-/* A pointer to a new element at the end, contents undefined. Valid until the next push. */
+/* VEC_PUSH appends an uninitialized element and returns a pointer to it, which is valid until the
+ * next push. */
 /* NOLINTBEGIN(bugprone-sizeof-expression): the elements may be pointers */
 #define VEC_PUSH(vec) \
     ((vec)->v = vec_grow((vec)->v, (vec)->n, &(vec)->cap, sizeof(*(vec)->v)), &(vec)->v[(vec)->n++])
 #define VEC_EACH(vec, type, it) \
     for (type *it = (vec)->v; it != NULL && it < (vec)->v + (vec)->n; it++)
 #define VEC_REMOVE(vec, i) \
-    vec_remove_at((vec)->v, &(vec)->n, (i), sizeof(*(vec)->v)) /* keeps the order */
+    vec_remove_at((vec)->v, &(vec)->n, (i), \
+                  sizeof(*(vec)->v)) /* Preserves the order of the other elements. */
 /* NOLINTEND(bugprone-sizeof-expression) */
 #define VEC_CLEAR(vec) (free((vec)->v), (vec)->v = NULL, (vec)->n = (vec)->cap = 0)
 

@@ -7,12 +7,14 @@
 #include <limits.h>
 #include <stdlib.h>
 
-/* The reader is ours, the objects are json-c's. json-c's own tokener takes three times as long (it
- * goes byte by byte through two buffers), and even its strict mode lets control characters in
- * strings, NaN, "1." and "-01" pass, mends lone surrogates in silence and cuts a key at \u0000. */
+/* Builds json-c objects using json_reader.h, and provides typed lookups in them.
+ *
+ * json-c's tokener is avoided because it takes three times as long (it copies each byte through two
+ * buffers). Even in strict mode it also accepts control characters in strings, NaN, "1." and "-01",
+ * silently repairs lone surrogates, and truncates keys at \u0000. */
 struct builder {
     struct json_reader r;
-    struct buf keys; /* those whose values are being read, each with its NUL */
+    struct buf keys; /* Stack of NUL-terminated keys whose values are still being parsed. */
 };
 
 static struct json_object *read_value(struct builder *b);
@@ -20,7 +22,7 @@ static struct json_object *read_value(struct builder *b);
 static struct json_object *made(struct json_object *o)
 {
     if (o == NULL)
-        abort(); /* out of memory, as xmalloc */
+        abort(); /* Out of memory. Abort as xmalloc does. */
     return o;
 }
 
@@ -35,7 +37,7 @@ static struct json_object *read_number(struct json_reader *r)
         return NULL;
     if (whole && str_to_i64(text, &i))
         return made(json_object_new_int64(i));
-    buf_reset(&r->text); /* fractions and what is too large are rare: json-c reads them */
+    buf_reset(&r->text); /* Fractions and very large numbers are rare, so let json-c parse them. */
     buf_add_str(&r->text, text);
     o = json_tokener_parse(r->text.p);
     if (o == NULL)
@@ -50,7 +52,7 @@ static struct json_object *read_string(struct json_reader *r)
     return r->fault == NULL ? made(json_object_new_string_len(s.p, (int)s.n)) : NULL;
 }
 
-/* What was built, unless there is a fault. */
+/* Returns o, or frees it and returns NULL if parsing has failed. */
 static struct json_object *unless_fault(const struct builder *b, struct json_object *o)
 {
     if (b->r.fault == NULL)
@@ -93,7 +95,7 @@ static struct json_object *read_object(struct builder *b)
     return unless_fault(b, object);
 }
 
-/* NULL is a null, or a fault. */
+/* Parses the next value. Returns NULL both for a JSON null and on error. */
 static struct json_object *read_value(struct builder *b)
 {
     bool truth;
@@ -192,7 +194,7 @@ int json_parse_object(struct str text, struct json_object **ret, struct err *err
     return 0;
 }
 
-/* --- look-ups --- */
+/* ---- Lookups ---- */
 
 struct json_object *json_find_nocase(struct json_object *o, const char *key)
 {
@@ -207,7 +209,8 @@ struct json_object *json_find_nocase(struct json_object *o, const char *key)
     return found;
 }
 
-/* 1 and *ret when there is such a value, 0 when it is absent or null. */
+/* Returns 1 and sets *ret if the key has a value of this type, 0 if the key is missing or null, and
+ * -EINVAL if the type is wrong. */
 static int get(struct json_object *o, const char *key, enum json_type type, const char *type_name,
                struct json_object **ret, struct err *err)
 {

@@ -49,7 +49,7 @@ static bool copy_word(struct copy *c, struct str word)
     return true;
 }
 
-/* ---- numbers ---- */
+/* ---- Numbers ---- */
 
 static size_t digits(struct copy *c)
 {
@@ -74,7 +74,7 @@ static bool copy_number(struct copy *c)
     return true;
 }
 
-/* ---- strings ---- */
+/* ---- Strings ---- */
 
 static bool copy_escape(struct copy *c)
 {
@@ -123,7 +123,7 @@ static bool copy_string(struct copy *c)
     return false;
 }
 
-/* ---- collections ---- */
+/* ---- Arrays and objects ---- */
 
 static bool copy_member(struct copy *c)
 {

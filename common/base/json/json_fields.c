@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* ---- reading: first what JSON has, then what the field makes of it ---- */
+/* ---- Reading fields ---- */
 
 static int set_text(const struct json_field *f, struct str text, char **to)
 {
@@ -27,7 +27,8 @@ static int set_chars(const struct json_field *f, struct str text, char *to, stru
     return 0;
 }
 
-/* Both of 32 bits; whoever counts on has room for one more. */
+/* Stores an int or unsigned field, both of which are 32 bits wide. UINT32_MAX is rejected so that
+ * the caller can increment an unsigned value without overflow. */
 static int set_int(const struct json_field *f, int64_t v, unsigned *to, struct err *err)
 {
     bool is_signed = f->type == FIELD_INT;
@@ -52,7 +53,7 @@ static int set_from_text(const struct json_field *f, struct str text, void *to, 
 static int get_field(struct json_object *o, const struct json_field *f, void *to, struct err *err)
 {
     struct str text = STR_EMPTY;
-    int64_t v = INT64_MIN; /* absent */
+    int64_t v = INT64_MIN; /* Stays INT64_MIN if the field is missing. */
     int r;
 
     switch (f->type) {
@@ -99,7 +100,8 @@ int json_get_fields(struct json_object *o, const struct json_field *table, size_
     return r;
 }
 
-/* The greatest and the least are refused as json.h has to. */
+/* Stores a number from a json_view. Rejects UINT64_MAX and INT64_MIN for consistency with the
+ * lookups in json.h. */
 static int set_number(const struct json_field *f, const struct json_view *v, void *to,
                       struct err *err)
 {
@@ -164,7 +166,7 @@ int json_view_get_fields(const struct json_view *o, const struct json_field *tab
     return r;
 }
 
-/* ---- writing ---- */
+/* ---- Writing fields ---- */
 
 static struct kv value_of(const struct json_field *f, const void *at)
 {
@@ -191,7 +193,7 @@ static struct kv value_of(const struct json_field *f, const void *at)
     case FIELD_OBJECT:
     case FIELD_ARRAY_VIEW:
     case FIELD_OBJECT_VIEW:
-        break; /* these are only read */
+        break; /* These types can be read but not written. */
     }
     abort();
 }

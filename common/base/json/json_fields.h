@@ -1,5 +1,6 @@
-/* The fields of an object, read by name: into a struct, by a table that writes them as well, or
- * into variables. The object is json-c's or a view.
+/* Table-driven reading and writing of JSON object fields. Fields can be read from a json-c object
+ * or a json_view, either into a struct or into individual variables. The table that describes a
+ * struct is also used to write it.
  *
  *     static const struct json_field fields[] = {
  *         JSON_FIELD(struct mark, "target", target),
@@ -10,8 +11,8 @@
  *
  *     if (JSON_GET(o, err, INTO("epoch", &epoch), INTO("lane", &lane)) < 0) …
  *
- * An absent field, or a null, leaves what is there; a value of the wrong type, or out of range, is
- * an error with its name, and nothing more is read. */
+ * A missing or null field leaves the destination unchanged. If a value has the wrong type or is out
+ * of range, reading stops with an error that names the field. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -26,20 +27,22 @@ struct json_field {
         FIELD_UNSIGNED,
         FIELD_INT,
         FIELD_BOOL,
-        FIELD_STR,   /* lent by the object */
-        FIELD_TEXT,  /* char *, the struct's own; never NULL after reading unless optional */
-        FIELD_CHARS, /* char […], with its NUL */
-        FIELD_HEX,   /* uint64_t, as text of up to 16 digits */
-        FIELD_ARRAY, /* struct json_object *, of that type */
+        FIELD_STR, /* struct str, borrowed from the JSON object. */
+        /* char *, owned by the struct. Never NULL after reading, unless the field is optional. */
+        FIELD_TEXT,
+        FIELD_CHARS, /* Fixed-size char array, NUL-terminated. */
+        FIELD_HEX,   /* uint64_t, encoded as a string of 16 hex digits. */
+        FIELD_ARRAY, /* struct json_object * that must be an array. */
         FIELD_OBJECT,
-        FIELD_ARRAY_VIEW, /* const struct json_view *, when the object is one */
+        FIELD_ARRAY_VIEW, /* const struct json_view *, for reading from a json_view. */
         FIELD_OBJECT_VIEW,
     } type;
     size_t offset;
-    void *into; /* the variable; NULL: it is in a struct, at that offset */
+    void *into; /* Destination variable, or NULL to use `offset` within a struct. */
     size_t size;
-    bool optional; /* left out when it is 0, false or "" */
-    size_t max;    /* a longer text is cut; 0: it is not */
+    bool optional; /* Omit the field from the output if it is 0, false or "". */
+    /* Maximum length of a FIELD_TEXT, or 0 for no limit. Longer strings are truncated. */
+    size_t max;
 };
 
 /* NOLINTBEGIN(bugprone-sizeof-expression): a field may be a pointer */

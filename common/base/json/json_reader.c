@@ -15,9 +15,11 @@ void json_reader_init(struct json_reader *r, struct str text, bool allow_lone)
 {
     *r = (struct json_reader){.at = text.p, .end = text.p + text.n, .allow_lone = allow_lone};
     buf_init(&r->text, text.n + 1);
-    if (str_starts(text, STR("\xef\xbb\xbf"))) /* as Windows saves files */
+    /* Skip the byte order mark that Windows editors add. */
+    if (str_starts(text, STR("\xef\xbb\xbf")))
         r->at += 3;
-    else if (str_starts(text, STR("\xef\xbf\xbd\xef\xbf\xbd"))) /* its mark, repaired */
+    /* A UTF-16 byte order mark turns into two U+FFFD when invalid UTF-8 is repaired. */
+    else if (str_starts(text, STR("\xef\xbf\xbd\xef\xbf\xbd")))
         json_reader_fail(r, "it looks like UTF-16, and JSON is UTF-8");
 }
 
@@ -39,7 +41,7 @@ static inline void skip_space(struct json_reader *r)
         r->at++;
 }
 
-/* Steps over white space and the byte wanted behind it. */
+/* Skips whitespace, then consumes the next byte if it equals `want`. */
 static inline bool take(struct json_reader *r, char want)
 {
     skip_space(r);
@@ -58,7 +60,7 @@ static size_t digits(const char *p, const char *end)
     return n;
 }
 
-/* Where the number at p ends by RFC 8259 §6; NULL when it is malformed. */
+/* Returns the end of the number at p (RFC 8259 §6), or NULL if the number is malformed. */
 static const char *number_end(const char *p, const char *end, bool *ret_whole)
 {
     size_t n;
@@ -90,7 +92,7 @@ static const char *number_end(const char *p, const char *end, bool *ret_whole)
     return p;
 }
 
-/* The value of the \uXXXX at p, or UINT32_MAX. */
+/* Returns the value of the \uXXXX escape at p, or UINT32_MAX if it is malformed. */
 static uint32_t unicode_escape(const char *p, const char *end)
 {
     uint32_t v = 0;
@@ -144,7 +146,8 @@ static void read_escape(struct json_reader *r)
     }
 }
 
-/* The first byte from p on that ends a plain stretch of a string: quote, backslash or control. */
+/* Returns the first quote, backslash or control character at or after p, or `end` if there is
+ * none. */
 static inline const char *plain_end(const char *p, const char *end)
 {
 #ifdef __SSE2__
@@ -165,8 +168,9 @@ static inline const char *plain_end(const char *p, const char *end)
     return p;
 }
 
-/* JSON within a string has a quote every few bytes: from one to the next, as far as that is all
- * there is, or there is room. Returns where it has got to. */
+/* Copies string contents to b and decodes \" escapes. This is a fast path for JSON embedded in a
+ * string, which has an escaped quote every few bytes. Stops at any other special character or at
+ * the end of the chunk, and returns the position reached. */
 static const char *copy_quoted(struct buf *b, const char *p, const char *end)
 {
     const char *last = end - p > QUOTED_AT_ONCE + 32 ? p + QUOTED_AT_ONCE : end - 32;
@@ -189,7 +193,8 @@ static const char *copy_quoted(struct buf *b, const char *p, const char *end)
     return p;
 }
 
-/* The rest of a string that began at `from`, and has an escape or a fault at r->at. */
+/* Decodes the string that starts at `from` into r->text. r->at must point to its first escape or
+ * syntax error. */
 static struct str read_escaped(struct json_reader *r, const char *from)
 {
     buf_reset(&r->text);
@@ -213,7 +218,8 @@ static struct str read_escaped(struct json_reader *r, const char *from)
     return buf_str(&r->text);
 }
 
-/* The string behind the quote at r->at: a piece of the input, or r->text when there are escapes. */
+/* Reads the string whose opening quote is at r->at. The result points into the input, or into
+ * r->text if the string contains escapes. */
 static inline struct str read_string(struct json_reader *r)
 {
     const char *from = r->at + 1, *stop = plain_end(from, r->end);
@@ -317,7 +323,7 @@ void json_reader_open(struct json_reader *r)
     r->fresh = true;
 }
 
-/* Whether an element follows in what `close` ends. */
+/* Returns true if another element follows in the array or object that ends with `close`. */
 static inline bool another(struct json_reader *r, char close, const char *fault)
 {
     bool fresh = r->fresh;
@@ -354,14 +360,15 @@ bool json_reader_key(struct json_reader *r, struct str *ret)
     }
     key = read_string(r);
     if (r->fault == NULL && key.n != 0 && key.p == r->text.p && memchr(key.p, '\0', key.n) != NULL)
-        json_reader_fail(r, "\\u0000 in a key"); /* json-c's keys end with a NUL */
+        json_reader_fail(r, "\\u0000 in a key"); /* json-c's keys are NUL-terminated. */
     if (r->fault == NULL && !take(r, ':'))
         json_reader_fail(r, "expected : behind a key");
     *ret = key;
     return r->fault == NULL;
 }
 
-/* The string that begins at p, if it has no escape; else NULL. */
+/* Parses the string at p and returns the position after it. Returns NULL if p is not at a string or
+ * the string contains an escape. */
 static inline const char *take_plain(const char *p, const char *end, struct str *ret)
 {
     const char *quote;

@@ -1,13 +1,13 @@
-/* JSON text read value by value, without objects in between: for bodies that are large and of a
- * known shape. json.h builds its objects by it, so what is JSON is the same for both.
+/* A pull parser that reads JSON one value at a time without building objects. It is meant for large
+ * bodies with a known structure. json.h is built on this reader, so both accept the same syntax.
  *
- * The reader remembers its first fault. From then on nothing is read: kind is JSON_END, more and
- * key give false, texts are empty; so a caller may read on and look at `fault` once, at the end.
+ * The reader records its first error in `fault` and then stops consuming input. From then on
+ * json_reader_kind returns JSON_END, json_reader_more and json_reader_key return false, and strings
+ * are empty. The caller therefore only needs to check `fault` once, at the end.
  *
  *     json_reader_open(&r);
  *     while (json_reader_more(&r))
- *         … read one value …
- */
+ *         … read one value … */
 #pragma once
 
 #include "common/base/arena.h"
@@ -15,9 +15,10 @@
 
 #define JSON_DEPTH_MAX 16
 
-/* What comes next; a word or number is only known to begin like one. */
+/* The type of the next value. It is determined from the first character, so the value may still
+ * turn out to be malformed. */
 enum json_kind {
-    JSON_END, /* nothing that is a value, or a fault before */
+    JSON_END, /* No value follows, or the reader has already failed. */
     JSON_NULL,
     JSON_BOOL,
     JSON_NUMBER,
@@ -29,44 +30,54 @@ enum json_kind {
 struct json_reader {
     const char *at, *end;
     unsigned depth;
-    bool fresh;        /* an array or object has just been opened */
-    bool allow_lone;   /* surrogates: they become U+FFFD, as in Go */
-    const char *fault; /* a constant phrase; NULL while all is well */
-    struct buf text;   /* the string at hand, when it has escapes */
+    bool fresh;        /* True if an array or object has just been opened. */
+    bool allow_lone;   /* Accept lone surrogates and decode them as U+FFFD, as Go does. */
+    const char *fault; /* Static error message, or NULL if no error has occurred. */
+    struct buf text;   /* Decoded copy of the current string, if it contains escapes. */
 };
 
-extern const char json_too_deep[]; /* the fault of nesting beyond JSON_DEPTH_MAX */
+/* The value of `fault` when the nesting exceeds JSON_DEPTH_MAX. */
+extern const char json_too_deep[];
 
-/* text must be valid UTF-8 and outlive the reader. */
+/* Initializes the reader. `text` must be valid UTF-8 and must outlive the reader. */
 void json_reader_init(struct json_reader *r, struct str text, bool allow_lone);
 void json_reader_clear(struct json_reader *r);
 void json_reader_fail(struct json_reader *r, const char *fault);
 
-enum json_kind json_reader_kind(struct json_reader *r); /* takes nothing but white space */
+/* Returns the type of the next value. Consumes only the whitespace before it. */
+enum json_kind json_reader_kind(struct json_reader *r);
 
-bool json_reader_has_more(struct json_reader *r); /* anything but white space is left */
+/* Returns true if any input other than whitespace remains. */
+bool json_reader_has_more(struct json_reader *r);
 
-void json_reader_open(struct json_reader *r); /* the array or object that comes next */
-bool json_reader_more(
-    struct json_reader *r); /* another value of the array; else its end is taken */
-/* The key of another pair of the object; else its end is taken. Lent as json_reader_str's. A NUL in
- * a key is a fault. */
+/* Enters the next value, which must be an array or an object. */
+void json_reader_open(struct json_reader *r);
+/* Returns true if the array has another element. Otherwise consumes the closing bracket and returns
+ * false. */
+bool json_reader_more(struct json_reader *r);
+/* Reads the object's next key, or consumes the closing brace and returns false. The key is valid
+ * until the next string is read. A NUL in a key is an error. */
 bool json_reader_key(struct json_reader *r, struct str *ret);
 
-/* Where json_reader_key could be called: as many pairs as follow, up to `most`, that are two
- * strings without escapes and white space, as programs write them. Key and value of each are put
- * into `ret`; returns how many. What follows is left for the other functions. */
+/* Reads up to `most` object members whose key and value are both strings, with no escapes and no
+ * surrounding whitespace. This is a fast path for machine-generated JSON, and can be called
+ * wherever json_reader_key can. Stores keys and values alternately in `ret` and returns the number
+ * of members. The caller reads any remaining members with the other functions. */
 size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t most);
 
-/* The string that comes next: a piece of the text, or, when it has escapes, a copy in the arena;
- * with no arena it then lives until the next one is read. Valid UTF-8. */
+/* Reads the next value, which must be a string, and returns it as valid UTF-8. The result points
+ * into the input unless the string contains escapes. In that case it is a copy in the arena or, if
+ * `a` is NULL, a copy that is valid until the next string is read. */
 struct str json_reader_str(struct json_reader *r, struct arena *a);
-struct str json_reader_number(struct json_reader *r, bool *ret_whole); /* a piece of the text */
+/* Reads a number and returns its text, which points into the input. */
+struct str json_reader_number(struct json_reader *r, bool *ret_whole);
 bool json_reader_bool(struct json_reader *r);
-void json_reader_skip(struct json_reader *r); /* a value of any kind, checked all the same */
+/* Skips a value of any type, but still validates its syntax. */
+void json_reader_skip(struct json_reader *r);
 
-/* For members of a known kind: the value that comes next, and true. False when it is of another
- * kind or, being a number, does not fit: then the text is not as it should be, and is left. */
+/* These functions read the next value if it has the expected type. They return false if the type is
+ * wrong or a number does not fit. The input is then not in the expected format, and the caller
+ * should stop reading it. */
 bool json_reader_get_str(struct json_reader *r, struct arena *a, struct str *ret);
 bool json_reader_get_i64(struct json_reader *r, int64_t *ret);
 bool json_reader_get_u64(struct json_reader *r, uint64_t *ret);

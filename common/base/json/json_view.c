@@ -9,12 +9,12 @@
 
 #define OPEN_FIRST 128
 
-/* Elements wait here until their array or object is closed, and then go to the arena side by side.
- */
+/* Parser state. Elements are collected on a stack until their array or object is closed, and are
+ * then copied to the arena as one contiguous array. */
 struct builder {
     struct json_reader r;
     struct arena *arena;
-    char *copy; /* of the text; strings are put right where they stand */
+    char *copy; /* Copy of the input, in which strings are decoded in place. */
     struct json_view *open, first[OPEN_FIRST];
     size_t n, cap;
 };
@@ -26,7 +26,8 @@ static uint16_t tag_of(struct str key)
                      : 0;
 }
 
-/* A string that has just been read; with its escapes it began at `from` or later. */
+/* Stores the string just read, with a NUL terminator, in the copy of the input. If it contained
+ * escapes, the decoded string overwrites the original, which began at or after `from`. */
 static struct str keep(struct builder *b, struct str s, const char *from)
 {
     char *to = b->copy + ((s.p == b->r.text.p ? from : s.p) - b->copy);

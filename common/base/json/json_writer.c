@@ -1,3 +1,5 @@
+/* Implements the streaming JSON writer declared in json.h. Strings are escaped as Go's
+ * encoding/json escapes them. */
 #include "common/base/bytes.h"
 #include "common/base/json/json.h"
 #include "common/base/text/float_text.h"
@@ -9,7 +11,8 @@
 #include <emmintrin.h>
 #endif
 
-#define FIRST_BYTES 1000 /* most need no more, and malloc keeps such blocks at hand */
+/* Initial buffer size. It is enough for most documents, and malloc caches blocks this small. */
+#define FIRST_BYTES 1000
 #define BIT64(n) (UINT64_C(1) << (n))
 
 void json_writer_init(struct json_writer *w, struct buf *out)
@@ -17,7 +20,8 @@ void json_writer_init(struct json_writer *w, struct buf *out)
     *w = (struct json_writer){.out = out};
 }
 
-/* Whether a comma is due before it: not when a key has just been written. */
+/* Updates the writer's state for a new value, and returns true if a comma must precede the
+ * value. */
 static inline bool begin_value(struct json_writer *w)
 {
     bool comma = w->need_comma;
@@ -74,7 +78,8 @@ void json_close_array(struct json_writer *w)
     close(w, ']', false);
 }
 
-/* Bytes that stand for themselves in a string; those from 0x80 on need a look at the whole rune. */
+/* Returns true if the byte needs no escaping. Non-ASCII bytes return false, because the whole rune
+ * has to be checked. */
 static inline bool is_plain(uint8_t c)
 {
     static const uint64_t below_64 =
@@ -89,8 +94,9 @@ static inline __m128i load16(const char *p)
     return _mm_loadu_si128((const __m128i *)(const void *)p);
 }
 
-/* A bit for each byte that is not plain. As signed bytes, control characters and those from 0x80 on
- * are all below the space; '<' and '>' differ in one bit. */
+/* Returns a bit mask of the bytes that may need escaping. In a signed comparison, both control
+ * characters and non-ASCII bytes are less than a space. '<' and '>' differ in only one bit, so one
+ * comparison finds both. */
 static inline unsigned odd_bytes(__m128i v)
 {
     __m128i odd = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
@@ -102,7 +108,8 @@ static inline unsigned odd_bytes(__m128i v)
     return (unsigned)_mm_movemask_epi8(odd);
 }
 
-/* Of 4 to 16 bytes, by pieces that overlap. */
+/* Returns true if a string of 4 to 16 bytes needs no escaping. Checks a head and a tail, which may
+ * overlap. */
 static inline bool few_are_plain(const char *p, size_t n)
 {
     if (n >= 8)
@@ -155,13 +162,15 @@ static char *put_escape(char *to, uint32_t rune)
     return to;
 }
 
-/* The rune at *i, which is no plain byte. */
+/* Writes the rune at index *i, escaped if necessary, and advances *i. Called for bytes that fail
+ * is_plain. */
 static inline char *put_odd(char *to, struct str s, size_t *i)
 {
     uint32_t rune;
     size_t length;
 
-    if (s.p[*i] == '"') { /* JSON within a string has many */
+    if (s.p[*i] == '"') {
+        /* Fast path for quotes, which are frequent in JSON embedded in a string. */
         ++*i;
         return bytes_put(to, STR("\\\""));
     }
@@ -200,7 +209,7 @@ static void add_escaped(struct buf *b, struct str s)
     }
 }
 
-/* With the comma before it, and the colon of a key. */
+/* Writes a quoted string, optionally preceded by a comma and followed by a colon. */
 static inline void add_string(struct buf *b, bool comma, struct str s, bool colon)
 {
     bool plain = plain_run(s.p, s.n) == s.n;

@@ -23,7 +23,8 @@ bool log_level_parse(struct str text, enum log_level *ret)
     return false;
 }
 
-/* As Go's slog decides: empty text, or anything a reader of logfmt could take for structure. */
+/* Returns true if s is empty or contains a character that a logfmt parser could mistake for syntax.
+ * This is the same rule as in Go's slog. */
 static bool needs_quotes(struct str s)
 {
     size_t length;

@@ -1,5 +1,6 @@
-/* logfmt records. Pure: builds text into an arena or buffer; who prints it is io's affair
- * (io/log_out.h). The core puts records into its output by engine_log (core/engine.h). */
+/* Log records and their logfmt and JSON formats. This module only builds text, and
+ * common/io/sys/log_writer.h prints it. The core adds records to its output with engine_log
+ * (common/core/engine/engine.h). */
 #pragma once
 
 #include "common/base/arena.h"
@@ -8,7 +9,7 @@
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
-/* A record as data. component and msg are constants. */
+/* A structured log record. `component` and `msg` must be string constants. */
 struct log_record {
     enum log_level level;
     const char *component;
@@ -17,9 +18,10 @@ struct log_record {
     size_t kv_n;
 };
 
-const char *log_level_name(enum log_level level);           /* debug info warn error */
-bool log_level_parse(struct str text, enum log_level *ret); /* INFO, too */
+const char *log_level_name(enum log_level level); /* Returns "debug", "info", "warn" or "error". */
+bool log_level_parse(struct str text, enum log_level *ret); /* Ignores case. */
 
-/* ts=… level=… component=… msg=… k=v…\n; control characters and quotes escaped Go-style. */
+/* Appends one line of the form `ts=… level=… component=… msg=… key=value…`. Control characters and
+ * quotes are escaped as in Go. */
 void log_format_logfmt(struct buf *b, int64_t wall_ms, const struct log_record *r);
 void log_format_json(struct buf *b, int64_t wall_ms, const struct log_record *r);

@@ -4,7 +4,8 @@
 #include "common/base/json/json.h"
 
 #define SECRET_BYTES_MIN 4
-#define TOKEN_BYTES_MIN 8 /* of a URL segment without digits, and of a secret that was cut off */
+/* Minimum length at which a URL segment without digits, or a truncated secret, is redacted. */
+#define TOKEN_BYTES_MIN 8
 
 static void add_form(struct redactor *r, struct str s)
 {

@@ -1,8 +1,9 @@
-/* Characters that look like others: they come with text copied from chats, web pages and word
- * processors, and nobody sees why it does not work. */
+/* Detects characters that are invisible or look like ASCII characters. They arrive in text pasted
+ * from chats, web pages and word processors, and cause errors that are hard to spot. */
 #pragma once
 
 #include "common/base/str.h"
 
-/* What the first of them is called, with its number; NULL when there is none. */
+/* Returns the name and code point of the first confusable character in s, or NULL if there is
+ * none. */
 const char *odd_char_name(struct str s);

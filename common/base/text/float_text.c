@@ -37,5 +37,6 @@ void float_add_json(struct buf *b, double v)
         buf_add_char(b, '.');
         buf_add(b, digits + 1, n - 1);
     }
-    buf_add_fmt(b, "e%c%d", point - 1 < 0 ? '-' : '+', abs(point - 1)); /* e-9, not e-09 */
+    /* Write e-9 rather than e-09. */
+    buf_add_fmt(b, "e%c%d", point - 1 < 0 ? '-' : '+', abs(point - 1));
 }

@@ -1,3 +1,4 @@
+/* Implements the functions in float_text.h that need C++'s std::to_chars and std::from_chars. */
 extern "C" {
 #include "common/base/text/float_text.h"
 }

@@ -17,19 +17,22 @@ extern "C" {
 #include <string>
 #include <vector>
 
-/* Memory of one program and its lazily built automaton together; of a long one it is twice that. */
+/* Memory limit for one compiled pattern and its lazily built automaton. Patterns longer than
+ * LONG_BYTES get twice as much. */
 static const int64_t MEMORY_MAX = 8 << 20;
 static const size_t LONG_BYTES = 64 << 10;
-static const size_t PIECE_BYTES = 8 << 10; /* of what is cut */
-static const size_t CLASS_BYTES_MAX = 64;  /* of a \p{name} */
+static const size_t PIECE_BYTES = 8 << 10; /* Approximate size of each piece of a split pattern. */
+static const size_t CLASS_BYTES_MAX = 64;  /* Maximum length of a \p{name}. */
 
-/* A program takes some 20 us and 2 KiB, and of thousands of silences most never meet a text that
- * they have to be asked about: a plain one is compiled when it does. */
+/* Simple patterns are compiled on first use. Compiling takes about 20 us and 2 KiB, and with
+ * thousands of silences, most patterns never have to be matched against anything. */
 struct regex {
-    mutable std::vector<std::unique_ptr<re2::RE2>> pieces; /* one, unless it was cut; none yet */
-    std::string plain; /* the pattern, when it was not compiled at once */
-    bool plain_empty;  /* it matches the empty text */
-    bool anchored;     /* the only one, in every alternative */
+    /* Compiled pattern. Empty before lazy compilation, and has several pieces if the pattern was
+     * split. */
+    mutable std::vector<std::unique_ptr<re2::RE2>> pieces;
+    std::string plain; /* Pattern source, if it is compiled lazily. */
+    bool plain_empty;  /* True if `plain` matches the empty string. */
+    bool anchored;     /* True if there is a single piece and all its alternatives are anchored. */
 
     const std::vector<std::unique_ptr<re2::RE2>> &compiled() const;
 
@@ -41,19 +44,21 @@ struct regex {
     std::string text() const;
 };
 
-/* What RE2 is to be given, and where it may be cut. */
+/* A pattern translated to RE2's syntax, with the positions at which it can be split. */
 struct translation {
     std::string text;
-    std::vector<size_t> bars; /* between the alternatives of the whole */
+    std::vector<size_t> bars; /* Offsets of the top-level | characters. */
     struct flags {
         size_t at;
         std::string text;
     };
-    std::vector<flags> flags; /* (?i) and the like that hold for all that follows */
-    bool closed_early;        /* something closes a group that it has not opened */
+    /* Top-level flag groups such as (?i), which apply to the rest of the pattern. */
+    std::vector<flags> flags;
+    bool closed_early; /* True if the pattern closes a group that it did not open. */
 };
 
-/* The length of a group such as (?i), which sets flags only; 0 for any other. */
+/* Returns the length of the group at index i if it only sets flags, such as (?i). Otherwise returns
+ * 0. */
 static size_t flags_group(struct str pattern, size_t i)
 {
     size_t end = i + 2;
@@ -86,8 +91,10 @@ static size_t unicode_class(struct str rest, bool in_class, std::string &out)
     return end + 1;
 }
 
-/* Go took `(?<name>` in 1.22, RE2 only later than Debian's; both know `(?P<name>`. Classes, escapes
- * and \Q…\E are left alone. False when \C (a single byte, which splits runes) is asked for. */
+/* Translates a pattern from Go's syntax to RE2's. Rewrites `(?<name>` to `(?P<name>`, because Go
+ * has accepted the short form since 1.22 but Debian's RE2 does not. Text in character classes,
+ * escapes and \Q…\E is exempt from that rewrite. Returns false if the pattern uses \C, which
+ * matches a single byte and so could split a rune. */
 static bool translate(struct str pattern, struct translation *t)
 {
     bool in_class = false, quoted = false;
@@ -134,7 +141,7 @@ static bool translate(struct str pattern, struct translation *t)
             while (end < pattern.n && pattern.p[end] >= 'a' && pattern.p[end] <= 'z')
                 end++;
             if (end + 1 >= pattern.n || pattern.p[end] != ':' || pattern.p[end + 1] != ']')
-                end = i - 1; /* no [:name:] after all, just a member */
+                end = i - 1; /* Not a [:name:] class, so the [ is a literal. */
             out.append(pattern.p + i, end + 2 - i);
             i = end + 1;
         } else if (in_class) {
@@ -146,7 +153,7 @@ static bool translate(struct str pattern, struct translation *t)
             if (next == '^')
                 out += pattern.p[++i];
             if (i + 1 < pattern.n && pattern.p[i + 1] == ']')
-                out += pattern.p[++i]; /* the first ] of a class is a member */
+                out += pattern.p[++i]; /* A ] at the start of a class is a literal. */
         } else if (c == '(' && pattern.n - i >= 4 && next == '?' && pattern.p[i + 2] == '<' &&
                    pattern.p[i + 3] != '=' && pattern.p[i + 3] != '!') {
             out += "(?P<";
@@ -160,13 +167,15 @@ static bool translate(struct str pattern, struct translation *t)
     return true;
 }
 
-/* As Alertmanager puts it: even what closes the group early means the same. */
+/* Anchors the pattern exactly as Alertmanager does, so that even a pattern that closes the group
+ * early behaves the same in both. */
 static std::string whole_match(const std::string &text)
 {
     return "^(?:" + text + ")$";
 }
 
-/* Whole alternatives, of some PIECE_BYTES together, each with the flags that hold for it. */
+/* Splits a pattern between top-level alternatives into pieces of about PIECE_BYTES. Each piece is
+ * prefixed with the flags that apply to it. */
 static std::vector<std::string> cut(const struct translation &t)
 {
     std::vector<std::string> pieces;
@@ -297,7 +306,7 @@ static bool is_name(char c)
     return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_';
 }
 
-/* The group a reference names; -1 when there is none such. */
+/* Returns the index of the group with this name or number, or -1 if the name is unknown. */
 static int group_of(const re2::RE2 &re, const std::string &name)
 {
     const std::map<std::string, int> &names = re.NamedCapturingGroups();
@@ -314,7 +323,8 @@ static int group_of(const re2::RE2 &re, const std::string &name)
     return number;
 }
 
-/* What a $ at t[i] stands for; the length of the reference, 0 when it is none (a plain dollar). */
+/* Parses the group reference that starts with the $ at t[i] and sets `name`. Returns the length of
+ * the reference, or 0 if the $ is a literal. */
 static size_t reference(struct str t, size_t i, std::string &name)
 {
     bool brace = i + 1 < t.n && t.p[i + 1] == '{';
@@ -363,7 +373,7 @@ extern "C" void regex_replace_all(const struct regex *r, struct str text, struct
     re2::StringPiece whole(text.n > 0 ? text.p : "", text.n);
     std::vector<re2::StringPiece> groups((size_t)r->only().NumberOfCapturingGroups() + 1);
     size_t at = 0, copied = 0;
-    bool after_match = false; /* a match ended at `copied` */
+    bool after_match = false; /* True if a match ended at offset `copied`. */
 
     while (at <= text.n && !b->overflow &&
            r->only().Match(whole, at, text.n, re2::RE2::UNANCHORED, groups.data(),
@@ -384,15 +394,16 @@ extern "C" void regex_replace_all(const struct regex *r, struct str text, struct
     buf_add(b, whole.data() + copied, text.n - copied);
 }
 
-/* ---- sets ---- */
+/* ---- Regex sets ---- */
 
 struct regex_set {
     const struct regex *const *all;
-    re2::RE2::Set *automaton; /* NULL: there is none */
+    re2::RE2::Set *automaton; /* NULL if all regexes are matched individually. */
     std::vector<size_t> together, singly;
 };
 
-/* What an automaton of n patterns may take. The more patterns, the larger are its states. */
+/* Returns the memory limit for an automaton of n patterns. The limit grows with n because more
+ * patterns make each state larger. */
 static int64_t set_memory(size_t n)
 {
     return std::min((int64_t)32 << 20, ((int64_t)256 << 10) + (int64_t)n * 4096);

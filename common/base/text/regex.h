@@ -1,6 +1,8 @@
-/* The door to RE2 (one .cc file behind it): linear time, bounded memory, no logging. Go's syntax:
- * `(?<name>` is rewritten to `(?P<name>`, `\C` is refused, `\z` stays; UTF-8. What is plainly valid
- * (regex_plain.h) is compiled by the first text that needs it: one thread at a time may ask. */
+/* A C wrapper around RE2. Matching takes linear time, uses limited memory and never logs.
+ *
+ * Patterns are UTF-8 and use Go's syntax, so `(?<name>` is rewritten to `(?P<name>`, `\C` is
+ * rejected and `\z` is passed through. Simple patterns (see regex_fast_check.h) are compiled lazily
+ * on first use, so only one thread at a time may use a regex. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -12,34 +14,40 @@ struct regex;
 
 #define REGEX_BYTES_MAX KIB(256)
 
-/* Compiled as ^(?:pattern)$, dot excluding newline: full match, as Alertmanager's matchers. A long
- * one, as programs make them of thousands of names, is cut at the alternatives between which it
- * chooses: as one program it would need too much memory, and time in proportion to the square of
- * its length. */
+/* Compiles the pattern as ^(?:pattern)$, so that it must match the whole string, as in
+ * Alertmanager's matchers. A dot does not match a newline.
+ *
+ * A very long pattern, such as a generated list of thousands of names, is split at its top-level
+ * alternatives. Compiling it in one piece would need too much memory and quadratic time. */
 MUST_CHECK int regex_new(struct str pattern, struct regex **ret, struct err *err);
-/* Whether the pattern compiles only because it closes the group that regex_new puts around it, as
- * db)|(web does. Such a pattern matches parts of a text. */
+/* Returns true if the pattern compiles only because it closes the group that regex_new puts around
+ * it, as db)|(web does. Such a pattern is not fully anchored, so it can match part of a string. */
 bool regex_escapes_anchors(struct str pattern);
 void regex_free(struct regex *r);
 bool regex_match(const struct regex *r, struct str text);
 
-/* Compiled as it stands, as Go's regexp package does: regex_match then searches, unanchored. */
+/* Compiles the pattern without anchors, as Go's regexp package does, so regex_match finds a match
+ * anywhere in the string. */
 MUST_CHECK int regex_new_search(struct str pattern, struct regex **ret, struct err *err);
 
-/* Go's Regexp.ReplaceAllString into b: every match, leftmost first, none overlapping; an empty one
- * right behind a match does not count. In the replacement $1, ${1}, $name and ${name} stand for
- * groups ("" when there is none such), $$ for a dollar; the name behind a bare $ is as long as
- * letters, digits and underscores go (ASCII here). Stops when b is full. Only for what
- * regex_new_search made. */
+/* Appends `text` to b with all matches replaced, like Go's Regexp.ReplaceAllString. The regex must
+ * come from regex_new_search. Matches are found from left to right and do not overlap, and an empty
+ * match directly after another match is ignored. Stops when b is full.
+ *
+ * In the replacement, $1, ${1}, $name and ${name} expand to a group, or to "" if there is no such
+ * group, and $$ expands to a dollar sign. A name without braces is the longest run of ASCII
+ * letters, digits and underscores. */
 void regex_replace_all(const struct regex *r, struct str text, struct str replacement,
                        struct buf *b);
 
-/* Many of regex_new's asked at once, by one automaton that is built as far as texts need it. Its
- * memory is bounded: what does not fit, or cannot share an automaton, is asked singly, which is
- * slower but gives the same answers. The regexes are lent until the set is freed. */
+/* A set of regexes from regex_new that are matched together by one lazily built automaton. The
+ * automaton's memory is limited. Regexes that do not fit or cannot share an automaton are matched
+ * individually, which is slower but gives the same results. The set borrows the regexes until it is
+ * freed. */
 struct regex_set;
 
 struct regex_set *regex_set_new(const struct regex *const *v, size_t n);
-void regex_set_free(struct regex_set *s); /* NULL is fine */
-/* The indexes of those that match, rising; the array lies in the arena. Returns their number. */
+void regex_set_free(struct regex_set *s); /* s may be NULL. */
+/* Sets *ret to the indexes of the matching regexes, in ascending order and allocated in the arena.
+ * Returns the number of matches. */
 size_t regex_set_match(const struct regex_set *s, struct str text, struct arena *a, size_t **ret);

@@ -50,7 +50,7 @@ static const struct {
 #define CASED "\\p{Lu}\\p{Ll}\\p{Lt}"
 #define ASSIGNED "\\pL\\pM\\pN\\pP\\pS\\pZ\\pC"
 
-/* Classes that RE2 lacks, as the members of a bracket expression. */
+/* Classes that RE2 lacks, expressed as the contents of a bracket expression. */
 static const struct {
     const char *name, *members;
     bool negated;
@@ -59,7 +59,7 @@ static const struct {
     {"Assigned", ASSIGNED, false}, {"Cn", ASSIGNED, true}, {"Unassigned", ASSIGNED, true},
 };
 
-/* Go ignores case, spaces, underscores and hyphens. */
+/* Compares class names as Go does, ignoring case, spaces, underscores and hyphens. */
 static bool is_named(struct str text, const char *name)
 {
     for (size_t i = 0; i < text.n; i++) {
@@ -71,7 +71,8 @@ static bool is_named(struct str text, const char *name)
     return *name == '\0';
 }
 
-/* RE2's names are capitalized, such as Lu and Greek. A name in mixed case is kept. */
+/* Appends the name capitalized as RE2 expects, such as Lu or Greek. A name that is already in mixed
+ * case is left unchanged. */
 static void add_capitalized(struct buf *b, struct str name)
 {
     bool lower = false, upper = false;

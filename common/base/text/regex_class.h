@@ -1,5 +1,6 @@
-/* Names of Unicode classes that Go's regexp package accepts in \p{...} and RE2 does not: long names
- * of categories, such as Letter, names in another case, and a few extra classes. */
+/* Translates Unicode class names that Go's regexp package accepts in \p{...} but RE2 does not.
+ * These are long category names such as Letter, names with different capitalization, and a few
+ * extra classes. */
 #pragma once
 
 #include "common/base/buf.h"

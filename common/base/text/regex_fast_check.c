@@ -21,7 +21,7 @@ static bool take(struct reading *r, char c)
     return true;
 }
 
-/* Of all printable signs those that mean themselves wherever they stand in a pattern. */
+/* Returns true for punctuation that is a literal anywhere in a pattern. */
 static bool is_sign(char c)
 {
     return c != '\0' && strchr(" !\"#%&',-/:;<=>@_`~", c) != NULL;
@@ -32,7 +32,8 @@ static bool is_escaped(char c)
     return c != '\0' && strchr(".-/:+*?()[]{}|^$\\ dDwWsS", c) != NULL;
 }
 
-/* What may stand in a class, but for a range's sign. */
+/* Returns true for characters accepted inside a character class. The caller handles the - of a
+ * range. */
 static bool is_member(char c)
 {
     return ascii_is_alnum(c) || (c != '\0' && strchr(" ._:/@,+*?()|$", c) != NULL);
@@ -56,7 +57,8 @@ static bool read_class(struct reading *r)
 
 static bool read_alternatives(struct reading *r, int nesting, bool *ret_empty);
 
-/* One thing that may be repeated; *ret_empty: it is a group that can match nothing. */
+/* Parses one item that a repetition operator can follow. Sets *ret_empty if the item is a group
+ * that can match the empty string. */
 static bool read_atom(struct reading *r, int nesting, bool *ret_empty)
 {
     char c = *r->p++;
@@ -82,7 +84,7 @@ static bool read_alternative(struct reading *r, int nesting, bool *ret_empty)
     while (r->p < r->end && *r->p != '|' && *r->p != ')') {
         bool empty;
 
-        if (take(r, '$')) /* the last one: else it is not plain */
+        if (take(r, '$')) /* A $ is accepted only at the end of an alternative. */
             return r->p == r->end || *r->p == '|' || *r->p == ')';
         if (!read_atom(r, nesting, &empty))
             return false;

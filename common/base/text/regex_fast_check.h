@@ -1,14 +1,16 @@
-/* Regular expressions that are plainly valid, so that nobody has to compile them to know it: most
- * of those that stand in silences and routes.
+/* Recognizes simple regular expressions that are certain to be valid, so that they can be validated
+ * without compiling them. This covers most patterns in silences and routes.
  *
- * Sound, not complete. Plain are letters, digits and signs without a meaning, ., escaped signs, \d
- * \w \s and their opposites, simple classes, groups, alternatives, ^ $ and * + ? each with what it
- * repeats. No flags, no {n}, nothing that is not ASCII. */
+ * The check is conservative, so many valid patterns fail it. It accepts letters, digits, literal
+ * and escaped punctuation, the dot, \d \w \s and their negations, simple character classes, groups,
+ * alternatives, ^ and $, and the repetition operators * + and ?. It does not accept flags, {n} or
+ * non-ASCII characters. */
 #pragma once
 
 #include "common/base/str.h"
 
 #define REGEX_PLAIN_BYTES_MAX 512
 
-/* *ret_empty: whether ^(?:pattern)$ matches the empty text. */
+/* Returns true if the pattern is simple, and then sets *ret_empty to whether ^(?:pattern)$ matches
+ * the empty string. */
 bool regex_plain(struct str pattern, bool *ret_empty);

@@ -11,7 +11,7 @@ static uint32_t unit_at(struct str s, size_t i, bool big)
     return big ? first << 8 | second : second << 8 | first;
 }
 
-/* What stands alone of a pair becomes U+FFFD. */
+/* Converts UTF-16 to UTF-8. Lone surrogates become U+FFFD. */
 static struct str from_utf16(struct str s, bool big, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
@@ -32,7 +32,7 @@ static struct str from_utf16(struct str s, bool big, struct arena *a)
     return buf_take(&b, a);
 }
 
-/* ASCII as UTF-16 has a NUL in every other byte. */
+/* Guesses the encoding for an error message. ASCII text in UTF-16 has a NUL in every other byte. */
 static const char *looks_like(struct str s)
 {
     size_t nuls = 0, looked = s.n < 256 ? s.n : 256;

@@ -5,11 +5,11 @@
 #include <assert.h>
 #include <errno.h>
 
-#define WALL_YEAR_1 INT64_C(-62135596800000) /* 0001-01-01T00:00:00Z, Go's zero time */
+#define WALL_YEAR_1 INT64_C(-62135596800000) /* Go's zero time, 0001-01-01T00:00:00Z. */
 #define WALL_YEAR_9999_END INT64_C(253402300799999)
 #define NS_PER_MS 1000000
 
-/* --- the calendar: Howard Hinnant, "chrono-compatible low-level date algorithms" --- */
+/* ---- Calendar arithmetic (Howard Hinnant, "chrono-compatible low-level date algorithms") ---- */
 
 static int64_t days_from_civil(int64_t y, unsigned m, unsigned d)
 {
@@ -48,7 +48,7 @@ static unsigned days_in_month(int64_t y, unsigned m)
     return m == 2 && leap ? 29 : days[m - 1];
 }
 
-/* --- reading times --- */
+/* ---- Parsing timestamps ---- */
 
 struct cursor {
     struct str left;
@@ -91,7 +91,7 @@ static bool take_date(struct cursor *c, int64_t *ret_days)
     return true;
 }
 
-/* ".123456", Go takes a comma as well; nothing at all is 0. */
+/* Parses an optional fraction of a second, such as ".123456". Like Go, it also accepts a comma. */
 static bool take_fraction(struct cursor *c, int64_t *ret_ms)
 {
     int64_t ms = 0, weight = 100;
@@ -107,7 +107,7 @@ static bool take_fraction(struct cursor *c, int64_t *ret_ms)
     return digits != 0;
 }
 
-/* Z, ±hh:mm or ±hhmm; Go, too, lets 24 hours and 60 minutes pass. */
+/* Parses Z, ±hh:mm or ±hhmm. Like Go, it accepts offsets of up to 24 hours and 60 minutes. */
 static bool take_zone(struct cursor *c, int64_t *ret_ms)
 {
     unsigned h, m;
@@ -128,7 +128,8 @@ static bool take_zone(struct cursor *c, int64_t *ret_ms)
     return true;
 }
 
-/* What follows the date: T and a time with or without zone, or a blank and a time without. */
+/* Parses the part after the date, which is either a T and a time with an optional zone, or a space
+ * and a time without a zone. */
 static bool take_time(struct cursor *c, int64_t *ret_ms)
 {
     bool blank = take_char(c, ' ');
@@ -138,7 +139,7 @@ static bool take_time(struct cursor *c, int64_t *ret_ms)
 
     if (!blank && !take_char(c, 'T'))
         return false;
-    if (!take_digits(c, 2, &h) && !take_digits(c, 1, &h)) /* Go accepts an hour of one digit */
+    if (!take_digits(c, 2, &h) && !take_digits(c, 1, &h)) /* Go accepts a single-digit hour. */
         return false;
     if (!take_char(c, ':') || !take_digits(c, 2, &m))
         return false;
@@ -170,7 +171,7 @@ int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
     return 0;
 }
 
-/* --- writing times --- */
+/* ---- Formatting timestamps ---- */
 
 static inline void put_two(char *at, unsigned v)
 {
@@ -212,10 +213,10 @@ struct str time_rfc3339_ms(struct arena *a, int64_t wall_ms)
     return buf_take(&b, a);
 }
 
-/* --- durations --- */
+/* ---- Durations ---- */
 
-/* Prometheus' units, largest first, which is also the order in which they must stand. `exact`: only
- * written when the value is a whole number of it. */
+/* Prometheus duration units, largest first, which is also the order in which they must appear. A
+ * unit marked `exact` is written only if the value is a multiple of it. */
 static const struct {
     const char *name;
     int64_t ms;
@@ -230,7 +231,8 @@ static const struct {
     {"ms", 1, false},
 };
 
-/* The run of digits at the start, then the run of others: "12h3m" gives "12", "h", rest "3m". */
+/* Splits a number and its unit off the front of *rest. For example, "12h3m" gives "12" and "h", and
+ * leaves "3m". */
 static void split_unit(struct str *rest, struct str *ret_number, struct str *ret_unit)
 {
     size_t i = 0, j;
@@ -244,7 +246,7 @@ static void split_unit(struct str *rest, struct str *ret_number, struct str *ret
     *rest = str_sub(*rest, j, rest->n);
 }
 
-/* What is quoted back of a text that may be of any length. */
+/* Truncates user input so that it can be quoted in an error message. */
 static struct str shown(struct str text)
 {
     return str_sub(text, 0, 128);
@@ -267,7 +269,7 @@ static int not_a_duration(struct str text, struct err *err)
                    STR_ARG(shown(text)), cure);
 }
 
-/* Suggests 1h30m for 1.5h. */
+/* Reports an unknown unit. For a fraction such as 1.5h, the error suggests 1h30m instead. */
 static int unknown_unit(struct str text, struct str unit, struct err *err)
 {
     struct buf hint CLEARED = BUF_EMPTY, as_hours CLEARED = BUF_EMPTY;
@@ -286,7 +288,8 @@ static int unknown_unit(struct str text, struct str unit, struct err *err)
 
 int duration_parse(struct str text, int64_t *ret_ms, struct err *err)
 {
-    const uint64_t ns_max = INT64_MAX; /* Go keeps nanoseconds: about 292 years */
+    /* Go stores durations as nanoseconds, which limits them to about 292 years. */
+    const uint64_t ns_max = INT64_MAX;
     struct str rest = text, number, unit;
     size_t next = 0, i;
     uint64_t total_ns = 0, v, ns;
@@ -356,7 +359,7 @@ static int bad_go_duration(struct str text, struct err *err)
     return err_set(err, -EINVAL, "time: invalid duration \"" STR_FMT "\"", STR_ARG(text));
 }
 
-/* "1.5h": takes the number and its unit off *rest and adds it to *total_ns. */
+/* Parses one number and unit, such as "1.5h", from the front of *rest and adds it to *total_ns. */
 static int take_go_part(struct str *rest, struct str text, uint64_t *total_ns, struct err *err)
 {
     struct str whole, part = STR_EMPTY, unit;
@@ -425,7 +428,7 @@ int go_duration_parse(struct str text, int64_t *ret_ms, struct err *err)
     return 0;
 }
 
-/* --- sizes --- */
+/* ---- Sizes ---- */
 
 int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
 {

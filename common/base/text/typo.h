@@ -1,8 +1,9 @@
-/* Words that are probably another one, mistyped. */
+/* Detects words that are probably misspellings of each other. */
 #pragma once
 
 #include "common/base/str.h"
 
-/* Another case, or one letter too many, too few, wrong, or in its neighbour's place. Not of short
- * words, which are near to too many others, and not for a digit: web-1 and web-2 are two things. */
+/* Returns true if the words differ only in case, by one added, missing or wrong letter, or by two
+ * swapped adjacent letters. Short words never match, because they are close to too many others. A
+ * difference in a digit does not match either, because web-1 and web-2 are different things. */
 bool word_is_near(struct str a, struct str b);

@@ -6,39 +6,41 @@
 
 #define S_PER_H 3600
 #define S_PER_DAY 86400
-#define OFFSET_S_MAX (26 * S_PER_H) /* beyond is nonsense, here as in RFC 8536 */
+#define OFFSET_S_MAX (26 * S_PER_H) /* RFC 8536 considers larger offsets unrealistic. */
 #define HEADER_BYTES 44
 #define TYPE_BYTES 6
 
 enum rule_kind { RULE_MONTH, RULE_JULIAN, RULE_DAY };
 
-struct rule_date { /* when summer time begins or ends, each year */
+struct rule_date { /* The yearly date on which summer time begins or ends. */
     enum rule_kind kind;
-    int month, week, day; /* M: 1-12, 1-5 (5: the last), 0-6; J: day 1-365; n: day 0-365 */
-    int time_s;           /* of that day, local; may lie on another day */
+    /* RULE_MONTH uses month 1-12, week 1-5 (5 means the last) and weekday 0-6. RULE_JULIAN uses day
+     * 1-365, and RULE_DAY uses day 0-365. */
+    int month, week, day;
+    int time_s; /* Seconds after local midnight. May be negative or exceed one day. */
 };
 
 struct rule {
     bool present, has_summer;
-    int standard_s, summer_s;    /* east of UTC */
-    struct str standard, summer; /* their names */
+    int standard_s, summer_s;    /* Offsets in seconds east of UTC. */
+    struct str standard, summer; /* Zone abbreviations. */
     struct rule_date begin, end;
 };
 
-struct kind { /* of time: a row of the data's table of types */
+struct kind { /* One entry in the TZif table of local time types. */
     int offset_s;
     struct str name;
 };
 
 struct tzif {
-    const int64_t *at_s;       /* ascending */
-    const struct kind **kinds; /* from at_s[i] on */
+    const int64_t *at_s;       /* Transition times in ascending order. */
+    const struct kind **kinds; /* Entry i is the time type that applies from at_s[i]. */
     size_t n;
-    const struct kind *first; /* before at_s[0] */
+    const struct kind *first; /* Time type before the first transition. */
     struct rule rule;
 };
 
-/* ---- the calendar ---- */
+/* ---- Calendar arithmetic ---- */
 
 static int64_t floor_div(int64_t a, int64_t b)
 {
@@ -50,7 +52,8 @@ static bool is_leap(int64_t year)
     return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
 }
 
-static int64_t days_before_year(int64_t year) /* since the epoch */
+/* Returns January 1 of the year in days since the epoch. */
+static int64_t days_before_year(int64_t year)
 {
     int64_t y = year - 1;
 
@@ -68,7 +71,8 @@ static int64_t year_of(int64_t days)
     return year;
 }
 
-static int64_t date_day(const struct rule_date *d, int64_t year) /* days since the epoch */
+/* Returns the rule's date in the given year, in days since the epoch. */
+static int64_t date_day(const struct rule_date *d, int64_t year)
 {
     static const int16_t before[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
     int64_t first = days_before_year(year), day, weekday;
@@ -76,11 +80,12 @@ static int64_t date_day(const struct rule_date *d, int64_t year) /* days since t
 
     if (d->kind == RULE_DAY)
         return first + d->day;
-    if (d->kind == RULE_JULIAN) /* the 29th of February is not counted */
+    if (d->kind == RULE_JULIAN) /* Julian days do not count February 29. */
         return first + d->day - 1 + (is_leap(year) && d->day >= 60);
     length = before[d->month] - before[d->month - 1] + (d->month == 2 && is_leap(year));
     first += before[d->month - 1] + (d->month > 2 && is_leap(year));
-    weekday = first + 4 - floor_div(first + 4, 7) * 7; /* of the month's first day; 0 is Sunday */
+    /* Compute the weekday of the first day of the month, where 0 is Sunday. */
+    weekday = first + 4 - floor_div(first + 4, 7) * 7;
     day = (d->day - weekday + 7) % 7 + 7 * (d->week - 1);
     while (day >= length)
         day -= 7;
@@ -98,10 +103,10 @@ static bool rule_is_summer(const struct rule *r, int64_t t)
     end = date_day(&r->end, year) * S_PER_DAY + r->end.time_s - r->summer_s;
     if (begin < end)
         return t >= begin && t < end;
-    return t < end || t >= begin; /* the southern hemisphere */
+    return t < end || t >= begin; /* In the southern hemisphere, summer spans the new year. */
 }
 
-/* ---- the rule's text ---- */
+/* ---- Parsing POSIX TZ rules ---- */
 
 static bool take_char(struct str *s, char c)
 {
@@ -137,7 +142,7 @@ static bool take_number(struct str *s, int min, int max, int *ret)
     return true;
 }
 
-/* [+-]h[hh][:mm[:ss]] */
+/* Parses [+-]h[hh][:mm[:ss]] into seconds. */
 static bool take_time(struct str *s, int hours_max, int *ret)
 {
     int h, m = 0, sec = 0;
@@ -176,7 +181,7 @@ static bool take_date(struct str *s, struct rule_date *ret)
     return !take_char(s, '/') || take_time(s, 167, &ret->time_s);
 }
 
-/* The names are lent by s. */
+/* Parses a POSIX TZ rule. The abbreviations in *ret point into s. */
 static bool rule_parse(struct str s, struct rule *ret)
 {
     struct rule r = {.present = true};
@@ -184,7 +189,7 @@ static bool rule_parse(struct str s, struct rule *ret)
 
     if (!take_name(&s, &r.standard) || !take_time(&s, 24, &r.standard_s))
         return false;
-    r.standard_s = -r.standard_s; /* POSIX counts west of Greenwich */
+    r.standard_s = -r.standard_s; /* POSIX offsets are positive west of Greenwich. */
     r.has_summer = s.n > 0;
     if (r.has_summer) {
         r.summer_s = -r.standard_s - S_PER_H;
@@ -212,7 +217,7 @@ int tzif_from_rule(struct str rule, struct arena *a, struct tzif **ret, struct e
     return 0;
 }
 
-/* ---- the data ---- */
+/* ---- Parsing TZif data ---- */
 
 struct counts {
     size_t utc, std, leap, times, types, chars;
@@ -230,7 +235,7 @@ static int64_t be64(const char *p)
     return (int64_t)((uint64_t)be32(p) << 32 | be32(p + 4));
 }
 
-/* *ret_version is '2' or more, or NUL. */
+/* Parses a TZif header. The version byte is NUL for version 1, and '2' or higher otherwise. */
 static bool take_header(struct str *s, char *ret_version, struct counts *ret)
 {
     if (s->n < HEADER_BYTES || !str_starts(*s, STR("TZif")))
@@ -246,8 +251,8 @@ static bool take_header(struct str *s, char *ret_version, struct counts *ret)
     return true;
 }
 
-static uint64_t block_bytes(const struct counts *c,
-                            size_t time_bytes) /* 32 bits each: no overflow */
+/* Returns the size of a data block. The sum cannot overflow, because each count has 32 bits. */
+static uint64_t block_bytes(const struct counts *c, size_t time_bytes)
 {
     return (uint64_t)c->times * (time_bytes + 1) + (uint64_t)c->types * TYPE_BYTES + c->chars +
            (uint64_t)c->leap * (time_bytes + 4) + c->std + c->utc;
@@ -314,7 +319,8 @@ static const char *read_all(struct str s, struct arena *a, struct tzif *z)
         return "version 1 is too old";
     if (block_bytes(&c, 4) > s.n)
         return "it is cut off";
-    s = str_sub(s, block_bytes(&c, 4), s.n); /* the same once more, in 32 bits */
+    /* Skip the version 1 block, which holds the same data with 32-bit times. */
+    s = str_sub(s, block_bytes(&c, 4), s.n);
     if (!take_header(&s, &version, &c))
         return "its second part does not begin as TZif data do";
     if (block_bytes(&c, 8) > s.n)
@@ -342,8 +348,7 @@ int tzif_parse(struct str bytes, struct arena *a, struct tzif **ret, struct err 
     return 0;
 }
 
-#define EPOCH_S_MAX \
-    INT64_C(100000000000) /* the year 5138: keeps the arithmetic far from its ends */
+#define EPOCH_S_MAX INT64_C(100000000000) /* Year 5138. Clamping to it prevents overflow. */
 
 int tzif_at(const struct tzif *z, int64_t epoch_s, struct str *ret_abbreviation)
 {
@@ -351,7 +356,7 @@ int tzif_at(const struct tzif *z, int64_t epoch_s, struct str *ret_abbreviation)
     int64_t t = max_i64(-EPOCH_S_MAX, min_i64(epoch_s, EPOCH_S_MAX));
     const struct kind *kind;
 
-    while (from < to) { /* to the first transition after t */
+    while (from < to) { /* Binary search for the first transition after t. */
         size_t middle = from + (to - from) / 2;
 
         if (z->at_s[middle] <= t)

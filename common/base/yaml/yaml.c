@@ -12,21 +12,22 @@
 #include <errno.h>
 #include <yaml.h>
 
-/* libyaml compares every %TAG with those before it; nobody writes more than a few. */
+/* Limit on %TAG directives, because libyaml compares each one with all earlier ones. Real files
+ * have only a few. */
 #define DIRECTIVES_MAX 64
 #define YAML_BINARY_TAG "tag:yaml.org,2002:binary"
 
-struct entry { /* a key of the map that is being read */
+struct entry { /* Index entry for one key of the map being parsed. */
     struct str key;
     size_t place;
-    bool merged; /* from <<: an explicit key may replace it */
+    bool merged; /* True if the key came from <<, so an explicit key may replace it. */
     UT_hash_handle hh;
 };
 
 struct anchor {
     struct str name;
     struct yaml_node *node;
-    bool open; /* still being read: an alias to it would never end */
+    bool open; /* True while the node is being parsed. An alias to it would form a cycle. */
     UT_hash_handle hh;
 };
 
@@ -34,7 +35,7 @@ struct pair {
     struct str key;
     struct yaml_node *value;
     int line;
-    bool text; /* the key is one */
+    bool text; /* True if the key is a string. */
 };
 
 struct pairs {
@@ -42,25 +43,25 @@ struct pairs {
     size_t n, cap;
 };
 
-/* A collection that is being read. Its pairs become the node's arrays when it ends. */
+/* A list or map that is being parsed. When it ends, its pairs are copied into the node's arrays. */
 struct frame {
     struct yaml_node *node;
     struct anchor *anchor;
     struct pairs pairs, replaced;
     struct entry *entries;
-    struct yaml_node *key; /* a map's key whose value comes next */
-    bool flow;             /* in brackets or braces */
+    struct yaml_node *key; /* In a map, the key whose value comes next. */
+    bool flow;             /* True for flow style (brackets or braces). */
 };
 
 enum manner {
-    MANNER_GO,   /* yaml_parse */
-    MANNER_OWN,  /* yaml_parse_own */
-    MANNER_LOOSE /* yaml_parse_loose */
+    MANNER_GO,   /* Used by yaml_parse. */
+    MANNER_OWN,  /* Used by yaml_parse_own. */
+    MANNER_LOOSE /* Used by yaml_parse_loose. */
 };
 
 struct loader {
     struct arena *arena;
-    struct arena *scratch; /* entries and anchors, until the end of the parse */
+    struct arena *scratch; /* Holds map entries and anchors until parsing ends. */
     struct mistakes *mistakes;
     enum manner manner;
     size_t depth_max, nodes_max;
@@ -76,7 +77,7 @@ static int mistake_count(const struct loader *l)
     return (int)(l->mistakes->n + l->mistakes->left_out);
 }
 
-/* NULL, with a mistake, when there are too many. */
+/* Allocates a node. Records an error and returns NULL if the node limit is reached. */
 static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int line)
 {
     struct yaml_node *node;
@@ -94,7 +95,7 @@ static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int lin
     return node;
 }
 
-/* --- aliases --- */
+/* ---- Aliases ---- */
 
 static size_t height(const struct yaml_node *node)
 {
@@ -109,7 +110,8 @@ static size_t height(const struct yaml_node *node)
     return node->kind == YAML_LIST || node->kind == YAML_MAP ? highest + 1 : 0;
 }
 
-/* Text and key arrays are shared, for nobody changes them; nodes are copied and counted. */
+/* Copies a subtree, counting each node toward the limit. Strings and key arrays are shared, because
+ * they are never modified. */
 static struct yaml_node *node_copy(struct loader *l, const struct yaml_node *from)
 {
     struct yaml_node *node = node_new(l, from->kind, from->line);
@@ -141,7 +143,8 @@ static struct anchor *anchor_find(struct loader *l, struct str name)
     return found;
 }
 
-/* Remembers what &name stands for from now on; NULL when the event has no anchor. */
+/* Binds an anchor name to the node, replacing any earlier binding. Returns NULL if the event has no
+ * anchor. */
 static struct anchor *anchor_set(struct loader *l, const yaml_char_t *text, struct yaml_node *node)
 {
     struct anchor *anchor;
@@ -179,11 +182,11 @@ static struct yaml_node *alias_resolve(struct loader *l, struct str name, int li
     }
     node = node_copy(l, anchor->node);
     if (node != NULL)
-        node->line = line; /* what lies in it keeps its own */
+        node->line = line; /* Child nodes keep their original line numbers. */
     return node;
 }
 
-/* --- maps --- */
+/* ---- Maps ---- */
 
 static struct entry *entry_find(const struct frame *f, struct str key)
 {
@@ -242,7 +245,7 @@ static void merge_map(struct loader *l, struct frame *f, const struct yaml_node 
     }
 }
 
-/* Of several sources the first wins. */
+/* Applies a merge key (<<). If the source is a list of maps, earlier maps take precedence. */
 static void merge(struct loader *l, struct frame *f, const struct yaml_node *source, int line)
 {
     bool good = source->kind == YAML_MAP || source->kind == YAML_LIST;
@@ -258,7 +261,7 @@ static void merge(struct loader *l, struct frame *f, const struct yaml_node *sou
             merge_map(l, f, source->items[i]);
 }
 
-/* A finished value takes its place in what is open. */
+/* Adds a completed node to the enclosing list or map, or makes it the root. */
 static void place(struct loader *l, struct yaml_node *node)
 {
     struct yaml_value meaning;
@@ -295,7 +298,7 @@ static void place(struct loader *l, struct yaml_node *node)
                  (struct pair){.key = key->text, .value = node, .line = key->line, .text = text});
 }
 
-/* --- events --- */
+/* ---- libyaml events ---- */
 
 static bool is_null(struct str text)
 {
@@ -303,7 +306,8 @@ static bool is_null(struct str text)
            str_eq_c(text, "NULL");
 }
 
-/* What a template has made may be any bytes; the texts of a file are UTF-8. */
+/* Decodes a !!binary value. In template output it may contain any bytes, but in a file it must be
+ * valid UTF-8. */
 static void decode_binary(struct loader *l, struct yaml_node *node)
 {
     if (!yaml_decode_binary(node->text, l->arena, &node->text))
@@ -315,8 +319,8 @@ static void decode_binary(struct loader *l, struct yaml_node *node)
     node->tag = NULL;
 }
 
-/* What a document of a template must keep beyond libyaml's rules, which are a little wider than
- * those of Go's library, and narrower for tags. */
+/* Applies extra checks to a scalar in template output. libyaml accepts slightly more syntax than
+ * Go's library does, and it does not check values against their tags. */
 static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool plain)
 {
     struct yaml_value meaning;
@@ -414,7 +418,7 @@ static void on_end(struct loader *l)
     place(l, node);
 }
 
-/* False at the end of the document, or when it makes no sense to go on. */
+/* Handles one libyaml event. Returns false at the end of the document or after a fatal error. */
 static bool on_event(struct loader *l, const yaml_event_t *e)
 {
     int line = (int)e->start_mark.line + 1;
@@ -468,7 +472,7 @@ static struct str line_of(struct str text, int number)
     return line;
 }
 
-/* "receiver:a": a colon ends a key only with white space behind it. */
+/* Detects a line such as "receiver:a". A colon only ends a key if whitespace follows it. */
 static bool lacks_space(struct str line)
 {
     size_t colon = str_find_char(line, ':');
@@ -485,8 +489,9 @@ static size_t indent_of(struct str line)
     return n;
 }
 
-/* A value that goes on in the next line, since its key is none, or that one's begins further right.
- */
+/* Returns a hint for a value that unexpectedly continues on the next line. This happens if the line
+ * above is not a valid key, or if the next line's key is indented deeper. Returns NULL if neither
+ * applies. */
 static const char *advice_above(struct str above, struct str line)
 {
     if (odd_char_name(above) != NULL)
@@ -497,8 +502,8 @@ static const char *advice_above(struct str above, struct str line)
                                               : NULL;
 }
 
-/* What libyaml's words do not say: the cure of the usual mistakes. NULL: nothing to add. *ret_line
- * is where it stands. */
+/* Returns a hint that explains a common syntax error better than libyaml's message does, or NULL if
+ * there is none. Updates *ret_line if the hint refers to a different line. */
 static const char *advice(const yaml_parser_t *p, struct str text, int *ret_line)
 {
     int number = (int)p->problem_mark.line + 1, above = number - 1;
@@ -548,8 +553,9 @@ static void add_syntax_mistake(struct loader *l, const yaml_parser_t *p, struct 
         mistakes_add(l->mistakes, line, "%s%s%s", problem, there, cure);
 }
 
-/* Gives libyaml no more than Go's library would have read: it is as far as this that bytes behind
- * the document's end, which nobody may have there, break the document. */
+/* Input is passed to libyaml in chunks of the size that Go's library reads. Invalid bytes after the
+ * end of the document cause an error only if they have been read, so both libraries then reject the
+ * same inputs. */
 #define LIBYAML_BUFFER_BYTES KIB(16)
 #define GO_BUFFER_BYTES 512
 
@@ -559,7 +565,7 @@ static int read_piece(void *arg, unsigned char *to, size_t room, size_t *ret_rea
     size_t n = GO_BUFFER_BYTES;
 
     if (room < LIBYAML_BUFFER_BYTES && LIBYAML_BUFFER_BYTES - room < 4)
-        n -= LIBYAML_BUFFER_BYTES - room; /* a part of a character is there already */
+        n -= LIBYAML_BUFFER_BYTES - room; /* libyaml's buffer still holds part of a character. */
     if (n > rest->n)
         n = rest->n;
     if (n > room)
@@ -597,7 +603,8 @@ static void run_parser(struct loader *l, struct str text)
 
     if (yaml_parser_initialize(&parser) == 0)
         abort();
-    /* The encoding is left to libyaml: told it, it takes a byte order mark for a first column. */
+    /* Let libyaml detect the encoding. If the encoding is set explicitly, libyaml counts a byte
+     * order mark as the first column. */
     if (l->manner == MANNER_LOOSE)
         yaml_parser_set_input(&parser, read_piece, &rest);
     else
@@ -615,7 +622,7 @@ static void run_parser(struct loader *l, struct str text)
     yaml_parser_delete(&parser);
 }
 
-/* What is checked before libyaml sees the text. */
+/* Checks the limits on size and %TAG directives before the text is passed to libyaml. */
 static bool acceptable(struct str text, struct mistakes *m)
 {
     size_t directives = 0;
@@ -695,7 +702,7 @@ int yaml_parse_loose(struct str text, size_t depth_max, struct arena *a, struct 
     return r;
 }
 
-/* --- reading the tree --- */
+/* ---- Tree accessors ---- */
 
 const struct yaml_node *yaml_find(const struct yaml_node *map, const char *key)
 {

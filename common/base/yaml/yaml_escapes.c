@@ -4,10 +4,11 @@
 
 #include <yaml.h>
 
-/* Each text with the escape costs a parse up to it. */
+/* Limit on strings that contain \', because each one requires another parse from the start. */
 #define TEXTS_MAX 300
 
-/* Where the character with this number begins. libyaml does not count a byte order mark. */
+/* Converts a libyaml character index to a byte offset. libyaml does not count the byte order
+ * mark. */
 static size_t offset_of(struct str text, size_t index)
 {
     size_t i = str_starts(text, STR("\xEF\xBB\xBF")) ? 3 : 0;
@@ -19,8 +20,8 @@ static size_t offset_of(struct str text, size_t index)
     return i;
 }
 
-/* The first \' that libyaml stumbles over: only it knows what stands between double quotes. text.n
- * when there is none. */
+/* Returns the offset of the first \' that libyaml rejects, or text.n if there is none. Running the
+ * parser is the only reliable way to know whether the escape is inside double quotes. */
 static size_t find_refused(struct str text)
 {
     yaml_parser_t parser;
@@ -60,7 +61,7 @@ struct str yaml_unescape_quotes(struct str text, struct arena *a)
 
         if (++texts > TEXTS_MAX)
             return text;
-        while (at < now.n && p[at] != '"') { /* to the end of this text */
+        while (at < now.n && p[at] != '"') { /* Rewrite the rest of this quoted string. */
             bool escape = p[at] == '\\' && at + 1 < now.n;
 
             if (escape && p[at + 1] == '\'')

@@ -1,9 +1,9 @@
-/* What Go's library reads in YAML and libyaml refuses. */
+/* Preprocesses YAML escapes that Go's library accepts but libyaml rejects. */
 #pragma once
 
 #include "common/base/arena.h"
 
-/* Go takes \' between double quotes; here it becomes a bare '. Lines stay, columns may not. The
- * text is UTF-8, and returned as it is when it has none, or more than a few hundred texts with it.
- */
+/* Replaces \' with ' inside double-quoted strings. Line numbers are preserved, but columns may
+ * shift. The input must be UTF-8. It is returned unchanged if it has no such escape, or if more
+ * than a few hundred strings contain one. */
 struct str yaml_unescape_quotes(struct str text, struct arena *a);

@@ -60,7 +60,7 @@ static bool is_sign(char c)
     return c == '+' || c == '-';
 }
 
-/* --- integers --- */
+/* ---- Integers ---- */
 
 static unsigned take_base(struct str *s)
 {
@@ -81,7 +81,8 @@ static bool to_magnitude(struct str s, unsigned base, uint64_t *ret)
     uint64_t v = 0;
 
     for (size_t i = 0; i < s.n; i++) {
-        unsigned d = (unsigned)hex_digit(s.p[i]); /* no digit is too large for any base */
+        /* For a non-digit, -1 wraps around and exceeds every base. */
+        unsigned d = (unsigned)hex_digit(s.p[i]);
 
         if (d >= base || v > (UINT64_MAX - d) / base)
             return false;
@@ -113,7 +114,7 @@ static bool to_integer(struct str s, struct yaml_value *ret)
     return true;
 }
 
-/* --- floats --- */
+/* ---- Floats ---- */
 
 static size_t digits_at(struct str s, size_t i)
 {
@@ -124,7 +125,7 @@ static size_t digits_at(struct str s, size_t i)
     return i - from;
 }
 
-/* [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)? */
+/* Returns true if s matches [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)? */
 static bool has_float_form(struct str s)
 {
     size_t i = s.n > 0 && is_sign(s.p[0]), whole = digits_at(s, i), part = 0, exponent;
@@ -147,9 +148,10 @@ static bool has_float_form(struct str s)
     return i == s.n;
 }
 
-#define EXPONENT_MAX 1000000 /* further than any number of bytes that is read can bring back */
+/* Cap on parsed exponents, chosen so that the number of digits cannot compensate for it. */
+#define EXPONENT_MAX 1000000
 
-/* Whether the number, which has the form of a float, is nearer to nought than to infinity. */
+/* Returns true if an out-of-range float is too small to represent, and false if it is too large. */
 static bool is_tiny(struct str s)
 {
     int64_t place = 0, exponent = 0;
@@ -182,7 +184,8 @@ static bool to_float(struct str s, struct yaml_value *ret)
 
     if (!has_float_form(s))
         return false;
-    if (!float_parse(s, &v)) { /* out of range: Go rounds to nought, but not to infinity */
+    if (!float_parse(s, &v)) {
+        /* The value is out of range. Go rounds an underflow to zero, but rejects an overflow. */
         if (!is_tiny(s))
             return false;
         v = s.p[0] == '-' ? -0.0 : 0.0;
@@ -191,7 +194,8 @@ static bool to_float(struct str s, struct yaml_value *ret)
     return true;
 }
 
-/* Behind a leading point Go wants underscores between digits, elsewhere it ignores them. */
+/* If a number starts with a decimal point, Go requires each underscore to be between two digits. In
+ * other numbers, it ignores underscores. */
 static bool underscores_fit(struct str s)
 {
     if (s.p[0] != '.')
@@ -238,13 +242,13 @@ struct yaml_value yaml_resolve_plain(struct str text)
                                              : (struct yaml_value){.type = YAML_IS_TEXT};
 }
 
-/* --- tags --- */
+/* ---- Tags ---- */
 
 bool yaml_resolve(const struct yaml_node *n, struct yaml_value *ret)
 {
     static const struct {
         const char *tag;
-        unsigned types; /* bits */
+        unsigned types; /* Bit mask of the allowed enum yaml_type values. */
     } tags[] = {
         {TAG_PREFIX "bool", 1U << YAML_IS_BOOL},
         {TAG_PREFIX "int", 1U << YAML_IS_INT | 1U << YAML_IS_UINT},

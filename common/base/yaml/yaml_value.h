@@ -1,5 +1,6 @@
-/* What a scalar means by YAML 1.1's rules as Go's yaml.v2 has them: words for bools, four notations
- * of integers, underscores between digits, no base 60. Timestamps stay texts. */
+/* Determines the type and value of a scalar under YAML 1.1 as implemented by Go's yaml.v2. Words
+ * such as yes and off are booleans, integers may use base 2, 8, 10 or 16 (but not 60), and digits
+ * may be separated by underscores. Timestamps remain strings. */
 #pragma once
 
 #include "common/base/yaml/yaml.h"
@@ -18,17 +19,18 @@ struct yaml_value {
     union {
         bool b;
         int64_t i;
-        uint64_t u; /* YAML_IS_UINT: beyond INT64_MAX */
-        double f;   /* may be infinite or no number */
+        uint64_t u; /* YAML_IS_UINT is only used for values above INT64_MAX. */
+        double f;   /* May be infinite or NaN. */
     };
 };
 
-/* Of a YAML_NULL or YAML_SCALAR. False when its tag says another type than its text has; an
- * unknown tag makes it a text. */
+/* Resolves a YAML_NULL or YAML_SCALAR node. Returns false if its text does not have the type that
+ * its tag requires. A value with an unknown tag is a string. */
 MUST_CHECK bool yaml_resolve(const struct yaml_node *n, struct yaml_value *ret);
 
-/* The same of a plain scalar without a tag. */
+/* Resolves an unquoted scalar that has no tag. */
 struct yaml_value yaml_resolve_plain(struct str text);
 
-/* What a !!binary holds: base64, padded, line breaks skipped. False when it is none. */
+/* Decodes a !!binary value, which is padded base64 with optional line breaks. Returns false if it
+ * is invalid. */
 MUST_CHECK bool yaml_decode_binary(struct str text, struct arena *a, struct str *ret);
