@@ -6,10 +6,12 @@
 #include <assert.h>
 #include <unistd.h>
 
-/* Who serves what. A row that ends in '/' takes what begins so; the first that fits counts. */
+/* Maps request paths to values of the `handler` metric label. A path that ends in '/' matches as a
+ * prefix, and the first match wins. */
 static const struct {
     const char *path, *name;
-    bool page; /* with a slash behind it it is still meant */
+    /* If true, variants with a trailing slash or different case redirect to this path. */
+    bool page;
 } handlers[] = {
     {"/api/v2/alerts", "/api/v2/alerts", false},
     {"/api/v2/alerts/groups", "/api/v2/alerts/groups", false},
@@ -27,7 +29,7 @@ static const struct {
     {"/script.js", "/script.js", true},
     {"/favicon.ico", "/favicon.ico", false},
     {"/debug/", "/debug/*subpath", false},
-    {"/", "/", false}, /* this one path alone */
+    {"/", "/", false}, /* Matches only "/" itself, not as a prefix. */
     {"", "other", false},
 };
 
@@ -36,7 +38,7 @@ static const char *const methods[] = {"GET", "POST",  "DELETE",  "HEAD",
 static const char *const method_names[] = {"get", "post",  "delete",  "head",
                                            "put", "patch", "options", "other"};
 
-/* Alertmanager's bounds, in microseconds and bytes. */
+/* Alertmanager's histogram buckets, in microseconds and bytes. */
 static const uint64_t duration_le[EXCHANGE_DURATION_BUCKETS] = {
     5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000};
 static const uint64_t size_le[EXCHANGE_SIZE_BUCKETS] = {100,     1000,     10000,    100000,
@@ -186,7 +188,7 @@ const char *exchange_page_meant(struct str path)
     return NULL;
 }
 
-/* ---- /metrics ---- */
+/* ---- Metrics ---- */
 
 static void add_labels(struct buf *b, const char *name, const char *suffix,
                        const struct exchange_series *s)

@@ -1,7 +1,7 @@
-/* Web requests under way: from their coming until the last byte of the answer was handed over.
- * Bounds how many GETs there are at a time, ends those that take too long (--web.timeout), and
- * measures: the histograms of /metrics, with label values from tables, so that nobody outside can
- * make series. */
+/* Tracks each web request from its arrival until the last byte of the response is passed to the
+ * HTTP server. The table is used to limit concurrent GET requests, to enforce --web.timeout, and to
+ * record the HTTP histograms in /metrics. Label values come from fixed tables, so clients cannot
+ * create arbitrary time series. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -11,21 +11,21 @@
 #define EXCHANGE_SIZE_BUCKETS 7
 
 struct exchange {
-    UT_hash_handle hh; /* by id; the table's order is that of arrival */
+    UT_hash_handle hh; /* Keyed by id. Iterates in order of arrival. */
     uint64_t id;
-    unsigned handler, method; /* rows of the tables */
-    bool web;                 /* of the web listener: counted, bounded, measured */
-    bool get;                 /* holds one of the places for GETs */
-    bool slicing;             /* the answer has begun and goes on in slices */
+    unsigned handler, method; /* Indexes into the `handlers` and `methods` tables. */
+    bool web;     /* True for the web listener, whose requests are limited and measured. */
+    bool get;     /* True if the request counts toward the GET limit. */
+    bool slicing; /* True once a streamed response has started. */
     int status;
-    uint64_t bytes; /* of the body so far */
+    uint64_t bytes; /* Response body bytes sent so far. */
     int64_t started_us, started_ms;
 };
 
 struct exchange_series {
     unsigned handler, method;
     int status;
-    uint64_t n, sum; /* microseconds, or bytes */
+    uint64_t n, sum; /* Count and sum of observations, in microseconds or bytes. */
     uint64_t buckets[EXCHANGE_DURATION_BUCKETS];
 };
 
@@ -36,29 +36,34 @@ struct exchange_vec {
 
 struct exchanges {
     struct exchange *by_id;
-    unsigned reads, reads_max; /* at the same time */
+    unsigned reads, reads_max; /* Current and maximum number of concurrent GET requests. */
     uint64_t reads_refused, timed_out, cross_origin;
     struct exchange_vec durations, sizes;
 };
 
-/* reads_max ≤ 0: as many as there are processors, at least 8. */
+/* Initializes the table. If reads_max is 0 or negative, the GET limit is the number of processors,
+ * but at least 8. */
 void exchanges_init(struct exchanges *x, int64_t reads_max);
 void exchanges_clear(struct exchanges *x);
 
-/* NULL: it is a GET beyond the bound. path: below the route prefix. */
+/* Starts tracking a web request. `path` is relative to the route prefix. Returns NULL for a GET
+ * that exceeds the concurrency limit. */
 struct exchange *exchange_begin(struct exchanges *x, uint64_t id, struct str method,
                                 struct str path);
-/* A request of another listener: only followed. */
+/* Starts tracking a request from a listener other than the web listener, without limits or
+ * metrics. */
 struct exchange *exchange_follow(struct exchanges *x, uint64_t id);
-struct exchange *exchange_find(const struct exchanges *x, uint64_t id); /* NULL */
+/* Returns the request with this ID, or NULL if there is none. */
+struct exchange *exchange_find(const struct exchanges *x, uint64_t id);
 void exchange_answered(struct exchange *e, int status);
-/* The answer is complete, and e gone. */
+/* Records the metrics for a completed response and frees e. */
 void exchange_end(struct exchanges *x, struct exchange *e);
-/* The client left before; not measured. e may be NULL. */
+/* Frees e without recording metrics, because the client disconnected early. e may be NULL. */
 void exchange_forget(struct exchanges *x, struct exchange *e);
 
-/* The page that is meant by a path with a slash too many or too few, or in another case,
- * "/-/Ready/" or "/api/v2"; NULL: none, or this very one. */
+/* Returns the canonical form of a path that has an extra or missing trailing slash or the wrong
+ * case, such as "/-/Ready/" or "/api/v2". Returns NULL if the path is unknown or already
+ * canonical. */
 const char *exchange_page_meant(struct str path);
 
 void exchanges_metrics(const struct exchanges *x, struct buf *b);

@@ -1,5 +1,6 @@
-/* An engine's output into deeds, in the order that engine.h promises: rows, sends, replies, then
- * the wake-up. Rows that may wait in the store's queue go there after the sends. */
+/* Applies an engine's output in the order that engine.h specifies: rows, sends, replies and then
+ * the wake-up timer. Rows that may be delayed are queued after the sends. This file also passes
+ * delivery and commit results back to the engine. */
 #include "common/daemon/daemon_internal.h"
 #include "common/io/client/engine_adapter.h"
 #include "common/io/sys/log_writer.h"
@@ -95,8 +96,9 @@ static void put_rows(struct daemon *d, const struct engine_output *o)
     p->input.stored.result = STORE_FULL;
 }
 
-/* Waking the store's thread, and the answer to an alert's POST, would each hold up its notification
- * for as long as that takes itself. */
+/* Applies one engine output. Sends start before replies and before delayable rows are queued,
+ * because responding to an alert's POST or waking the store's thread takes about as long as sending
+ * the notification. */
 void carry_out(struct daemon *d, const struct engine_output *o)
 {
     d->stays = o->stays;
@@ -148,8 +150,8 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
     p->input = in;
 }
 
-/* The engine hears of it at once; not in the tear-down, where the store still reports what it has
- * worked off and no timer may be left. */
+/* Schedules an immediate health report to the engine. Does nothing during teardown, when the store
+ * still reports finished commits but no timer may remain set. */
 static void tell_health(struct daemon *d)
 {
     if (!d->tearing_down)
@@ -166,9 +168,9 @@ static void on_failing(struct daemon *d, const struct store_stats *stats)
               KV("err", (const char *)stats->last_error_text));
 }
 
-/* Rows are missing in the database, be it that they were refused or that it has lost them: an edge
- * puts again what it has in memory, so that nothing ends it. A global node does not: it stops, and
- * what the edges have for it comes back after the start. */
+/* Returns true if the daemon must stop because rows were rejected by the database or lost from it.
+ * An edge keeps running and rewrites its state from memory. A global node cannot do that, so it
+ * stops, and the edges resend their data after it restarts. */
 static bool must_stop(const struct daemon *d, const struct store_report *report)
 {
     return (report->incomplete || report->lost > 0) && !d->program->puts_refused_again;
@@ -199,7 +201,8 @@ void daemon_on_stored(const struct store_report *report, void *arg)
             loop_stop(d->loop);
             return;
         }
-        if (report->incomplete) { /* as if all had been refused */
+        if (report->incomplete) {
+            /* Report STORE_FULL first, so that the engine writes all its rows again. */
             in.stored.txn = 0;
             in.stored.result = STORE_FULL;
             daemon_step(d, &in);

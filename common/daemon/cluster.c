@@ -1,5 +1,5 @@
-/* The daemon's part in the cluster: transport and names into inputs of the engine, and its output
- * onto the transport. */
+/* Connects the cluster transport and the DNS resolver to the engine. Their events become engine
+ * inputs, and the engine's cluster output is passed to the transport. */
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon_internal.h"
 #include "common/io/cluster/resolver.h"
@@ -7,7 +7,8 @@
 
 #include <assert.h>
 
-/* Transport and resolver call from the loop only, never while an output is being carried out. */
+/* Passes a cluster event to the engine. The transport and resolver only call this from the event
+ * loop, never while an output is being applied. */
 static void on_event(const struct engine_cluster_input *cluster, void *arg)
 {
     struct daemon *d = arg;

@@ -37,7 +37,8 @@ int cluster_settings_check(const struct cluster_settings *c, struct err *err)
         {"cluster.reconnect-timeout", c->reconnect_timeout_ms},
     };
 
-    if (c->listen_address[0] == '\0') /* without a cluster nobody asks, in Alertmanager neither */
+    /* Like Alertmanager, ignore the other flags if clustering is disabled. */
+    if (c->listen_address[0] == '\0')
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(positive); i++) {
         if (positive[i].ms <= 0)
@@ -81,11 +82,13 @@ struct transport_options cluster_transport_options(const struct cluster_settings
         .sockets = self->sockets, .advertised = self->at, .close_ms = c->tcp_timeout_ms};
 }
 
-/* ---- name ---- */
+/* ---- Node name ---- */
 
-/* A ULID, as Alertmanager's names are: 48 bits of time and 80 random ones in base 32. The letter
- * before it puts us behind all Alertmanagers, also those that start later: one that stands behind
- * us waits for us, and then tells what was so before, whatever we have told meanwhile (turns.h). */
+/* Generates a node name that consists of "edge-" and a ULID (48 bits of time and 80 random bits in
+ * base 32). Alertmanager uses bare ULIDs, so the prefix sorts this node after every Alertmanager,
+ * including those that start later. This matters because an Alertmanager that sorts after this node
+ * would wait for it and then send stale state, regardless of what this node sent in the meantime
+ * (see peer_turns.h). */
 static void random_name(char ret[CLUSTER_NAME_MAX + 1])
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ", prefix[] = "edge-";
@@ -102,7 +105,7 @@ static void random_name(char ret[CLUSTER_NAME_MAX + 1])
     ulid[10 + sizeof(noise)] = '\0';
 }
 
-/* ---- address ---- */
+/* ---- Advertised address ---- */
 
 static bool is_private(struct in_addr ip)
 {
@@ -111,7 +114,8 @@ static bool is_private(struct in_addr ip)
     return v >> 24 == 10 || v >> 20 == (172 << 4 | 1) || v >> 16 == (192 << 8 | 168);
 }
 
-/* The first private IPv4 address of an interface that is up; a public one where that is allowed. */
+/* Finds the first private IPv4 address on an interface that is up. Falls back to a public address
+ * if allow_public is set. */
 static bool find_address(bool allow_public, char ret[INET6_ADDRSTRLEN])
 {
     struct ifaddrs *all, *found = NULL;
@@ -171,13 +175,14 @@ static bool is_any(const struct gossip_address *a)
     return memcmp(a->bytes, zeros, a->n) == 0;
 }
 
-/* What --cluster.listen-address has become: it may have been a name. */
+/* Returns the address that the socket is bound to, because --cluster.listen-address may be a host
+ * name. */
 static struct gossip_address bound_address(int fd)
 {
     struct sockaddr_storage at = {0};
     socklen_t n = sizeof(at);
 
-    (void)getsockname(fd, (struct sockaddr *)&at, &n); /* cannot fail: it is bound */
+    (void)getsockname(fd, (struct sockaddr *)&at, &n); /* Cannot fail on a bound socket. */
     return net_address_of((struct sockaddr *)&at);
 }
 

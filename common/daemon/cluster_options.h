@@ -1,5 +1,5 @@
-/* Alertmanager's --cluster.* flags: the table's rows, what is checked of them, and who we are in
- * the cluster: name, advertised address and the sockets of both. */
+/* Defines and validates Alertmanager's --cluster.* flags. From them it determines this node's
+ * cluster name and advertised address, and binds the gossip sockets. */
 #pragma once
 
 #include "common/base/err.h"
@@ -8,7 +8,7 @@
 #include "common/io/cluster/transport.h"
 
 struct cluster_settings {
-    const char *listen_address; /* "": no clustering */
+    const char *listen_address; /* Empty to disable clustering. */
     const char *advertise_address, *peer_name, *tls_config, *label;
     struct option_list peers;
     int64_t peer_timeout_ms, peers_resolve_timeout_ms, gossip_interval_ms, pushpull_interval_ms;
@@ -17,7 +17,8 @@ struct cluster_settings {
     bool allow_public_address;
 };
 
-/* The last two say what the waits are for. */
+/* Option table rows for the --cluster.* flags. The last two arguments are the help texts for
+ * --cluster.peer-timeout and --cluster.settle-timeout. */
 #define CLUSTER_OPTIONS(c, default_listen_address, default_name, peer_timeout, settle_timeout) \
     {"cluster.listen-address", OPTION_TEXT, &(c)->listen_address, default_listen_address, \
      "Address of the cluster's gossip; empty: no cluster."}, \
@@ -57,27 +58,31 @@ struct cluster_settings {
 #define CLUSTER_NAME_MAX 255
 #define CLUSTER_ADDRESS_MAX 80
 
-/* Who we are. name is empty without clustering. */
+/* This node's identity in the cluster. `name` is empty if clustering is disabled. */
 struct cluster_self {
     char name[CLUSTER_NAME_MAX + 1];
-    char address[CLUSTER_ADDRESS_MAX]; /* ip:port */
-    struct gossip_address at;          /* the same */
-    char web[300];                     /* as struct cluster_options has it; by the daemon */
-    struct transport_sockets sockets;  /* the caller's; -1 without clustering */
+    char address[CLUSTER_ADDRESS_MAX]; /* Advertised address as ip:port. */
+    struct gossip_address at;          /* Advertised address in binary form. */
+    char web[300];                     /* Value for cluster_options.web, set by the daemon. */
+    /* Owned by the caller. The descriptors are -1 if clustering is disabled. */
+    struct transport_sockets sockets;
 };
 
-/* How the engine takes part: what the flags say, for struct cluster. Lends. */
+/* Converts the flags to the engine's cluster options. The result borrows strings from both
+ * arguments. */
 struct cluster_options cluster_settings_options(const struct cluster_settings *c,
                                                 const struct cluster_self *self);
 
-/* How its bytes travel: all but TLS and who is told. */
+/* Converts the flags to transport options. The caller must add the TLS settings and the event
+ * callback. */
 struct transport_options cluster_transport_options(const struct cluster_settings *c,
                                                    const struct cluster_self *self);
 
-/* What the values alone allow to say, for usage errors. */
+/* Validates the flag values without doing any I/O, so that problems can be reported as usage
+ * errors. */
 MUST_CHECK int cluster_settings_check(const struct cluster_settings *c, struct err *err);
 
-/* Settles name and address, and binds the sockets; with port 0 to a free one. On failure there is
- * nothing to close. */
+/* Determines this node's name and address and binds the sockets. Port 0 selects a free port. On
+ * failure, no sockets are left open. */
 MUST_CHECK int cluster_self_settle(const struct cluster_settings *c, struct cluster_self *ret,
                                    struct err *err);

@@ -1,4 +1,5 @@
-/* The files that a daemon reads at start and reload, and how what is wrong with them is said. */
+/* Reads configuration and certificate files at startup and on reload, and reports the errors in
+ * them. */
 #include "common/base/vec.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/files.h"

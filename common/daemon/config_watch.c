@@ -1,6 +1,6 @@
 #include "common/daemon/config_watch.h"
 
-/* Whether any has changed; their marks are taken. */
+/* Updates the recorded state of each file, and returns true if any file has changed. */
 static bool look(struct config_follow *f)
 {
     bool changed = false;

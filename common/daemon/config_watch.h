@@ -1,5 +1,6 @@
-/* Notices that configuration files have changed, for --config.auto-reload. A file that is written
- * in place may be seen half written: the reload refuses it, and its end is one more change. */
+/* Polls the configuration files for changes, for --config.auto-reload. A file that is modified in
+ * place may be read while half written. The reload then rejects it, and the rest of the write
+ * triggers another reload. */
 #pragma once
 
 #include "common/io/sys/file_stamp.h"
@@ -13,12 +14,14 @@ struct config_follow {
     struct loop_timer timer;
     loop_fn on_change;
     void *arg;
-    const char *paths[CONFIG_FILES_MAX]; /* lent; NULL or "": none */
+    const char *paths[CONFIG_FILES_MAX]; /* Borrowed. Unused entries are NULL or "". */
     struct file_mark marks[CONFIG_FILES_MAX];
 };
 
-/* In zeroed storage, with the paths set. on_change is to call config_follow_mark. */
+/* Starts polling. *f must be zeroed except for `paths`. on_change must call config_follow_mark. */
 void config_follow_start(struct config_follow *f, struct loop *loop, loop_fn on_change, void *arg);
-/* The files are about to be read: what changes from now on is news. */
+/* Records the current state of the files. Call it just before reading them, so that any later
+ * change is detected. */
 void config_follow_mark(struct config_follow *f);
-void config_follow_stop(struct config_follow *f); /* no-op when not started */
+/* Stops polling. Does nothing if polling was never started. */
+void config_follow_stop(struct config_follow *f);

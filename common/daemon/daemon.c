@@ -17,7 +17,7 @@
 
 #define LOG_COMPONENT "daemon"
 
-/* ---- steps ---- */
+/* ---- Engine steps ---- */
 
 static void stop_http(struct daemon *d);
 
@@ -32,7 +32,7 @@ static void stop_if_done(struct daemon *d)
 
 void daemon_pending_free(struct pending_input *p)
 {
-    if (p->input.kind == ENGINE_FILES) /* NULL once the engine has it */
+    if (p->input.kind == ENGINE_FILES) /* `files` is NULL if the engine has taken ownership. */
         secret_files_free(p->input.files);
     free(p->body);
     free(p);
@@ -46,8 +46,9 @@ struct pending_input *daemon_later(struct daemon *d)
     return p;
 }
 
-/* A request's texts live until its client is gone: one that waits is forgotten then, and the engine
- * never hears of it. */
+/* Drops the queued input for a request whose client has disconnected, because the request's strings
+ * are freed with the connection. The engine never sees the request. Returns false if it was not
+ * queued. */
 static bool forget_waiting(struct daemon *d, uint64_t request_id)
 {
     struct pending_input *p;
@@ -64,10 +65,12 @@ static bool forget_waiting(struct daemon *d, uint64_t request_id)
     return true;
 }
 
-/* Carrying out an output may lead to the next input at once: a reply ends a request, and the next
- * one of that connection has been read already. Such an input waits until the output has been
- * carried out, so that outputs are never interleaved: an older one would set the wake-up that a
- * newer one had set, and send what the newer one had cancelled. */
+/* Runs one engine step, followed by any inputs that were queued during it.
+ *
+ * Applying an output can immediately produce another input. For example, a reply completes a
+ * request, and the connection's next request has already been read. Such inputs are queued so that
+ * outputs never interleave. Otherwise an older output could overwrite the wake-up time of a newer
+ * one, or send a request that the newer one had canceled. */
 void daemon_step(struct daemon *d, struct engine_input *in)
 {
     struct pending_input *p = NULL;
@@ -88,11 +91,12 @@ void daemon_step(struct daemon *d, struct engine_input *in)
         o = engine_step(d->engine, in, d->arena);
         carry_out(d, &o);
         arena_reset(d->arena);
-        if (in->kind == ENGINE_GONE) /* only now: this very step may have answered it still */
+        /* Forget the request only after the step, which may still reply to it. */
+        if (in->kind == ENGINE_GONE)
             exchange_forget(&d->exchanges, exchange_find(&d->exchanges, in->request_id));
         if (p != NULL) {
             if (in->kind == ENGINE_FILES)
-                in->files = NULL; /* the engine has them */
+                in->files = NULL; /* The engine has taken ownership. */
             daemon_pending_free(p);
         }
         p = TAILQ_FIRST(&d->pending);
@@ -147,8 +151,8 @@ static void on_health(void *arg)
     daemon_step(d, &in);
 }
 
-/* Twice as often as the manager wants to hear from us. It hears from the loop, which does the
- * work. */
+/* Pings the systemd watchdog twice per watchdog interval. The ping comes from the event loop, so it
+ * stops if the loop hangs. */
 static void on_watchdog(void *arg)
 {
     struct daemon *d = arg;
@@ -159,7 +163,7 @@ static void on_watchdog(void *arg)
     loop_timer_set(&d->watchdog, loop_now(d->loop).mono_ms + max_i64(d->watchdog_ms / 2, 1));
 }
 
-/* ---- configuration ---- */
+/* ---- Configuration ---- */
 
 static void give_files(struct secret_files *files, void *arg)
 {
@@ -168,14 +172,16 @@ static void give_files(struct secret_files *files, void *arg)
     daemon_step(arg, &in);
 }
 
-/* The files first: what a new configuration sends at once may need them. */
+/* Passes a configuration to the engine. The secret files go first, because the new configuration
+ * may immediately trigger sends that need them. */
 static void give_config(struct daemon *d, struct engine_input *config)
 {
     give_files(secret_watch_set(d->secrets, d->program->receivers(config)), d);
     daemon_step(d, config);
 }
 
-/* Each file by itself: what is good is taken. *err has the first that is not. */
+/* Reloads the revocation list, certificates and web configuration. Each is reloaded independently,
+ * so valid files apply even if others fail. *err receives the first error. */
 static void reload_others(struct daemon *d, struct err *err)
 {
     struct err e;
@@ -240,9 +246,10 @@ static void on_config_change(void *arg)
     (void)daemon_reload(arg, &err);
 }
 
-/* ---- start ---- */
+/* ---- Startup ---- */
 
-/* Before they are read for the first time. */
+/* Records the state of the configuration files before they are first read, so that later changes
+ * are detected. */
 static void mark_config(struct daemon *d)
 {
     const char *const *const *files = d->program->config_files;
@@ -265,11 +272,12 @@ static void wake_store(void *arg)
 {
     struct daemon *d = arg;
 
-    if (d->store != NULL) /* else posted before it was closed, and run by loop_free */
+    /* The store is NULL if loop_free runs this callback after the store was closed. */
+    if (d->store != NULL)
         store_dispatch(d->store);
 }
 
-static void post_wake_store(void *arg) /* on the writer's thread */
+static void post_wake_store(void *arg) /* Runs on the store's writer thread. */
 {
     struct daemon *d = arg;
 
@@ -371,7 +379,8 @@ static int settle_external_url(struct daemon *d, uint16_t port, struct err *err)
     return 0;
 }
 
-/* The prefix: as told, or the path of the external URL; "" for the root. */
+/* Sets the route prefix from --web.route-prefix, or else from the path of the external URL. The
+ * prefix for the root is "". */
 static void settle_prefix(struct daemon *d)
 {
     struct str p = str_from(d->settings->route_prefix), rest;
@@ -466,7 +475,7 @@ static void start_engine(struct daemon *d)
     daemon_step(d, &in);
 }
 
-/* The store, and what speaks with the outside. */
+/* Opens the database, the HTTP client and the listeners. */
 static int open_parts(struct daemon *d, struct err *err)
 {
     struct http_server_options http_options = {0};
@@ -508,7 +517,8 @@ static int start(struct daemon *d, struct err *err)
     give_config(d, &config);
     if (load_rows(d, err) < 0)
         return err->code;
-    open_history(d); /* what the store has is in it already */
+    /* Opened after loading, because the restored rows are already in the history. */
+    open_history(d);
     if (d->program->before_start != NULL)
         d->program->before_start(d, d->engine, d->program->arg);
     start_engine(d);
@@ -516,7 +526,7 @@ static int start(struct daemon *d, struct err *err)
     return 0;
 }
 
-/* ---- stop ---- */
+/* ---- Shutdown ---- */
 
 static void finish(void *arg)
 {
@@ -539,9 +549,9 @@ static void stop_http(struct daemon *d)
     http_server_stop(d->http, loop_now(d->loop).mono_ms + DAEMON_STOP_MS, on_http_stopped, d);
 }
 
-/* What is being sent to receivers may end; nothing new begins (ENGINE_STOP). What is not answered
- * in time is owed: the log has no entry of it, so that the next start, or another peer, sends it
- * again. */
+/* Starts a graceful shutdown. Notifications in progress may finish, but no new ones start after
+ * ENGINE_STOP. A notification that does not finish in time gets no entry in the notification log,
+ * so this node sends it again after a restart, or a peer does. */
 static void on_terminate(int signo, void *arg)
 {
     struct daemon *d = arg;
@@ -565,7 +575,9 @@ static void tear_down(struct daemon *d)
 
     if (d->store != NULL && d->engine != NULL && store_wait(d->store, DAEMON_STOP_MS) < 0)
         log_error("the last rows did not reach the disk in time");
-    d->tearing_down = true; /* before it, what the store reports is a step that sets the wake-up */
+    /* Set this before canceling the timers, because a result from the store would otherwise run a
+     * step that sets the wake-up timer again. */
+    d->tearing_down = true;
     config_follow_stop(&d->follow);
     loop_timer_cancel(&d->wake);
     loop_timer_cancel(&d->health);
@@ -575,8 +587,10 @@ static void tear_down(struct daemon *d)
     secret_watch_free(d->secrets);
     cluster_close(d);
     history = d->history;
-    d->history = NULL;           /* steps of the loop may still bring questions */
-    history_notes_free(history); /* those that wait end before the server does */
+    /* Clear the pointer first, because the event loop may still deliver history requests. */
+    d->history = NULL;
+    /* Pending history queries must complete before the HTTP server is freed. */
+    history_notes_free(history);
     http_server_free(d->http);
     client_free(d->client);
     recorder_free(d->events);
@@ -629,7 +643,8 @@ int daemon_settings_check(struct daemon_settings *s, struct err *err)
     return 0;
 }
 
-/* As Go's programs do: the usual 1024 are the connections of 250 edges. */
+/* Raises the file descriptor limit to the hard limit, as Go programs do. The usual 1024 is only
+ * enough for the connections of 250 edges. */
 static void allow_all_descriptors(void)
 {
     struct rlimit limit;
@@ -652,7 +667,8 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
         log_error("no event loop");
         return 1;
     }
-    d.arena = arena_new(KIB(256)); /* a whole POST fits, so that steps do not allocate */
+    /* Large enough for a whole POST, so that steps need no further allocation. */
+    d.arena = arena_new(KIB(256));
     TAILQ_INIT(&d.pending);
     d.revocations = revocations_new(d.loop);
     d.start_wall_ms = clock_wall_ms();
@@ -665,7 +681,8 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
     exchanges_init(&d.exchanges, settings->get_concurrency);
     log_info("starting", KV("program", program->name), KV("version", TOCSIN_VERSION));
     (void)loop_enter(d.loop);
-    /* signals first: one that comes during the start is answered by the loop, not by our death */
+    /* Install the signal handlers first, so that a signal during startup is handled by the event
+     * loop instead of killing the process. */
     if (loop_signal(d.loop, SIGTERM, on_terminate, &d) < 0 ||
         loop_signal(d.loop, SIGINT, on_terminate, &d) < 0 ||
         loop_signal(d.loop, SIGHUP, on_hangup, &d) < 0 || start(&d, &err) < 0) {

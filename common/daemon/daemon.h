@@ -1,10 +1,16 @@
-/* What both daemons are around their engine: loop, store, listeners, client, signals. It gathers
- * inputs, calls engine_step, carries out the output, and decides nothing.
+/* The runtime that both daemons share. It owns the event loop, database, listeners, HTTP client and
+ * signal handlers. It collects inputs, calls engine_step and applies the output, and leaves all
+ * decisions to the engine.
  *
- * Start: lock and load the store -> configuration -> rows into the engine -> listeners ->
- * ENGINE_START. Stop (SIGTERM, SIGINT): ENGINE_STOP -> listeners close, requests and notifications
- * in flight finish (≤ DAEMON_STOP_MS, DAEMON_STOP_SENDS_MS) -> store closed. SIGHUP and POST
- * /-/reload: configuration and certificates again; a bad file leaves the running ones in force. */
+ * At startup it reads the configuration, locks the database, opens the listeners, loads the rows
+ * into the engine and sends ENGINE_START.
+ *
+ * On SIGTERM or SIGINT it sends ENGINE_STOP, closes the listeners, waits for requests (up to
+ * DAEMON_STOP_MS) and notifications (up to DAEMON_STOP_SENDS_MS) to finish, and closes the
+ * database.
+ *
+ * On SIGHUP or POST /-/reload it reloads the configuration and certificates. If a file is invalid,
+ * the previous version stays active. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -18,42 +24,47 @@
 #include "common/io/tls/tls_client.h"
 #include "common/io/tls/tls_server.h"
 
-#define DAEMON_STOP_MS 5000        /* for HTTP requests being answered */
-#define DAEMON_STOP_SENDS_MS 10000 /* for notifications being sent */
+#define DAEMON_STOP_MS 5000        /* Shutdown grace period for HTTP requests. */
+#define DAEMON_STOP_SENDS_MS 10000 /* Shutdown grace period for notifications being sent. */
 #define DAEMON_HEALTH_MS (60 * MS_PER_S)
 #define DAEMON_STORE_HANGS_MS \
-    (30 * MS_PER_S) /* a commit under way for so long counts as failing \
-                     */
+    (30 * MS_PER_S) /* The database is reported as failing if a commit takes longer than this. */
 
-/* What the command line settles for both daemons. */
+/* Command-line settings shared by both daemons. */
 struct daemon_settings {
     const char *storage_path;
     struct option_list web_addresses;
     const char *web_config_file;
-    const char *external_url; /* "": http://<host>:<port of the first listener>/ */
-    const char *route_prefix; /* "": the path of external_url */
+    const char *external_url; /* If empty, http://<host>:<port of the first listener>/ is used. */
+    const char *route_prefix; /* If empty, the path of external_url is used. */
     const char *log_level, *log_format;
 
-    bool auto_reload; /* when a file of daemon_program.config_files has changed */
+    bool auto_reload; /* Reload when a file in daemon_program.config_files changes. */
 
-    /* Zero is a good value for what follows: not every daemon has a flag for it. */
-    bool systemd_socket;     /* the listeners are those that systemd hands over */
-    int64_t get_concurrency; /* GET requests at the same time; ≤ 0: processors, at least 8 */
-    int64_t web_timeout_ms;  /* of a request; ≤ 0: none */
-    bool cors_allow_writes;  /* as Alertmanager: other sites' scripts may change things */
+    /* Not every daemon has flags for the following settings, so zero is a valid value for each. */
+    bool systemd_socket; /* Use the listening sockets passed by systemd. */
+    /* Maximum number of concurrent GET requests. If 0 or negative, it is the number of processors,
+     * but at least 8. */
+    int64_t get_concurrency;
+    int64_t web_timeout_ms; /* Request timeout. Disabled if 0 or negative. */
+    /* Allow cross-origin requests that modify state, as Alertmanager does. */
+    bool cors_allow_writes;
 
     struct option_list cors_patterns;
-    struct regex *cors_origins; /* cors_patterns, compiled by daemon_settings_check; or NULL */
+    /* cors_patterns as compiled by daemon_settings_check, or NULL if there are none. */
+    struct regex *cors_origins;
 
-    bool accept_web_pages;        /* as Alertmanager: a redirect to a web page is a delivery */
-    int64_t history_retention_ms; /* 0: no history is kept */
+    /* Count a redirect to a web page as a successful delivery, as Alertmanager does. */
+    bool accept_web_pages;
+    int64_t history_retention_ms; /* 0 disables the history. */
     uint64_t history_bytes_max;
-    const char *receivers_allow, *receivers_deny; /* networks, with commas between; "" */
-    struct destinations
-        destinations; /* of the two, by daemon_settings_check; the daemon clears it */
+    const char *receivers_allow, *receivers_deny; /* Comma-separated networks. May be empty. */
+    /* Parsed from receivers_allow and receivers_deny by daemon_settings_check. The caller frees it
+     * with destinations_clear. */
+    struct destinations destinations;
 };
 
-/* The rows of those settings for a daemon's table of options. */
+/* Option table rows for struct daemon_settings. */
 #define DAEMON_OPTIONS(s, default_web_address) \
     {"config.auto-reload", OPTION_BOOL, &(s)->auto_reload, NULL, \
      "Reload when a configuration file that a flag names has changed."}, \
@@ -87,84 +98,93 @@ struct cluster_self;
 struct cluster_settings;
 struct daemon;
 
-/* What differs between the daemons. */
+/* The callbacks and settings that differ between the edge and global daemons. */
 struct daemon_program {
-    const char *name;       /* tocsin-edge */
-    const char *user_agent; /* of requests to receivers */
+    const char *name;       /* Binary name, such as "tocsin-edge". */
+    const char *user_agent; /* User-Agent for requests to receivers. */
     void *arg;
 
-    /* Reads and checks the configuration and makes the ENGINE_CONFIG input. Logs every mistake
-     * itself. At the first call *ret_tls may be set to the uplink's TLS (owned by the daemon from
-     * then on); later calls leave it. */
+    /* Reads and validates the configuration, logs all errors in it, and builds the ENGINE_CONFIG
+     * input. The first call may also set the uplink's TLS client with daemon_set_uplink_tls. Later
+     * calls must not change it. */
     int (*configure)(struct daemon *d, bool first, struct engine_input *ret, struct err *err,
                      void *arg);
 
-    /* Where the options put the names of the files that it reads; NULL: no more. */
+    /* Pointers to the option values that hold the configuration file names. NULL ends the list. */
     const char *const *config_files[CONFIG_FILES_MAX];
 
-    /* Frees the configuration of an input that no engine was given. */
+    /* Frees the configuration in an ENGINE_CONFIG input that was never passed to an engine. */
     void (*discard)(struct engine_input *config);
 
-    /* Makes the engine; called once, after the first configure and after the listeners know their
-     * addresses. */
+    /* Creates the engine. Called once, after the first `configure` and after the listeners are
+     * bound. */
     struct engine *(*make_engine)(struct daemon *d, void *arg);
 
-    /* The receivers of the configuration in that input, lent. */
+    /* Returns the receivers of the configuration in an ENGINE_CONFIG input. The result is
+     * borrowed. */
     const struct receivers *(*receivers)(const struct engine_input *config);
 
-    /* The rows of the store are in the engine, ENGINE_START comes next: what else it is to know
-     * before is given by daemon_give. May be NULL. */
+    /* Optional. Called after the database rows are loaded and before ENGINE_START. It can pass
+     * further inputs to the engine with daemon_give. */
     void (*before_start)(struct daemon *d, struct engine *e, void *arg);
 
-    /* What it has to say at /metrics besides the engine. May be NULL. */
+    /* Optional. Appends metrics to /metrics in addition to the engine's. */
     void (*metrics)(struct buf *b, void *arg);
 
-    /* What goes into the history, if not an edge's verdicts. May be NULL. */
+    /* Optional. Writes the history entries for an output. If NULL, the edge's ledger verdicts are
+     * written. */
     void (*history_lines)(struct history *h, const struct engine_output *o, struct now now,
                           void *arg);
 
-    /* The engine puts rows that the store has refused again by itself. */
+    /* True if the engine rewrites rows that the database has rejected. */
     bool puts_refused_again;
 
-    /* Of a person, for all but /-/healthy and /-/ready, which are open then. The engine refuses; it
-     * is asked about /-/reload, too, when nobody known wants it. */
+    /* If true, a user login is required, except for public paths such as /-/healthy and /-/ready.
+     * The engine rejects unauthenticated requests, so the daemon also passes it unauthenticated
+     * requests for /-/reload. */
     bool wants_credentials;
-    const char *federation_address; /* "": no federation listener */
+    const char *federation_address; /* Empty to disable the federation listener. */
     struct tls_server_options federation_tls;
 };
 
-/* What the options can't check by themselves; -EINVAL with the option's name in the words. */
+/* Parses and validates the settings that the option parser cannot check. Returns -EINVAL with a
+ * message that names the flag. */
 MUST_CHECK int daemon_settings_check(struct daemon_settings *s, struct err *err);
 
-/* Runs until stopped; the process's exit status. */
+/* Runs the daemon until it is stopped, and returns the process exit status. */
 int daemon_run(const struct daemon_settings *settings, const struct daemon_program *program);
 
-/* For the program's callbacks. */
+/* The following functions are for use in the daemon_program callbacks. */
 struct loop *daemon_loop(struct daemon *d);
 const char *daemon_external_url(struct daemon *d);
-/* Whether rows are known to be lost: what the engine owes for that comes first. */
+/* Returns true if the database is known to have lost rows, in which case the engine must recover
+ * from the loss first. */
 bool daemon_store_regressed(const struct daemon *d);
-/* Opens the cluster, if there is to be one: what comes over it is the engine's from the start on.
- * Takes over the sockets, on failure too. */
+/* Opens the cluster transport if clustering is enabled. Cluster events go to the engine once it has
+ * started. Takes ownership of the sockets, even on failure. */
 MUST_CHECK int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
                                    struct cluster_self *self, struct err *err);
-/* Gives the engine an input, and waits (not for long) until its rows are on disk. */
+/* Passes an input to the engine, and waits up to DAEMON_STOP_MS for the resulting rows to reach the
+ * disk. */
 void daemon_give(struct daemon *d, struct engine_input *in);
-void daemon_set_uplink_tls(struct daemon *d, struct tls_client *tls,
-                           const char *trust_domain); /* takes */
+/* Sets the TLS client for the uplink and takes ownership of it. */
+void daemon_set_uplink_tls(struct daemon *d, struct tls_client *tls, const char *trust_domain);
 void daemon_log_mistakes(const char *file, const struct mistakes *m);
-/* Reads a configuration file into the arena; logs and returns a negative errno on failure. */
+/* Reads a configuration file into the arena. Returns a negative errno on failure. */
 MUST_CHECK int daemon_read_file(const char *path, struct arena *a, struct str *ret,
                                 struct err *err);
-/* A file named in a configuration file: relative names are relative to that file's folder.
- * NUL-terminated, in the arena. */
+/* Resolves a file name relative to the directory of the configuration file. Returns a
+ * NUL-terminated path in the arena. */
 const char *daemon_path_beside(struct arena *a, const char *config_file, struct str name);
-/* How many templates of the configuration in force fail: for /metrics. */
+/* Sets the number of failing templates in the active configuration, which is reported in
+ * /metrics. */
 void daemon_set_template_faults(struct daemon *d, size_t n);
-/* Logs mistakes as errors and warnings as warnings. */
+/* Logs the errors and warnings in a configuration report. */
 void daemon_log_report(const struct config_report *r);
-/* What a reload answers: the first of the mistakes, and how many more the log names. */
+/* Sets *err to the first error in m and the number of further errors, for the response to a reload
+ * request. */
 void daemon_first_mistake(const char *file, const struct mistakes *m, int r, struct err *err);
-/* The one identity of a certificate file, for settling who we are at start. */
+/* Reads the single identity in a certificate file. The daemon uses it at startup to determine which
+ * node it is. */
 MUST_CHECK int daemon_read_identity(const char *cert_file, const char *trust_domain,
                                     struct identity *ret, struct err *err);

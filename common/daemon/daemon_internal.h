@@ -1,4 +1,4 @@
-/* The inside of struct daemon, shared by the files of this folder. */
+/* Defines struct daemon and the internal functions shared by the files in this directory. */
 #pragma once
 
 #include "common/base/queue.h"
@@ -14,17 +14,18 @@
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/reload_status.h"
 
-/* An input that came while an output was being carried out; it is given after that. Its texts are
- * static, the request's (see daemon_step), or lie in `error` and `body`. */
+/* An input that arrived while an output was being applied, and is queued until that is done. Its
+ * strings are static, belong to the HTTP request (see daemon_step), or are stored in this
+ * struct. */
 struct pending_input {
     struct engine_input input;
     char error[256];
     char content_type[128];
-    char *body; /* owned */
+    char *body; /* Owned copy of a delivery's response body. */
     TAILQ_ENTRY(pending_input) link;
 };
 
-/* A request to a receiver that was given to the client and has not come back. */
+/* A request to a receiver that the HTTP client has not completed yet. */
 struct sending {
     uint64_t id;
     UT_hash_handle hh;
@@ -36,70 +37,76 @@ struct daemon {
     struct loop *loop;
     struct http_server *http;
     struct web_config *web;
-    struct http_guard guard; /* web's, but health stays open when the program says so */
+    /* Wraps the web configuration's authentication guard to keep public paths, such as health
+     * checks, open. */
+    struct http_guard guard;
     struct tls_server *federation_tls;
     struct tls_client *uplink_tls;
-    struct revocations *revocations; /* the federation's CRL, for the web and cluster listeners */
+    /* The federation CRL, which also applies to the web and cluster listeners. */
+    struct revocations *revocations;
     char trust_domain[256];
     struct client *client;
     struct secret_watch *secrets;
     struct config_follow follow;
     struct store *store;
-    struct history_notes *history; /* NULL: none is kept */
-    struct recorder *events;       /* NULL: nobody wants any */
+    struct history_notes *history; /* NULL if the history is disabled. */
+    struct recorder *events;       /* NULL if no event output is configured. */
     struct store_opening opening;
     struct engine *engine;
-    struct arena *arena; /* of the step under way */
-    bool stepping;       /* an output is being carried out, or inputs that waited are given */
+    struct arena *arena; /* Holds the output of the current step. */
+    bool stepping;       /* True while applying an output or processing queued inputs. */
     TAILQ_HEAD(, pending_input) pending;
     struct exchanges exchanges;
-    struct sending *sending;     /* a stop waits for them */
-    struct transport *transport; /* NULL: no cluster */
+    struct sending *sending;     /* Requests to receivers, which shutdown waits for. */
+    struct transport *transport; /* NULL if clustering is disabled. */
     struct resolver *resolver;
-    struct cluster_self *cluster_self; /* lent; NULL as the transport */
-    bool cluster_left;                 /* the peers have been told that we stop */
+    struct cluster_self *cluster_self; /* Borrowed. NULL if clustering is disabled. */
+    bool cluster_left;                 /* True once the peers have been notified of the shutdown. */
     struct loop_timer wake, health, stop_deadline, watchdog, web_timeout;
-    int64_t health_mono_ms; /* when the health timer fires */
+    int64_t health_mono_ms; /* When the health timer next fires. */
     struct rejected_posts rejected_posts;
     struct log_every log_rejected_posts;
-    int64_t watchdog_ms; /* 0: nobody watches */
+    int64_t watchdog_ms; /* systemd watchdog interval, or 0 if it is disabled. */
     char external_url[512];
-    char prefix[256]; /* "" or "/…", no trailing slash */
+    char prefix[256]; /* Route prefix. Either "" or "/…", without a trailing slash. */
     int exit_status;
     bool stopping, http_stopping, http_stopped;
-    bool stays;        /* the engine has still something to tell over HTTP */
-    bool tearing_down; /* the engine is no longer asked */
+    bool stays;        /* True if HTTP must stay up because the engine still has data to deliver. */
+    bool tearing_down; /* If true, inputs are not passed to the engine. */
     bool store_failing;
 
-    /* for /metrics */
+    /* The remaining members are reported in /metrics. */
     uint64_t ledger[LEDGER_VERDICTS];
     uint64_t steps;
     size_t template_faults;
-    struct load_state config_load; /* of the program's own files */
+    struct load_state config_load; /* Load status of the main configuration files. */
     int64_t config_taken_wall_ms;
     int64_t start_wall_ms;
 };
 
-/* Gives it to the engine, now or, from within carry_out, right after; fills in->now. Of an input
- * given from within carry_out only requests may lend texts. */
+/* Sets in->now and passes the input to the engine. If called from within carry_out, it queues the
+ * input until carry_out returns. In that case only a request may contain borrowed strings. */
 void daemon_step(struct daemon *d, struct engine_input *in);
-struct pending_input *daemon_later(struct daemon *d); /* zeroed, queued: fill it */
+/* Queues a zeroed input and returns it for the caller to fill in. */
+struct pending_input *daemon_later(struct daemon *d);
 void daemon_pending_free(struct pending_input *p);
 int daemon_reload(struct daemon *d, struct err *err);
 
-/* carry_out.c */
+/* ---- apply_output.c ---- */
 void carry_out(struct daemon *d, const struct engine_output *o);
 void daemon_on_delivered(const struct client_result *r, void *arg);
 void daemon_on_stored(const struct store_report *report, void *arg);
 void sending_clear(struct daemon *d);
 
-/* cluster.c */
-/* There is one. */
+/* ---- cluster.c ---- */
+/* Applies the cluster part of an output. Clustering must be enabled. */
 void cluster_carry_out(struct daemon *d, const struct engine_cluster *cluster);
-bool cluster_has_left(const struct daemon *d); /* a stop waits for it; true without a cluster */
+/* Returns true once this node has left the cluster, or if clustering is disabled. Shutdown waits
+ * for this. */
+bool cluster_has_left(const struct daemon *d);
 void cluster_close(struct daemon *d);
 
-/* requests.c */
+/* ---- requests.c ---- */
 void daemon_on_web_request(const struct http_request *req, void *arg);
 void daemon_on_federation_request(const struct http_request *req, void *arg);
 void daemon_on_drain(struct http_server *server, uint64_t id, void *arg);
@@ -107,14 +114,15 @@ void daemon_on_gone(struct http_server *server, uint64_t id, void *arg);
 void daemon_on_web_timeout(void *arg);
 void daemon_guard_init(struct daemon *d);
 void daemon_reply(struct daemon *d, const struct engine_reply *reply);
-/* Whole, and without the engine. */
+/* Sends a complete response without involving the engine. */
 void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply *reply);
 
-/* web_health.c */
+/* ---- web_health.c ---- */
 void web_health_init(struct daemon *d);
-/* Called for each request that passed the guard. path is relative to the route prefix. */
+/* Called for each request that passed the authentication guard. `path` is relative to the route
+ * prefix. */
 void web_health_admitted(struct daemon *d, const struct http_request *req, struct str path);
 void web_health_get(struct daemon *d, struct engine_health *ret);
 
-/* io_metrics.c */
+/* ---- io_metrics.c ---- */
 void io_metrics_add(struct daemon *d, struct buf *b);

@@ -5,7 +5,8 @@
 
 #define LOG_COMPONENT "events"
 
-/* The daemon waits for it only when it stops. */
+/* Runs a step when the recorder has stopped, so that the shutdown, which waits for the recorder,
+ * can continue. */
 static void on_stopped(void *arg)
 {
     struct engine_input in = {.kind = ENGINE_TICK};

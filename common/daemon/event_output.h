@@ -1,10 +1,12 @@
-/* Alertmanager's events: from the engine's output to the outputs of `event_recorder`. */
+/* Sends the engine's Alertmanager-compatible events to the outputs configured in
+ * `event_recorder`. */
 #pragma once
 
 struct daemon;
 struct event_recorder_config;
 
-/* From now on events go there (NULL: nowhere). Takes over a reference to the owner, in which c
- * lies, and gives it back by unref, which is the same each time. */
+/* Switches the event outputs to the configuration c, or disables them if c is NULL. Takes over one
+ * reference to `owner`, the object that contains c, and releases it with `unref`. Every call must
+ * pass the same `unref`. */
 void daemon_set_events(struct daemon *d, const struct event_recorder_config *c, void *owner,
                        void (*unref)(void *owner));

@@ -1,4 +1,4 @@
-/* What of an engine's output goes into the history, and requests for it. */
+/* Converts ledger verdicts to history entries, and handles history queries. */
 #include "common/daemon/history_feed.h"
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
@@ -7,14 +7,16 @@
 
 #include <errno.h>
 
-#define TOLD_MAX 100000 /* of which it is known that they have a line */
+#define TOLD_MAX 100000 /* Maximum number of entries remembered for deduplication. */
 #define CAUSE_BYTES_MAX 300
-#define CONFIG_MS MS_PER_DAY              /* its line comes so often, since the oldest ones go */
-#define REFUSED_POST_MS (10 * MS_PER_MIN) /* of one sender, for the same reason */
+/* Interval at which the configuration entry is repeated, because old entries expire. */
+#define CONFIG_MS MS_PER_DAY
+/* Minimum interval between entries for the same sender and rejection reason. */
+#define REFUSED_POST_MS (10 * MS_PER_MIN)
 
-/* What comes again and again has one line: an alert is muted anew at each flush of its group, and
- * refused whenever its source repeats it. Another one follows when the reason is another one, or
- * the alert has turned. */
+/* Deduplicates recurring history entries. For example, an alert is muted at every flush of its
+ * group, and rejected every time its sender repeats it. A new entry is written only if the reason
+ * changes or the alert has started or stopped firing. */
 struct told {
     uint64_t key;
     uint64_t why;
@@ -24,7 +26,7 @@ struct told {
 struct history_notes {
     struct history *history;
     struct told *told;
-    char config[17]; /* its hash */
+    char config[17]; /* Hash of the active configuration. */
     int64_t config_wall_ms;
 };
 
@@ -96,7 +98,7 @@ static void add_alerts(struct json_writer *w, const char *key, const uint64_t *f
     json_close_array(w);
 }
 
-/* A moment of this run of the machine, on the clock that people read. */
+/* Converts a monotonic timestamp to wall-clock time and writes it. */
 static void put_moment(struct json_writer *w, const char *key, int64_t mono_ms, struct now now)
 {
     json_put_i64(w, key, now.wall_ms - (now.mono_ms - mono_ms));
@@ -163,7 +165,7 @@ static void note_not_taken(struct history_notes *n, const struct ledger_row *r, 
     history_end(n->history);
 }
 
-/* An alert, or several that are not known: their sender's request was refused. */
+/* Records a rejected alert, or a rejected request whose alerts are unknown. */
 static void note_refused(struct history_notes *n, const struct ledger_row *r, struct now now)
 {
     struct str cause = str_sub(r->cause, 0, CAUSE_BYTES_MAX);
@@ -182,8 +184,9 @@ static void note_refused(struct history_notes *n, const struct ledger_row *r, st
     history_end(n->history);
 }
 
-/* With all of it, which the store gets in the same step. A step may have thousands; their rows come
- * in the same order, so each is looked for behind the last one (*place). */
+/* Records a silence change, including the full silence from the database row written in the same
+ * step. A step may change thousands of silences. Their rows are in the same order as their
+ * verdicts, so each search starts after the previous match (*next_row). */
 static void note_silence(struct history_notes *n, const struct ledger_row *r,
                          const struct engine_output *o, size_t *place, struct now now)
 {
@@ -282,7 +285,7 @@ void history_notes_metrics(const struct history_notes *n, struct buf *b)
     history_metrics(n->history, b);
 }
 
-/* ---- requests ---- */
+/* ---- History queries ---- */
 
 struct question {
     struct daemon *daemon;
@@ -304,7 +307,7 @@ static void on_answer(struct str json, const struct err *err, void *arg)
         reply.status = err->code == -EAGAIN ? 503 : 500;
         reply.body = json_end(&w);
     }
-    if (e != NULL) /* else its client has gone */
+    if (e != NULL) /* e is NULL if the client has disconnected. */
         daemon_answer(q->daemon, e, &reply);
     buf_clear(&b);
     free(q);
@@ -320,7 +323,7 @@ static int read_time(const struct http_params *params, const char *name, int64_t
     return err_wrap(err, "%s", name);
 }
 
-/* "57.12" */
+/* Parses a history position of the form block.line, such as "57.12". */
 static int read_place(const struct http_params *params, const char *name, struct history_place *ret,
                       struct err *err)
 {

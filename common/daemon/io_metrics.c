@@ -1,4 +1,4 @@
-/* What io and the process can tell, in Prometheus' text format; appended to the engine's own
+/* Writes I/O and process metrics in the Prometheus text format. They are appended to the engine's
  * metrics. */
 #include "common/daemon/daemon_internal.h"
 #include "common/daemon/reload_status.h"
@@ -21,8 +21,8 @@ static void head(struct buf *b, const char *name, const char *type, const char *
     buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-/* The first two fields of statm: pages of the address space, and those in memory; 0 when it cannot
- * be read. */
+/* Reads the virtual and resident memory sizes, in pages, from /proc/self/statm. The sizes are 0 if
+ * the file cannot be read. */
 static void read_pages(uint64_t *ret_virtual, uint64_t *ret_resident)
 {
     struct str rest, field;
@@ -47,7 +47,7 @@ static unsigned open_descriptors(void)
     while (readdir(dir) != NULL)
         n++;
     closedir(dir);
-    return n > 3 ? n - 3 : 0; /* without the two dots, and the folder itself */
+    return n > 3 ? n - 3 : 0; /* Exclude ".", ".." and the descriptor of the directory itself. */
 }
 
 static void add_process(struct daemon *d, struct buf *b)

@@ -4,9 +4,9 @@
 #include "common/base/json/json.h"
 #include "common/daemon/daemon_internal.h"
 
-/* Whom a certificate names: its URI SAN's last part, or its common name. Machines have certificates
- * of the same CA as people, and must not act in a person's place: of those with a SPIFFE ID only a
- * user of our trust domain is one. */
+/* Returns the principal for a client certificate. The user name is the last segment of the URI SAN,
+ * or else the common name. Machines have certificates from the same CA as people and must not act
+ * as users, so a SPIFFE ID only counts as a user if it is a user ID in this trust domain. */
 static struct principal cert_principal(const struct daemon *d, const struct tls_peer *cert)
 {
     const char *domain = d->program->federation_tls.trust_domain;
@@ -38,7 +38,7 @@ struct principal login_principal(const struct daemon *d, const struct http_reque
         return (struct principal){.kind = PRINCIPAL_USER, .user = name, .by_proxy = true};
     if (req->user.n > 0)
         return (struct principal){.kind = PRINCIPAL_USER, .user = req->user};
-    /* The proxy's certificate says who the proxy is, not who is behind it. */
+    /* A proxy's certificate identifies the proxy, not the user behind it. */
     if (req->peer.cert != NULL && req->peer.cert->verified && !web_proxy_sent(proxy, req))
         return cert_principal(d, req->peer.cert);
     return (struct principal){.kind = PRINCIPAL_NONE};

@@ -1,4 +1,4 @@
-/* Who asks over the web listener; how people see that, and how they log out. */
+/* Identifies the user of a web request, and implements the login status and logout endpoints. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -11,14 +11,15 @@ struct daemon;
 
 struct principal login_principal(const struct daemon *d, const struct http_request *req);
 
-/* {"v":1,"user":"ann","by":"password","logout_url":""}: by is password, certificate or proxy, and
- * "" for nobody. */
+/* Writes the login status, for example {"v":1,"user":"ann","by":"password","logout_url":""}. `by`
+ * is "password", "certificate" or "proxy", or "" if the user is not logged in. */
 void login_json(const struct daemon *d, const struct http_request *req, struct buf *b);
 
-/* Browsers keep a password until they are closed, or until another one has been accepted in its
- * place. So LOGOUT_PATH accepts LOGOUT_USER, who may do nothing else. It is a POST, which no page
- * of another site can send. With the query LOGOUT_CHECK it asks for no password, and only says
- * whether the browser has forgotten: {"v":1,"over":true}. */
+/* A browser keeps a basic authentication password until it is closed or the server accepts a
+ * different one. To log out, the browser therefore authenticates to LOGOUT_PATH as LOGOUT_USER,
+ * which has no other permissions. The request is a POST, so other sites cannot trigger it. With the
+ * query LOGOUT_CHECK, the endpoint does not ask for a password and only reports whether the browser
+ * has dropped its credentials, as {"v":1,"over":true}. */
 #define LOGOUT_USER "logged-out"
 #define LOGOUT_CHECK "check"
 bool login_is_over(const struct http_request *req);

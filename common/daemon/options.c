@@ -126,7 +126,7 @@ enum options_result options_parse(const struct option_program *p, int argc, char
 
     for (size_t i = 0; i < p->rows_n; i++) {
         if (p->rows[i].fallback != NULL && set_value(&p->rows[i], p->rows[i].fallback, &err) < 0)
-            abort(); /* a default of our own table does not parse */
+            abort(); /* An invalid default in the option table is a programming error. */
     }
     for (int i = 1; i < argc && result == OPTIONS_RUN; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {

@@ -1,20 +1,22 @@
-/* Command lines as Alertmanager's: --name=value, --name value, --flag, --no-flag. One table drives
- * parsing, defaults and --help. Mistakes go to stderr as `PROGRAM: error: …, try --help`; to give a
- * flag twice that is no list is one. */
+/* Parses command lines in Alertmanager's style: --name=value, --name value, --flag and --no-flag.
+ * One table drives parsing, defaults and --help. Errors are printed to stderr as `PROGRAM: error:
+ * …, try --help`. Repeating a flag is an error unless it is a list. */
 #pragma once
 
 #include "common/base/err.h"
 #include "common/base/str.h"
 
 enum option_kind {
-    OPTION_TEXT,     /* const char * */
-    OPTION_LIST,     /* struct option_list: repeatable; the first use replaces the fallback */
-    OPTION_BOOL,     /* bool */
-    OPTION_NUMBER,   /* int64_t */
-    OPTION_FLOAT,    /* double */
-    OPTION_DURATION, /* int64_t milliseconds, Go syntax */
-    OPTION_SECONDS,  /* the same; a number without a unit is seconds */
-    OPTION_SIZE      /* uint64_t bytes */
+    OPTION_TEXT, /* Stored as const char *. */
+    /* Stored as struct option_list. The flag can be repeated, and its first use replaces the
+     * default. */
+    OPTION_LIST,
+    OPTION_BOOL,     /* Stored as bool. */
+    OPTION_NUMBER,   /* Stored as int64_t. */
+    OPTION_FLOAT,    /* Stored as double. */
+    OPTION_DURATION, /* A Go duration, stored as int64_t milliseconds. */
+    OPTION_SECONDS,  /* Like OPTION_DURATION, but a number without a unit means seconds. */
+    OPTION_SIZE      /* Stored as uint64_t bytes. */
 };
 
 struct option_list {
@@ -23,11 +25,11 @@ struct option_list {
 };
 
 struct option_row {
-    const char *name; /* without dashes */
+    const char *name; /* Flag name without the leading dashes. */
     enum option_kind kind;
     void *value;
-    const char *fallback; /* as typed; NULL: zero value */
-    const char *help;     /* one line */
+    const char *fallback; /* Default in command-line syntax, or NULL for the zero value. */
+    const char *help;     /* One line of help text. */
 };
 
 struct option_program {
@@ -38,9 +40,9 @@ struct option_program {
 
 enum options_result {
     OPTIONS_RUN,
-    OPTIONS_DONE /* help or version was printed: exit 0 */,
+    OPTIONS_DONE /* Help or version was printed, so exit with status 0. */,
     OPTIONS_BAD
 };
 
-/* The values lend from argv and from the table. */
+/* Parses the command line. String values are borrowed from argv and from the table. */
 enum options_result options_parse(const struct option_program *p, int argc, char **argv);

@@ -52,7 +52,8 @@ void rejected_posts_add(struct rejected_posts *r, struct str address, struct str
     r->v[i].last_mono_ms = mono_ms;
 }
 
-/* Prometheus never repeats a post with a password after a 401. */
+/* Returns true if an accepted post is probably a retry with credentials after a 401 challenge.
+ * Prometheus never retries in this way. */
 static bool answers_challenge(const struct rejected_sender *s, struct str agent, int64_t mono_ms)
 {
     return s->status == 401 && mono_ms - s->last_mono_ms < REJECTED_POSTS_GRACE_MS &&

@@ -6,7 +6,7 @@
 
 struct row {
     const char *name;
-    bool apart; /* no part of a reload's success */
+    bool apart; /* True if these files do not affect whether a reload counts as successful. */
     struct load_state load;
 };
 

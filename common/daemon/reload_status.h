@@ -1,5 +1,5 @@
-/* What a running daemon reads again, at a reload or by itself, and whether it is in force: for
- * /metrics and for tocsinctl config files. */
+/* Reports whether each group of reloadable files was last loaded successfully, for /metrics and
+ * `tocsinctl config files`. */
 #pragma once
 
 #include "common/io/sys/reload_status.h"
@@ -9,8 +9,10 @@ struct daemon;
 
 #define LOADS_PATH "/api/tocsin/v1/files"
 
-/* Whether what a reload reads is in force; receivers' files are not part of it. */
+/* Returns true if all files that a reload reads were loaded successfully. Receivers' secret files
+ * are not included. */
 bool loads_in_force(const struct daemon *d);
 void loads_metrics(const struct daemon *d, struct buf *b);
-/* {"files": [{"name": "web", "in_force": false, "failing_since": …, "reason": …}, …]} */
+/* Writes the status of each group of files as JSON:
+ * {"files": [{"name": "web", "in_force": false, "failing_since": …, "reason": …}, …]} */
 void loads_json(const struct daemon *d, struct buf *b);

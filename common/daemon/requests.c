@@ -1,4 +1,5 @@
-/* From an HTTP request to an engine input, and back. */
+/* Converts HTTP requests to engine inputs and engine replies to HTTP responses. Also serves the
+ * endpoints that the daemon handles itself, and decides which paths require authentication. */
 #include "common/core/api/cors.h"
 #include "common/core/model/ack_link_key.h"
 #include "common/core/template/gotime.h"
@@ -17,7 +18,8 @@ static struct str method_for(const struct http_request *req, struct str path)
     return STR("GET");
 }
 
-/* What links in pages lead to: at a global node the page itself, at an edge a folder; else "". */
+/* Returns the path relative to the root that links in pages point to, which is / on a global node
+ * and ACT_LINK_FOLDER on an edge. Returns "" if the path is outside that root. */
 static struct str below_links(const struct daemon *d, struct str path)
 {
     size_t folder = d->program->wants_credentials ? 0 : sizeof(ACT_LINK_FOLDER) - 1;
@@ -33,7 +35,8 @@ static bool has_key(const struct daemon *d, const struct http_request *req, stru
            act_link_path(below_links(d, path), STR("/api/v1/incidents/"));
 }
 
-/* These paths have no query of their own: the engine finds the key there. */
+/* Returns the query to pass to the engine. If the request has a page link's key in a header, the
+ * key is passed as the query, because those paths take no other parameters. */
 static struct str query_for(const struct daemon *d, const struct http_request *req, struct str path,
                             struct buf *b)
 {
@@ -78,7 +81,7 @@ static void give(struct daemon *d, const struct http_request *req, enum engine_l
     daemon_step(d, &in);
 }
 
-/* ---- what is answered here, without the engine ---- */
+/* ---- Requests that the daemon handles without the engine ---- */
 
 void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply *reply)
 {
@@ -86,7 +89,8 @@ void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply
 
     exchange_answered(e, reply->status);
     e->bytes = reply->body.n;
-    exchange_end(&d->exchanges, e); /* first: answering may bring the connection's next request */
+    /* End the request first, because replying may start the connection's next request. */
+    exchange_end(&d->exchanges, e);
     http_reply(d->http, id, reply);
 }
 
@@ -161,8 +165,9 @@ static void answer_logout(struct daemon *d, const struct http_request *req, stru
     }
 }
 
-/* Alertmanager's next pages have paths for what stands behind a # today: links of either kind lead
- * to our views. The answer names no folder, as a proxy may have taken one off the path. */
+/* Returns true for a path of Alertmanager's upcoming UI, which uses paths where the current UI uses
+ * # fragments. These paths redirect to the matching view. The redirect is relative, because a proxy
+ * may have stripped a path prefix. */
 static bool is_view(struct str path)
 {
     static const char *const views[] = {"/alerts", "/silences", "/status", "/config"};
@@ -194,14 +199,16 @@ static void answer_after_login(struct daemon *d, struct exchange *e)
     daemon_answer(d, e, &(struct http_reply){.status = 302, .headers = &back, .headers_n = 1});
 }
 
-/* A global node has its own API below /api/v1, and answers as an edge does, too. */
+/* Returns true for the history endpoint. A global node serves it under its /api/v1 as well as at
+ * the edge's path. */
 static bool is_history(const struct daemon *d, struct str path)
 {
     return str_eq_c(path, HISTORY_PATH) ||
            (d->program->wants_credentials && str_eq_c(path, "/api/v1/history"));
 }
 
-/* Of the daemon itself; false: the path is the engine's. */
+/* Handles the request if it is for one of the daemon's endpoints. Returns false if the engine must
+ * handle it. */
 static bool answer_own(struct daemon *d, const struct http_request *req, struct exchange *e,
                        struct str path, bool may)
 {
@@ -254,7 +261,8 @@ static void refuse_origin(struct daemon *d, const struct http_request *req, stru
     daemon_answer(d, e, &reply);
 }
 
-/* The path below the prefix; p NULL when it is not below. */
+/* Strips the route prefix from the path. The result has p == NULL if the path is outside the
+ * prefix. */
 static struct str below_prefix(const struct daemon *d, struct str path)
 {
     struct str prefix = str_from(d->prefix);
@@ -307,7 +315,8 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
         set_timeout(d);
 }
 
-/* Of an answer that has begun the rest cannot be an error page any more. */
+/* Ends the requests that have exceeded --web.timeout. A response that has already started is
+ * aborted, because it is too late to send an error. */
 void daemon_on_web_timeout(void *arg)
 {
     struct daemon *d = arg;
@@ -331,7 +340,8 @@ void daemon_on_web_timeout(void *arg)
             answer_text(d, e, 503, buf_str(&text));
         }
         daemon_step(d, &gone);
-        next = d->exchanges.by_id; /* the step may have ended others */
+        /* Restart the iteration, because the step may have ended other requests. */
+        next = d->exchanges.by_id;
     }
     set_timeout(d);
 }
@@ -385,7 +395,7 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
                            .more = reply->more};
     struct buf with_io CLEARED = BUF_EMPTY;
 
-    if (e == NULL) /* its client has gone, or its time ran out */
+    if (e == NULL) /* The client has disconnected or the request has timed out. */
         return;
     if (e->slicing) {
         reply_slice(d, e, reply);
@@ -409,8 +419,10 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
     http_reply(d->http, reply->request_id, &r);
 }
 
-/* ---- the guard: web_config's, but health checks and the page itself may stay open, and who has
- * no login but the key of a page's link is the engine's to check ---- */
+/* ---- Authentication guard ----
+ *
+ * Wraps the web configuration's guard so that health checks and static files can stay public. A
+ * request that has a page link's key but no login is admitted, and the engine verifies the key. */
 
 static bool has_login(const struct daemon *d, const struct http_request *req)
 {
@@ -425,7 +437,8 @@ static bool is_open(const struct daemon *d, const struct http_request *req, stru
 {
     static const char *const paths[] = {"/-/healthy", "/-/ready", "/calendar.ics",
                                         "/api/v1/pagerduty", "/api/v1/twilio"};
-    bool open = false; /* calendars have a key, and the last two are signed */
+    /* Calendar requests carry a key, and PagerDuty and Twilio requests are signed. */
+    bool open = false;
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         open |= str_eq_c(path, paths[i]);

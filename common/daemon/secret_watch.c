@@ -14,11 +14,11 @@
 #define NEXT_SLICE_MS 20
 
 struct watched {
-    UT_hash_handle hh; /* in secret_watch.by_path */
+    UT_hash_handle hh; /* Entry in secret_watch.by_path. */
     char *path;
     struct file_mark mark;
     struct buf content;
-    char error[200]; /* "": it could be read */
+    char error[200]; /* Empty if the file was read successfully. */
 };
 
 struct secret_watch {
@@ -27,13 +27,13 @@ struct secret_watch {
     secret_watch_on_change on_change;
     void *arg;
     struct watched *by_path;
-    struct watched *next; /* to be looked at; NULL: the round begins anew */
+    struct watched *next; /* Next file to check, or NULL to start a new polling round. */
     size_t failed;
     struct load_state load;
-    bool changed; /* in this round */
+    bool changed; /* True if a file has changed in the current polling round. */
 };
 
-/* ---- which files ---- */
+/* ---- Collecting file names ---- */
 
 struct paths {
     struct str *v;
@@ -59,7 +59,7 @@ static void collect(const struct receivers *r, struct paths *ret)
     }
 }
 
-/* ---- reading ---- */
+/* ---- Reading files ---- */
 
 static void free_all(struct secret_watch *w)
 {
@@ -75,7 +75,7 @@ static void free_all(struct secret_watch *w)
     w->failed = 0;
 }
 
-/* Of several that fail the first is told. */
+/* Updates the load status. If several files fail, it reports the first error. */
 static void settle_load(struct secret_watch *w)
 {
     const struct watched *f = w->by_path;
@@ -100,8 +100,8 @@ static void say(struct secret_watch *w, const struct watched *f, bool failed_bef
     }
 }
 
-/* Whether there is something new to be told. A file that failed is tried each time: who may read it
- * is no part of its mark. */
+/* Rereads the file if necessary, and returns true if its contents or readability changed. A file
+ * that failed is retried every time, because its recorded state does not include permissions. */
 static bool look(struct secret_watch *w, struct watched *f)
 {
     bool failed_before = f->error[0] != '\0', changed;
@@ -140,7 +140,8 @@ static void add(struct secret_watch *w, struct str path, size_t *left_out)
     f->path = xstrndup(path.p, path.n);
     buf_init(&f->content, 0);
     HASH_ADD_KEYPTR(hh, w->by_path, f->path, path.n, f);
-    f->mark.inode = (ino_t)-1; /* no file has it: the first look reads */
+    /* An impossible inode number forces the first check to read the file. */
+    f->mark.inode = (ino_t)-1;
     (void)look(w, f);
 }
 
@@ -159,7 +160,7 @@ static struct secret_files *table(const struct secret_watch *w)
     return ret;
 }
 
-/* ---- polling ---- */
+/* ---- Polling ---- */
 
 static void on_timer(void *arg)
 {

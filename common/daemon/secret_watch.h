@@ -1,6 +1,7 @@
-/* The files that receivers name (api_url_file, auth_password_file …): read when a configuration is
- * loaded, looked at every SECRET_WATCH_MS, and told to the engine as a table whenever one has
- * changed. Those inside http_config are not among them: io reads these with each request. */
+/* Watches the secret files that receivers reference, such as api_url_file and auth_password_file.
+ * The files are read when a configuration is loaded and polled every SECRET_WATCH_MS. Whenever one
+ * changes, the engine receives a new table of all their contents. Files in http_config are not
+ * watched, because the I/O layer reads them for each request. */
 #pragma once
 
 #include "common/base/err.h"
@@ -12,20 +13,21 @@ struct receivers;
 struct secret_watch;
 
 #define SECRET_WATCH_MS 2000
-#define SECRET_WATCH_SLICE 500 /* files looked at in one go */
+#define SECRET_WATCH_SLICE 500 /* Maximum number of files checked per timer callback. */
 
-/* Takes files. Called from the loop. */
+/* Called from the event loop when a file has changed. The callback takes ownership of `files`. */
 typedef void (*secret_watch_on_change)(struct secret_files *files, void *arg);
 
 struct secret_watch *secret_watch_new(struct loop *loop, secret_watch_on_change on_change,
                                       void *arg);
-void secret_watch_free(struct secret_watch *w); /* NULL is fine */
+void secret_watch_free(struct secret_watch *w); /* w may be NULL. */
 
-/* From now on those files, read anew; logs those that can't be read. The caller owns the table. */
+/* Replaces the watched files with those that the receivers reference, reads them, and logs any that
+ * cannot be read. The caller owns the returned table. */
 struct secret_files *secret_watch_set(struct secret_watch *w, const struct receivers *r);
 
 struct secret_watch_stats {
-    size_t files, failed; /* named; of them those that can't be read */
+    size_t files, failed; /* Number of watched files, and how many of them cannot be read. */
     struct load_state load;
 };
 

@@ -1,4 +1,4 @@
-/* Reports problems of the web listener to the engine, which raises alarms for them. */
+/* Reports problems with the web listener to the engine, which raises alarms for them. */
 #include "common/daemon/daemon_internal.h"
 
 #include "common/io/sys/log_writer.h"
@@ -76,6 +76,7 @@ void web_health_get(struct daemon *d, struct engine_health *ret)
         (void)snprintf(ret->alerts_rejected, sizeof(ret->alerts_rejected),
                        "Alerts from %s are rejected with HTTP %d and are lost. %s", sender->address,
                        sender->status, rejected_posts_advice(sender->status));
-    if (d->rejected_posts.n > 0) /* a grace period or a quiet period may end */
+    /* Check again soon, because a sender's grace period or quiet period may end. */
+    if (d->rejected_posts.n > 0)
         check_health_in(d, REJECTED_POSTS_GRACE_MS);
 }

@@ -4,9 +4,10 @@
 #include "common/core/gossip/gossip_metrics.h"
 #include "common/core/gossip/wire/parts.h"
 
-#define SEED_SALT UINT64_C(0x676f73736970) /* an engine has other generators from its seed */
+/* Makes gossip's seed differ from the other seeds derived from the engine's. */
+#define SEED_SALT UINT64_C(0x676f73736970)
 
-/* ---- events ---- */
+/* ---- Gossip events ---- */
 
 static void log_peer(const struct gossip_event *ev, enum log_level level, const char *msg,
                      struct out *out)
@@ -23,7 +24,8 @@ static void log_address(const struct gossip_event *ev, enum log_level level, con
             KV("address", gossip_address_text(&ev->address, out_arena(out))), KV("err", ev->text));
 }
 
-/* A peer that is not there is tried again for ever: the first failure in a row is told. */
+/* Logs the result of a join attempt. An unreachable peer is retried indefinitely, so only the first
+ * of several consecutive failures is a warning. */
 static void on_join(struct cluster *m, const struct gossip_event *ev, struct out *out)
 {
     if (ev->kind == GOSSIP_JOIN_UNSEEN) {
@@ -54,7 +56,8 @@ static void on_only_tcp(struct cluster *m, const struct gossip_event *ev, struct
 {
     uint64_t n = ++m->only_tcp;
 
-    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may go on for long */
+    /* Log only at powers of two, because the problem may persist for a long time. */
+    if ((n & (n - 1)) == 0)
         log_peer(ev, LOG_WARN, "a member answers over TCP, but not over UDP", out);
 }
 
@@ -121,7 +124,7 @@ bool cluster_next_event(struct cluster *m, struct gossip_event *ret, struct out 
     return true;
 }
 
-/* ---- steps ---- */
+/* ---- Engine steps ---- */
 
 void cluster_begin(struct cluster *m, struct now now, struct out *out)
 {
@@ -195,7 +198,7 @@ int64_t cluster_end(struct cluster *m, struct out *out)
     return m->leaving ? wake : min_i64(wake, discovery_next_ms(m->discovery));
 }
 
-/* ---- to peers of ours ---- */
+/* ---- Sending to tocsin peers ---- */
 
 bool cluster_send_all(struct cluster *m, struct str key, struct str data)
 {
@@ -218,7 +221,7 @@ bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str
     return gossip_send(m->gossip, m->now, peer, buf_str(&part), &m->out);
 }
 
-/* ---- questions ---- */
+/* ---- Status and metrics ---- */
 
 bool cluster_settled(const struct cluster *m)
 {
@@ -242,15 +245,17 @@ void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct ar
                   cluster_settled(m));
 }
 
-/* ---- life ---- */
+/* ---- Startup and cleanup ---- */
 
-/* As Alertmanager: more peers are told at once, and more often, in a large cluster. */
+/* Returns the gossip fan-out and retransmit multiplier. As in Alertmanager, both grow with the size
+ * of the cluster. */
 static unsigned fan_out(size_t peers)
 {
     return peers / 2 > 3 ? (unsigned)(peers / 2) : 3;
 }
 
-/* A peer that knows of no peers, expects none and had none has nobody to wait for. */
+/* Builds the discovery options. A node does not wait for peers if none are configured, none are
+ * expected, and it had none in its previous run. */
 static struct discovery_options peers_options_of(const struct cluster_options *o)
 {
     return (struct discovery_options){

@@ -1,10 +1,12 @@
-/* An engine's place in a cluster: gossip and the joining of peers, one step of the engine after the
- * other, and what is said of peers to whoever reads the log. What the peers send each other is the
- * engine's affair: it takes the events in the order in which they come.
+/* Runs an engine's cluster membership. It owns the gossip and peer discovery state, advances both
+ * during each engine step, and logs membership changes. The engine defines the messages that peers
+ * exchange and handles the events in the order in which they arrive.
  *
- *   cluster_begin, cluster_input, cluster_run, cluster_next_event …, cluster_end
+ * In each step, the engine calls:
  *
- * All of them but cluster_begin need a cluster: `gossip` is NULL where there is none. */
+ *   cluster_begin, cluster_input, cluster_run, cluster_next_event (repeatedly), cluster_end
+ *
+ * All of these except cluster_begin require clustering to be enabled (`gossip` is not NULL). */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -13,56 +15,67 @@
 struct metrics;
 
 struct cluster {
-    struct gossip *gossip; /* NULL before the start, and without a cluster */
+    struct gossip *gossip; /* NULL before cluster_start, or if clustering is disabled. */
     struct discovery *discovery;
-    struct now now;             /* of the step under way */
-    struct gossip_output out;   /* the same */
-    size_t seen;                /* of its events */
-    struct engine_cluster step; /* what else goes out with it */
+    struct now now;             /* Time of the current step. */
+    struct gossip_output out;   /* Gossip output of the current step. */
+    size_t seen;                /* Number of events in `out` already returned to the engine. */
+    struct engine_cluster step; /* Cluster part of the current step's engine output. */
     bool leaving, left;
     bool settled_logged, join_failed_logged;
-    uint64_t only_tcp; /* peers that answered over TCP only, each time */
+    uint64_t only_tcp; /* Number of times that a peer responded over TCP but not over UDP. */
 };
 
-struct cluster_options { /* intervals of 0 are the defaults of gossip.h and discovery.h */
+struct cluster_options { /* An interval of 0 selects the default from gossip.h or discovery.h. */
     struct str name, label;
-    struct gossip_address at; /* where others reach us */
-    struct str web; /* … and our API there: "https:9093/prefix"; "": they are not told */
-    size_t peers_n; /* configured ones */
+    struct gossip_address at; /* Address that this node advertises to peers. */
+    /* Scheme, port and prefix of this node's API, advertised to peers in the form
+     * "https:9093/prefix". Empty if the API is not advertised. */
+    struct str web;
+    size_t peers_n; /* Number of configured peers. */
     struct gossip_timing timing;
     int64_t reconnect_interval_ms, reconnect_timeout_ms;
-    int64_t settle_timeout_ms; /* ≤ 0: nobody is waited for */
-    size_t expected;           /* peers of ours; 0: any number */
-    bool had_others;           /* when it last ran: they may find it, though it knows none */
-    uint64_t seed;             /* the engine's; gossip gets one of its own from it */
+    int64_t settle_timeout_ms; /* If 0 or negative, the node does not wait for peers. */
+    size_t expected; /* Expected number of tocsin nodes including this one, or 0 for any number. */
+    /* True if the node had peers in its previous run. They may reconnect to it even if it has no
+     * peers configured. */
+    bool had_others;
+    uint64_t seed; /* The engine's random seed, from which gossip's seed is derived. */
     void (*local_state)(struct buf *b, const struct gossip_peer *peer, void *arg);
     void *arg;
 };
 
-/* False, and logged: name or address are none that gossip could have. */
+/* Starts gossip and discovery. Logs an error and returns false if the name or address is
+ * invalid. */
 bool cluster_start(struct cluster *m, const struct cluster_options *options, struct now now,
                    struct out *out);
 void cluster_clear(struct cluster *m);
 
 void cluster_begin(struct cluster *m, struct now now, struct out *out);
 void cluster_input(struct cluster *m, const struct engine_cluster_input *in);
-void cluster_run(struct cluster *m); /* what is due */
-/* The next event of this step, logged, if it is one about peers. False: there is none left. What is
- * done about one may lead to others. */
+void cluster_run(struct cluster *m); /* Runs the gossip and discovery timers that are due. */
+/* Fetches the next gossip event of this step, and logs it if it concerns a peer. Returns false if
+ * there are no more events. Handling an event may add further events. */
 bool cluster_next_event(struct cluster *m, struct gossip_event *ret, struct out *out);
-bool cluster_has_settled(struct cluster *m); /* true once, when it has */
-/* The others are told that we go; what was told before that is told to those who stay. */
+/* Returns true only on the first call after the cluster has settled. */
+bool cluster_has_settled(struct cluster *m);
+/* Announces to the peers that this node is leaving. Messages queued earlier are still sent to the
+ * remaining peers. */
 void cluster_leave(struct cluster *m);
-int64_t cluster_end(struct cluster *m, struct out *out); /* the next wake-up */
+/* Adds the cluster's output to `out` and returns the next wake-up time. */
+int64_t cluster_end(struct cluster *m, struct out *out);
 
-/* One part (gossip/parts.h) to every peer of ours that is present: at once, in a packet that may be
- * lost, or over connections when it is too long for one. False: no room, it was not sent. */
+/* Sends one keyed message (a part, see common/core/gossip/wire/parts.h) to every live tocsin peer.
+ * The message goes out immediately in a packet, which may be lost, or over connections if it is too
+ * long for a packet. Returns false if there is no room to queue it. */
 bool cluster_send_all(struct cluster *m, struct str key, struct str data);
-/* To one of them, over a connection. False: it is not present, or there are too many
- * connections. */
+/* Sends one keyed message to a single peer over a connection. Returns false if the peer is not live
+ * or there are too many connections. */
 bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str data);
 
-bool cluster_settled(const struct cluster *m); /* true without a cluster */
-/* See discovery.h. */
+/* Returns true if the cluster has settled or clustering is disabled. */
+bool cluster_settled(const struct cluster *m);
+/* Returns true if the configured peer names have only resolved to this node so far. Returns false
+ * if clustering is disabled. */
 bool cluster_found_nobody(const struct cluster *m);
 void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct arena *a);

@@ -1,66 +1,99 @@
-/* The ledger: every verdict on an alert, a row, an incident or a page, as data, in the order in
- * which it was reached. Nothing is decided that has no row here; explanations, duplicate counts,
- * latency and the simulator's checkers read it. */
+/* The ledger records every decision about an alert, a spool row, an incident or a page as a
+ * structured row, in the order in which the decisions were made. The engine makes no such decision
+ * without adding a row. Explanations, duplicate counts, latency reports and the simulator's
+ * checkers all read the ledger.
+ *
+ * The comment on each verdict lists the members of struct ledger_row that it sets. */
 #pragma once
 
 #include "common/base/now.h"
 #include "common/base/str.h"
 
 enum ledger_verdict {
-    /* edge */
-    LEDGER_TURNED,     /* an alert has begun or ceased to fire: fp, what (labels and times, JSON) */
-    LEDGER_ACCEPTED,   /* a transition of a forwarded alert was taken in: fp, stream, epoch, seq,
-                          cause (open, resolve …) */
-    LEDGER_COALESCED,  /* a pending row was superseded by a newer one of its episode: fp, seq (the
-                          old one), ver (the new) */
-    LEDGER_RECEIPTED,  /* a global node took custody: node, stream, epoch, seq (cursor), fps */
-    LEDGER_FREED,      /* a row left the spool, every global has it: fp, seq */
-    LEDGER_REFUSED,    /* something from outside was refused: cause, site, stream; an alert by an
-                          edge: cause, target (its sender), fp, what (its labels, JSON); both "":
-                          several, which are not known */
-    LEDGER_NOT_TAKEN,  /* a global node does not take a row: node, fp, seq, cause */
-    LEDGER_GRANT_SENT, /* an echo went to `node`; until_mono_ms: when this edge takes it as lapsed
-                          at the latest */
-    LEDGER_HOLDER,     /* whom the edges of this site know to have paging duty: site, node; "":
-                          nobody */
-    LEDGER_CONFIG,     /* a configuration is in force: what (its hash), cause (start, reload) */
-    LEDGER_SILENCE,    /* what (its id), cause (made, changed, expired), target (who did it; "":
-                          not known here); its row is among the output's */
-    LEDGER_NOTIFIED,   /* a DC notification was accepted by a receiver: target, what (group key),
-                          cause (reason), reason (why it may be a second one), fps, sending */
-    LEDGER_NOTIFY_FAILED, /* a receiver refused finally: the same */
-    LEDGER_LEFT,          /* another edge has sent it meanwhile: target (receiver), what, fps */
-    LEDGER_UNSAID,        /* nobody is to be notified that they fire: target, what, fps, cause
-                             (UNSAID_…) */
-    LEDGER_SUPPRESSED,    /* an alert was not sent in a flush: fp, what (group key), target
-                             (receiver), reason
-                             (inhibition, silence …), cause (silence:<id> …), ver (another one
-                             for each time that the alert has turned) */
-    /* global */
-    LEDGER_APPLIED,   /* a row changed a member: site, fp, stream, epoch, seq, incident, cause
-                         (firing, resolved …) */
-    LEDGER_DUPLICATE, /* a row was a no-op (replay, reorder, resend): stream, epoch, seq */
-    LEDGER_DUTY, /* this node holds duty for a stream until until_mono_ms (its clock): site, stream,
-                    node (itself) */
-    LEDGER_INCIDENT,     /* an incident changed state: incident, generation, cause (opened, joined,
-                            acked, resolved …) */
-    LEDGER_STEP_CLAIMED, /* a step was claimed: incident, generation, phase, round, step, cause */
-    LEDGER_PAGE_SENT, /* an attempt left: incident, generation, phase, round, step, target, reason,
-                         cause (possible duplicate) */
-    LEDGER_PAGED,     /* a receiver accepted: the same fields */
-    LEDGER_PAGE_DROPPED, /* a page was given up with a reason: cause (acked, resolved,
-                            permanent_failure, superseded …) */
-    LEDGER_NOT_OWNER,    /* due here, but another node pages: incident, node, cause */
-    LEDGER_ACK, /* an ack was taken: incident, generation, what (ack id), target (user), cause (api,
-                   mirror) */
-    LEDGER_SITE,     /* a site went silent or came back: site, cause */
-    LEDGER_TERMINAL, /* an unacked incident has no next step: incident, cause (the recorded reason)
-                      */
+    /* ---- Edge verdicts ---- */
+    /* An alert started or stopped firing. Sets fp and `what` (labels and times as JSON). */
+    LEDGER_TURNED,
+    /* A state change of a forwarded alert was accepted. Sets fp, stream, epoch, seq and cause
+     * (open, resolve …). */
+    LEDGER_ACCEPTED,
+    /* A pending spool row was superseded by a newer row for the same firing episode. Sets fp, seq
+     * (the old row) and ver (the new row). */
+    LEDGER_COALESCED,
+    /* A global node confirmed that it has stored spool rows. Sets node, stream, epoch, seq (the
+     * node's cursor) and fps. */
+    LEDGER_RECEIPTED,
+    /* A row was removed from the spool because every global node has it. Sets fp and seq. */
+    LEDGER_FREED,
+    /* External input was rejected. Sets cause, site and stream. When an edge rejects an alert, it
+     * sets cause, target (the sender), fp and `what` (the labels as JSON). The last two are empty
+     * if a request with several unidentified alerts was rejected. */
+    LEDGER_REFUSED,
+    LEDGER_NOT_TAKEN, /* A global node rejected a spool row. Sets node, fp, seq and cause. */
+    /* The edge granted paging duty by sending an echo to `node`. until_mono_ms is the latest time
+     * at which this edge considers the grant expired. */
+    LEDGER_GRANT_SENT,
+    /* Records which global node holds paging duty, as far as the site's edges know. Sets site and
+     * node, which is empty if no node holds it. */
+    LEDGER_HOLDER,
+    /* A configuration became active. Sets `what` (its hash) and cause (start, reload). */
+    LEDGER_CONFIG,
+    /* A silence changed. Sets `what` (its ID), cause (made, changed, expired) and target (the user,
+     * or empty if unknown). The silence's database row is in the same output. */
+    LEDGER_SILENCE,
+    /* A receiver accepted a notification from the edge. Sets target, `what` (the group key), cause
+     * (why it was sent), reason (why it may be a duplicate), fps and sending. */
+    LEDGER_NOTIFIED,
+    /* A notification failed permanently. Sets the same members as LEDGER_NOTIFIED. */
+    LEDGER_NOTIFY_FAILED,
+    /* A notification was skipped because another edge has already sent it. Sets target (the
+     * receiver), `what` (the group key) and fps. */
+    LEDGER_LEFT,
+    /* No firing notification is needed for these alerts. Sets target, `what` (the group key), fps
+     * and cause (UNSAID_ENDED or UNSAID_KNOWN). */
+    LEDGER_UNSAID,
+    /* An alert was suppressed during a flush. Sets fp, `what` (the group key), target (the
+     * receiver), reason (inhibition, silence …), cause (silence:<id> …) and ver, which changes each
+     * time the alert starts or stops firing. */
+    LEDGER_SUPPRESSED,
+    /* ---- Global node verdicts ---- */
+    /* A row from an edge changed an incident member. Sets site, fp, stream, epoch, seq, incident
+     * and cause (firing, resolved …). */
+    LEDGER_APPLIED,
+    /* A row from an edge had no effect because it was replayed, reordered or resent. Sets stream,
+     * epoch and seq. */
+    LEDGER_DUPLICATE,
+    /* This node holds paging duty for a stream until until_mono_ms on its local clock. Also sets
+     * site, stream and node (this node). */
+    LEDGER_DUTY,
+    /* An incident changed state. Sets incident, generation and cause (opened, joined, acked,
+     * resolved …). */
+    LEDGER_INCIDENT,
+    /* This node claimed an escalation step. Sets incident, generation, phase, round, step and
+     * cause. */
+    LEDGER_STEP_CLAIMED,
+    /* An attempt to deliver a page was started. Sets incident, generation, phase, round, step,
+     * target, reason and cause (why it may be a duplicate). */
+    LEDGER_PAGE_SENT,
+    LEDGER_PAGED, /* A receiver accepted a page. Sets the same members as LEDGER_PAGE_SENT. */
+    /* A page was abandoned. Sets cause (acked, resolved, permanent_failure, superseded …). */
+    LEDGER_PAGE_DROPPED,
+    /* A step is due on this node, but another node is responsible for paging. Sets incident, node
+     * and cause. */
+    LEDGER_NOT_OWNER,
+    /* An acknowledgement was accepted. Sets incident, generation, `what` (the acknowledgement's
+     * ID), target (the user) and cause (api, mirror). */
+    LEDGER_ACK,
+    LEDGER_SITE, /* A site stopped or resumed reporting. Sets site and cause. */
+    /* An unacknowledged incident has no further escalation step. Sets incident and cause (the
+     * recorded reason). */
+    LEDGER_TERMINAL,
     LEDGER_VERDICTS
 };
 
-#define UNSAID_ENDED "ended" /* before the group was due */
-#define UNSAID_KNOWN "known" /* it was notified before, and of no end since */
+#define UNSAID_ENDED "ended" /* The alert resolved before its group was due. */
+/* The receiver was already notified of the alert, and has not been notified of a resolution
+ * since. */
+#define UNSAID_KNOWN "known"
 
 struct ledger_row {
     enum ledger_verdict verdict;
@@ -76,11 +109,16 @@ struct ledger_row {
     struct str what;
     int64_t until_mono_ms;
     struct {
-        int64_t flushed_mono_ms, begun_mono_ms; /* between them peers were waited for */
+        /* When the group was flushed and when sending began. The difference is the time spent
+         * waiting for peers. */
+        int64_t flushed_mono_ms, begun_mono_ms;
         unsigned tries;
     } sending;
-    const uint64_t *fps; /* lent until the output is carried out: alerts, those that fire first */
+    /* Alert fingerprints, with the firing_n firing alerts first. Borrowed until the output has been
+     * applied. */
+    const uint64_t *fps;
     size_t fps_n, firing_n;
 };
 
-const char *ledger_verdict_name(enum ledger_verdict v); /* "accepted", "step_claimed" … */
+/* Returns a name such as "accepted" or "step_claimed". */
+const char *ledger_verdict_name(enum ledger_verdict v);

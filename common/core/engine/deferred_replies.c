@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-/* One waiting reply, with its texts in an arena of its own: few wait at a time, and each
- * for a commit. */
+/* One queued reply. Giving each reply a separate arena is cheap, because few replies wait at a time
+ * and each waits for only one commit. */
 struct waiting {
     TAILQ_ENTRY(waiting) link;
     uint64_t txn;
@@ -14,7 +14,7 @@ struct waiting {
 };
 
 struct deferred {
-    TAILQ_HEAD(waiting_queue, waiting) queue; /* in the order of txn */
+    TAILQ_HEAD(waiting_queue, waiting) queue; /* Sorted by txn. */
     size_t n;
     uint64_t stored_txn;
 };
@@ -124,9 +124,10 @@ static void refuse(struct out *out, uint64_t request_id)
     out_reply(out, &r);
 }
 
-/* Reports are cumulative, whether good or bad: what waits for an older transaction has had none.
- * But one that found the queue full is reported before those in it, which may be stored yet: to be
- * answered 503 does them no harm. */
+/* Handles a transaction result. Results are cumulative, so both success and failure also apply to
+ * replies waiting for older transactions. A transaction rejected by a full queue is reported before
+ * the queued ones, which may still be stored. Their replies then get a 503 too, which is
+ * harmless. */
 void deferred_stored(struct deferred *d, struct out *out, uint64_t txn, enum store_result result)
 {
     struct waiting *w, *next;

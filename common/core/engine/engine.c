@@ -5,14 +5,14 @@
 
 #include <assert.h>
 
-/* The vectors of one step lie in the arena: they grow by doubling and leave the old copy to the
- * arena's reset. */
+/* The output being built. Its arrays are allocated in the arena and grow by doubling. Old copies
+ * are released when the arena is reset. */
 struct out {
     struct engine *engine;
     struct arena *arena;
     struct engine_output o;
     uint64_t row_bytes;
-    size_t soon_n; /* rows that need not be written at once */
+    size_t soon_n; /* Number of rows added with out_put_soon. */
     size_t replies_cap, sends_cap, rows_cap, logs_cap, ledger_cap, events_cap;
 };
 
@@ -29,7 +29,8 @@ static void *slot(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
     return grown;
 }
 
-/* What the output shows as const is ours to write as long as the step lasts. */
+/* Casts away const. The output's arrays are const for the caller, but this file may modify them
+ * during the step. */
 static void *writable(const void *p)
 {
     union {
@@ -40,7 +41,7 @@ static void *writable(const void *p)
     return u.ours;
 }
 
-/* A zeroed new element of one of the output's vectors. */
+/* Appends a zeroed element to one of the output's arrays and returns a pointer to it. */
 #define APPEND(out, type, field) \
     (((out)->o.field = slot((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
                             &(out)->field##_cap, sizeof(type))), \
@@ -81,7 +82,8 @@ void out_reply(struct out *out, const struct engine_reply *reply)
     *APPEND(out, struct engine_reply, replies) = *reply;
 }
 
-/* A cache on the way would give one person's answer to others: it knows nothing of a link's key. */
+/* Adds a JSON reply with caching disabled. A shared cache does not know that the key of a page link
+ * is a credential, so it could serve one user's response to another. */
 void out_reply_json(struct out *out, uint64_t request_id, int status, struct str body)
 {
     out_reply(out, &(struct engine_reply){.request_id = request_id,

@@ -1,14 +1,16 @@
-/* The one door of the core: an input goes in, an output comes out, nothing else happens.
+/* The interface between the core and the outside world. The engine turns one input into one output
+ * and has no other side effects. Code behind this interface never uses a clock, socket, file,
+ * entropy source or log.
  *
- * An engine is the whole deciding part of a daemon: edge/core/edge.h and global/core/global.h each
- * make one. The daemon (or the simulator) calls engine_step for every event and carries out what
- * the output lists, in this order: rows are handed to the store, then sends and replies go out,
- * then the next wake-up is armed. Slow work comes back as an input: ENGINE_STORED for rows,
- * ENGINE_DELIVERED for sends.
+ * An engine contains all the decision logic of a daemon. edge/core/edge.h and global/core/global.h
+ * each provide one. The daemon (or the simulator) calls engine_step for every event and applies the
+ * output in this order: it passes the rows to the database, performs the sends and replies, and
+ * sets the wake-up timer. The results of slow operations return as later inputs, ENGINE_STORED for
+ * rows and ENGINE_DELIVERED for sends.
  *
- * Ownership: an input stays the caller's and must live until engine_step returns; the engine copies
- * what it keeps. The output lies in the arena and lives until the caller resets it. Pure: no clock,
- * socket, file, entropy or log below here. */
+ * The caller owns the input, which must remain valid until engine_step returns. The engine copies
+ * any data that it keeps. The output is allocated in the arena and is valid until the caller resets
+ * it. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -26,127 +28,154 @@ struct http_config;
 struct secret_files;
 struct tls_config;
 
-/* ---- inputs ---- */
+/* ---- Inputs ---- */
 
 enum engine_input_kind {
-    ENGINE_RESTORE, /* one row of the store, by kind and key (any_order_kinds); before the start */
-    ENGINE_IMPORT,  /* records of the daemon that an edge replaces; between rows and start */
-    ENGINE_START,   /* all rows were given; from now on the engine decides */
-    ENGINE_CONFIG,  /* a new configuration; the first one comes before ENGINE_RESTORE */
-    ENGINE_TICK,    /* the wake-up asked for has come (or an earlier one) */
-    ENGINE_REQUEST, /* an authenticated HTTP request */
-    ENGINE_MORE,    /* the client took the last slice of an answer that had `more` set */
-    ENGINE_GONE,    /* the client of an unanswered (or half answered) request has left */
-    ENGINE_STORED,  /* the fate of a transaction */
-    ENGINE_DELIVERED, /* the fate of a send */
-    ENGINE_FILES,     /* the files that receivers name, at start and whenever one changes */
-    ENGINE_HEALTH,    /* how this machine is: certificates, disk; every minute and on change */
-    ENGINE_CLUSTER,   /* something came from peers of the cluster */
-    ENGINE_STOP       /* the daemon was asked to stop: give up duty, answer long polls */
+    /* One database row, loaded before ENGINE_START. Rows arrive sorted by kind and key, except as
+     * allowed by any_order_kinds. */
+    ENGINE_RESTORE,
+    /* Records from the Alertmanager that an edge replaces. They arrive after the database rows and
+     * before ENGINE_START. */
+    ENGINE_IMPORT,
+    ENGINE_START,     /* All rows are loaded, so normal operation begins. */
+    ENGINE_CONFIG,    /* A new configuration. The first one arrives before ENGINE_RESTORE. */
+    ENGINE_TICK,      /* The wake-up timer fired, possibly earlier than requested. */
+    ENGINE_REQUEST,   /* An authenticated HTTP request. */
+    ENGINE_MORE,      /* The client is ready for the next slice of a reply that had `more` set. */
+    ENGINE_GONE,      /* The client disconnected before its reply was complete. */
+    ENGINE_STORED,    /* The result of a database transaction. */
+    ENGINE_DELIVERED, /* The result of a send. */
+    /* Contents of the secret files that receivers reference, at startup and after each change. */
+    ENGINE_FILES,
+    /* Certificate and disk status of this node, every minute and after each change. */
+    ENGINE_HEALTH,
+    ENGINE_CLUSTER, /* Network input from cluster peers. */
+    /* The daemon is shutting down, so the engine releases paging duty and completes long polls. */
+    ENGINE_STOP
 };
 
 enum engine_listener { LISTENER_WEB, LISTENER_FEDERATION };
 
-/* Who asks, as io has authenticated it. */
+/* The identity of a client, as authenticated by the I/O layer. */
 struct principal {
     enum { PRINCIPAL_NONE, PRINCIPAL_USER, PRINCIPAL_PEER } kind;
-    struct str user; /* PRINCIPAL_USER: name from basic auth, the client certificate or a proxy */
-    bool by_proxy;   /* a proxy in front has named the user */
-    struct identity identity; /* PRINCIPAL_PEER: from the one URI SAN of the client certificate */
+    /* For PRINCIPAL_USER, the name from basic authentication, the client certificate or a proxy. */
+    struct str user;
+    bool by_proxy; /* True if an authenticating proxy supplied the user name. */
+    /* For PRINCIPAL_PEER, the identity in the client certificate's single URI SAN. */
+    struct identity identity;
 };
 
 struct engine_request {
-    uint64_t id; /* unique while the process lives */
+    uint64_t id; /* Unique for the lifetime of the process. */
     enum engine_listener listener;
     struct principal who;
-    struct str from;   /* the client's address, numeric; empty when it is not known */
-    struct str method; /* upper case; HEAD arrives as GET, but below /api/v2 */
-    struct str path;   /* percent-decoded, without route prefix */
-    struct str query;  /* raw, without '?' */
+    struct str from;   /* Client's IP address, or empty if unknown. */
+    struct str method; /* Uppercase. HEAD is passed as GET, except under /api/v2. */
+    struct str path;   /* Percent-decoded, without the route prefix. */
+    struct str query;  /* Not decoded, and without the '?'. */
     struct str host;
     struct str content_type;
     struct str accept;
     struct str user_agent;
     struct str if_none_match;
     struct str origin;
-    bool origin_allowed;  /* it matches --web.cors.origin, so it can read and write */
-    bool origin_excluded; /* that flag is set and does not match it, so it gets no CORS headers */
-    struct str cors_method, cors_headers; /* Access-Control-Request-… */
-    struct str signature;                 /* X-Twilio-Signature */
-    struct str pagerduty_signature;       /* X-PagerDuty-Signature */
+    /* True if the origin matches --web.cors.origin, so it may read and write. */
+    bool origin_allowed;
+    /* True if --web.cors.origin is set and does not match the origin, so the reply gets no CORS
+     * headers. */
+    bool origin_excluded;
+    /* Access-Control-Request-Method and Access-Control-Request-Headers. */
+    struct str cors_method, cors_headers;
+    struct str signature;           /* X-Twilio-Signature header. */
+    struct str pagerduty_signature; /* X-PagerDuty-Signature header. */
     struct str body;
 };
 
 enum store_result {
     STORE_OK,
-    STORE_UNKNOWN, /* a commit failed: the rows may or may not be there after a crash; the store
-                      retries by itself */
-    STORE_FULL     /* disk or queue full */
+    /* A commit failed, so the rows may or may not survive a crash. The store retries
+     * automatically. */
+    STORE_UNKNOWN,
+    STORE_FULL /* The disk or the write queue is full. */
 };
 
 enum send_outcome {
-    SEND_ANSWERED, /* a complete HTTP answer came: see status */
-    SEND_NOT_SENT, /* nothing left this machine: refused, name not found, TLS failure, cancelled in
-                      the queue */
-    SEND_AMBIGUOUS /* bytes were sent but no whole answer came: it may have arrived */
+    SEND_ANSWERED, /* A complete HTTP response was received (see `status`). */
+    /* The request never left this machine, because the connection was refused, DNS or TLS failed,
+     * or the request was canceled while queued. */
+    SEND_NOT_SENT,
+    /* The request was at least partly sent but no complete response was received, so it may have
+     * been delivered. */
+    SEND_AMBIGUOUS
 };
 
 struct engine_delivery {
     uint64_t send_id;
     enum send_outcome outcome;
-    int status;     /* of the answer, be it one that broke off (SEND_AMBIGUOUS); 0: none came */
-    bool elsewhere; /* a redirect led to another page, whose answer this is */
+    /* Response status, even if the response was incomplete (SEND_AMBIGUOUS). 0 if no status was
+     * received. */
+    int status;
+    bool elsewhere; /* True if the response came from a different web page after a redirect. */
     struct str body;
-    struct str content_type; /* of the answer; empty when absent */
-    int64_t retry_after_ms;  /* -1 when the answer had no Retry-After */
-    struct str error;        /* for logs; without secrets */
+    struct str content_type; /* Content-Type of the response, or empty if it has none. */
+    int64_t retry_after_ms;  /* -1 if the response had no Retry-After header. */
+    struct str error;        /* Error message for logs. It contains no secrets. */
 };
 
 struct engine_start {
-    bool fresh;     /* the store is new */
-    bool clean;     /* the last stop was orderly */
-    bool regressed; /* rows known to have been committed are gone, or the store was set aside or
-                       restored */
-    char uuid[37];  /* a fresh random UUID, for whoever needs one at first start */
-    char boot[17];  /* 16 hex digits, new at every start of the process */
+    bool fresh; /* True if the database was just created. */
+    bool clean; /* True if the previous shutdown was clean. */
+    /* True if committed rows are missing, or the database was set aside as damaged or restored from
+     * a backup. */
+    bool regressed;
+    char uuid[37]; /* New random UUID, for an engine that needs an ID at its first start. */
+    char boot[17]; /* 16 random hex digits that identify this run of the process. */
 };
 
-/* A piece of a snapshot file of an Alertmanager: whole records (gossip/import.h). */
+/* Alertmanager snapshot files are imported in chunks of complete records (see
+ * common/core/gossip/snapshot_import.h). */
 enum import_file { IMPORT_SILENCES, IMPORT_NFLOG, IMPORT_FILES };
 
 struct engine_import {
     enum import_file file;
     struct str records;
-    size_t at; /* of the piece in the file */
-    bool last; /* the file ends with it */
+    size_t at; /* Offset of this chunk in the file. */
+    bool last; /* True for the last chunk of the file. */
 };
 
-/* Times are the wall clock's; TIME_NEVER when there is no such thing. */
+/* Health status of this node. Expiry times are wall-clock times, or TIME_NEVER if not
+ * applicable. */
 struct engine_health {
-    int64_t cert_ends_wall_ms; /* our certificate for the other tier */
-    int64_t ca_ends_wall_ms;   /* the earliest of the CA file */
-    int64_t crl_ends_wall_ms;  /* nextUpdate of the CRL */
+    int64_t cert_ends_wall_ms; /* Expiry of this node's federation certificate. */
+    int64_t ca_ends_wall_ms;   /* Earliest expiry in the CA file. */
+    int64_t crl_ends_wall_ms;  /* The CRL's nextUpdate time. */
     bool store_failing;
-    uint64_t free_bytes;         /* of the store's file system */
-    bool authentication_removed; /* --web.config.file was rejected because it has no logins left */
-    char alerts_rejected[256];   /* describes a sender whose alerts are rejected; "" if none */
+    uint64_t free_bytes; /* Free space on the database's file system. */
+    /* True if --web.config.file was rejected because it has no logins left. */
+    bool authentication_removed;
+    /* Describes a sender whose alerts are being rejected, or "" if there is none. */
+    char alerts_rejected[256];
 };
 
 enum cluster_event {
-    CLUSTER_PACKET,   /* bytes from address */
-    CLUSTER_ACCEPTED, /* `number` was begun by address: the output's `accepted` says what it is */
-    CLUSTER_OPENED,   /* `conn_id` is connected */
-    CLUSTER_BYTES,    /* bytes of conn_id */
-    CLUSTER_CLOSED,  /* conn_id has broken or could not be opened: bytes say why; or, when there are
-                     none, the other side has closed it in order */
-    CLUSTER_RESOLVED /* addresses of the configured peers */
+    CLUSTER_PACKET, /* A packet (`bytes`) arrived from `address`. */
+    /* Incoming connection `number` was opened from `address`. The engine responds in the output's
+     * `accepted` member. */
+    CLUSTER_ACCEPTED,
+    CLUSTER_OPENED, /* Outgoing connection `conn_id` is established. */
+    CLUSTER_BYTES,  /* `bytes` arrived on connection `conn_id`. */
+    /* Connection `conn_id` closed or could not be opened. `bytes` holds the error message, or is
+     * empty if the peer closed the connection normally. */
+    CLUSTER_CLOSED,
+    CLUSTER_RESOLVED /* `addresses` holds the resolved addresses of the configured peers. */
 };
 
 struct engine_cluster_input {
     enum cluster_event what;
     struct gossip_address address;
-    uint64_t number;  /* not 0; io's own number */
-    uint64_t conn_id; /* as gossip.h has it */
+    uint64_t number;  /* The I/O layer's number for an incoming connection. Never 0. */
+    uint64_t conn_id; /* Connection ID assigned by gossip (see gossip.h). */
     struct str bytes;
     const struct gossip_address *addresses;
     size_t addresses_n;
@@ -156,25 +185,25 @@ struct engine_input {
     enum engine_input_kind kind;
     struct now now;
     union {
-        struct row_op row;             /* ENGINE_RESTORE */
-        struct engine_import import;   /* ENGINE_IMPORT */
-        struct engine_start start;     /* ENGINE_START */
-        struct engine_request request; /* ENGINE_REQUEST */
-        uint64_t request_id;           /* ENGINE_MORE, ENGINE_GONE */
-        struct {                       /* ENGINE_STORED */
-            uint64_t txn;              /* and all before it that no report has named */
+        struct row_op row;             /* For ENGINE_RESTORE. */
+        struct engine_import import;   /* For ENGINE_IMPORT. */
+        struct engine_start start;     /* For ENGINE_START. */
+        struct engine_request request; /* For ENGINE_REQUEST. */
+        uint64_t request_id;           /* For ENGINE_MORE and ENGINE_GONE. */
+        struct {                       /* For ENGINE_STORED. */
+            uint64_t txn;              /* Also covers earlier transactions not yet reported. */
             enum store_result result;
         } stored;
-        struct engine_delivery delivery;     /* ENGINE_DELIVERED */
-        struct engine_health health;         /* ENGINE_HEALTH */
-        struct engine_cluster_input cluster; /* ENGINE_CLUSTER */
-        struct secret_files *files;          /* ENGINE_FILES: the engine becomes the owner */
-        struct edge_config *edge_config;     /* ENGINE_CONFIG: the engine becomes the owner */
-        struct global_config *global_config; /* ENGINE_CONFIG: the engine becomes the owner */
+        struct engine_delivery delivery;     /* For ENGINE_DELIVERED. */
+        struct engine_health health;         /* For ENGINE_HEALTH. */
+        struct engine_cluster_input cluster; /* For ENGINE_CLUSTER. */
+        struct secret_files *files;          /* For ENGINE_FILES. The engine takes ownership. */
+        struct edge_config *edge_config;     /* For ENGINE_CONFIG. The engine takes ownership. */
+        struct global_config *global_config; /* For ENGINE_CONFIG. The engine takes ownership. */
     };
 };
 
-/* ---- output ---- */
+/* ---- Output ---- */
 
 struct engine_header {
     const char *name;
@@ -185,83 +214,90 @@ struct engine_header {
 
 struct engine_reply {
     uint64_t request_id;
-    int status;               /* 0: a later slice of an answer begun with `more` */
-    const char *content_type; /* NULL: none */
-    struct engine_header headers[ENGINE_REPLY_HEADERS_MAX]; /* name NULL ends */
+    int status;               /* HTTP status, or 0 for later slices of a streamed reply. */
+    const char *content_type; /* NULL to omit the header. */
+    struct engine_header headers[ENGINE_REPLY_HEADERS_MAX]; /* A NULL name ends the list. */
     struct str body;
-    bool more; /* the body goes on: ENGINE_MORE fetches the next slice (only body and more count
-                  then) */
-    bool io_metrics; /* the daemon appends its own metrics (store, HTTP, client, process) to the
-                        body */
+    /* True if the body continues. ENGINE_MORE requests the next slice, in which only `body` and
+     * `more` are used. */
+    bool more;
+    /* If true, the daemon appends its database, HTTP, client and process metrics to the body. */
+    bool io_metrics;
 };
 
-/* What kind of connection a send takes. */
+/* The type of connection that a send uses. */
 enum send_way {
-    SEND_RECEIVER, /* a receiver of notifications or pages */
-    SEND_UPLINK    /* mutual TLS to a global node; `peer` is the name its certificate must carry */
+    SEND_RECEIVER, /* To a receiver of notifications or pages. */
+    /* To a global node over mutual TLS. Its certificate must contain the name in `peer`. */
+    SEND_UPLINK
 };
 
 #define ENGINE_SEND_HEADERS_MAX 8
 
-/* What a mail is handed over by. Where the secrets are empty there is no authentication. */
+/* SMTP settings and envelope for sending one email. If the secrets are empty, no authentication is
+ * used. */
 struct engine_mail {
-    struct str host, port; /* the smarthost */
-    struct str hello;      /* in EHLO */
-    bool implicit_tls;     /* TLS from the first byte */
-    bool require_tls;      /* STARTTLS or nothing; without it STARTTLS is never used */
+    struct str host, port; /* The SMTP server (smarthost). */
+    struct str hello;      /* Host name sent in EHLO. */
+    bool implicit_tls;     /* Use TLS from the start of the connection. */
+    bool require_tls;      /* If true, STARTTLS is required. If false, it is never used. */
     const struct tls_config *tls;
     struct str username, identity;
-    struct str password; /* PLAIN, LOGIN */
-    struct str secret;   /* CRAM-MD5 */
-    struct str from;     /* addresses of the envelope */
+    struct str password; /* For PLAIN and LOGIN authentication. */
+    struct str secret;   /* For CRAM-MD5 authentication. */
+    struct str from;     /* Envelope sender. `to` holds the envelope recipients. */
     const struct str *to;
     size_t to_n;
-    int64_t step_ms; /* for each answer of the server but the last … */
-    int64_t end_ms; /* … which is that to the whole mail; within the send's timeout_ms. 0: only that
-                     */
+    int64_t step_ms; /* Timeout for each server response except the final one. */
+    /* Timeout for the server's final response to the complete message. The send's timeout_ms also
+     * applies, and is the only limit if this is 0. */
+    int64_t end_ms;
 };
 
 struct engine_send {
     uint64_t id;
     enum send_way way;
-    struct str peer; /* SEND_UPLINK */
-    struct str
-        queue; /* sends of one queue may wait for each other, other queues never wait for them */
+    struct str peer; /* Name of the global node, for SEND_UPLINK. */
+    /* Queue name. Sends in the same queue may delay each other, but never delay other queues. */
+    struct str queue;
     const char *method;
     struct str url;
     const char *content_type;
-    struct engine_header headers[ENGINE_SEND_HEADERS_MAX]; /* name NULL ends */
+    struct engine_header headers[ENGINE_SEND_HEADERS_MAX]; /* A NULL name ends the list. */
     struct str body;
-    /* SEND_RECEIVER: whose credentials, TLS, proxy and headers it takes. NULL: none. Lent like the
-     * texts. A header above stands before one of these. */
+    /* For SEND_RECEIVER, the credentials, TLS settings, proxy and extra headers to use, or NULL for
+     * none. Borrowed, like the strings. Entries in `headers` take precedence over its headers. */
     const struct http_config *http;
-    /* SEND_RECEIVER: not NULL: the body is a mail, method and url do not count. The answer's status
-     * is SMTP's last one: 250 when it was taken, be it for some of the recipients
-     * (integrations/email_answer.h). */
+    /* For SEND_RECEIVER, a non-NULL value means that the body is an email, and `method` and `url`
+     * are ignored. The delivery's status is the last SMTP status, which is 250 if the email was
+     * accepted for at least one recipient (see
+     * common/core/integrations/services/email_response.h). */
     const struct engine_mail *mail;
     int64_t timeout_ms;
-    bool cancel; /* give up send `id` if it is still under way; only id counts */
+    /* If true, cancels send `id` if it is still in progress. All other members are ignored. */
+    bool cancel;
 };
 
-/* What goes out over the cluster; carried out in this order. */
+/* Cluster operations for the I/O layer, which performs them in the order of these members. */
 struct engine_cluster {
     const struct gossip_packet *packets;
     size_t packets_n;
     struct {
-        uint64_t number;  /* 0: no answer to CLUSTER_ACCEPTED is due */
-        uint64_t conn_id; /* 0: it is refused, close it */
+        uint64_t number;  /* Connection number from CLUSTER_ACCEPTED, or 0 if this step has none. */
+        uint64_t conn_id; /* ID assigned to the connection, or 0 to reject and close it. */
     } accepted;
     const struct gossip_conn_op *conns;
     size_t conns_n;
-    bool resolve; /* look the configured peers up; CLUSTER_RESOLVED follows, now and again */
-    bool left;    /* ENGINE_STOP: the peers have been told */
+    /* If true, resolve the configured peers. One or more CLUSTER_RESOLVED inputs follow. */
+    bool resolve;
+    bool left; /* After ENGINE_STOP, true once the peers have been notified. */
 };
 
-/* One of Alertmanager's events, for the outputs of `event_recorder`. */
+/* An Alertmanager-compatible event for the outputs configured in `event_recorder`. */
 struct engine_event {
-    const char *type; /* alert_created …; static */
-    struct str json;  /* an object, in one line and without its end */
-    bool v2;          /* it has the schema events/v2, and is for the outputs that have a name */
+    const char *type; /* Static string, such as "alert_created". */
+    struct str json;  /* JSON object on one line, without a trailing newline. */
+    bool v2; /* True if the event uses the events/v2 schema, which goes to named outputs. */
 };
 
 struct engine_output {
@@ -269,91 +305,109 @@ struct engine_output {
     size_t replies_n;
     const struct engine_send *sends;
     size_t sends_n;
-    const struct row_op *rows; /* one transaction, atomic; none when rows_n == 0 */
+    const struct row_op *rows; /* One atomic transaction, unless rows_n is 0. */
     size_t rows_n;
-    int64_t rows_wait_ms; /* the store may hold it back so long, so that more go to disk at once */
-    uint64_t txn;         /* names that transaction in ENGINE_STORED; rises by one each */
+    /* How long the store may delay the transaction in order to batch disk writes. */
+    int64_t rows_wait_ms;
+    /* Identifies the transaction in ENGINE_STORED. Transactions are numbered consecutively. */
+    uint64_t txn;
     const struct log_record *logs;
     size_t logs_n;
     const struct ledger_row *ledger;
     size_t ledger_n;
-    const struct engine_event *events; /* none unless somebody wants them */
+    const struct engine_event *events; /* Empty unless an event output is configured. */
     size_t events_n;
     struct engine_cluster cluster;
-    bool stays;           /* after ENGINE_STOP: HTTP goes on, there is still something to tell */
-    int64_t wake_mono_ms; /* call with ENGINE_TICK at this time, or earlier; TIME_NEVER for none */
+    /* After ENGINE_STOP, true if HTTP must stay up because the engine still has data to deliver. */
+    bool stays;
+    /* Latest time for the next ENGINE_TICK, or TIME_NEVER if none is needed. */
+    int64_t wake_mono_ms;
 };
 
 struct engine_output engine_step(struct engine *e, const struct engine_input *in,
                                  struct arena *arena);
 void engine_free(struct engine *e);
 
-/* Order-independent digest of the engine's state, for the simulator's determinism check. */
+/* Returns an order-independent digest of the engine's state, for the simulator's determinism
+ * check. */
 uint64_t engine_digest(const struct engine *e);
 
-/* ---- for engines: how one is made, and how an output is written ---- */
+/* ---- Implementing an engine and building its output ---- */
 
 /* Embedded as the first field of struct edge and struct global. */
 struct engine {
     const struct engine_ops *ops;
-    uint64_t next_txn; /* starts at 1 */
+    uint64_t next_txn; /* Starts at 1. */
     uint64_t next_send_id;
-    uint64_t any_order_kinds; /* ROW_KIND of those whose rows need not be restored by key */
+    /* ROW_KIND mask of the kinds whose rows do not have to be restored in key order. */
+    uint64_t any_order_kinds;
 };
 
-/* The output under construction. Everything added is copied into the arena, unless its comment says
- * "lent". */
+/* Builds the output of the current step. The out_* functions copy their arguments into the arena
+ * unless they are documented as borrowed. */
 struct out;
 
 struct engine_ops {
-    /* The handler of one input. Returns the next wake-up in mono_ms. */
+    /* Handles one input and returns the next wake-up time in mono_ms. */
     int64_t (*step)(struct engine *e, const struct engine_input *in, struct out *out);
     void (*free)(struct engine *e);
     uint64_t (*digest)(const struct engine *e);
 };
 
-struct arena *out_arena(struct out *out); /* for texts that the output lends */
+/* Returns the step's arena, for strings that the output borrows. */
+struct arena *out_arena(struct out *out);
 
-/* body is lent: it lies in out_arena or is static. */
+/* Adds a reply. The body is borrowed, so it must be static or allocated in out_arena. */
 void out_reply(struct out *out, const struct engine_reply *reply);
 void out_reply_json(struct out *out, uint64_t request_id, int status, struct str body);
-/* {"error": "…"} with the status */
+/* Adds a reply with the given status and the body {"error": "…"}. */
 void out_reply_error(struct out *out, uint64_t request_id, int status, const char *fmt, ...)
     PRINTF_LIKE(4, 5);
 
-/* Takes the replies to requests from this id on out of the output again: whoever made such a
- * request is here, and no client. They lie in the arena. */
+/* Removes the replies whose request ID is at least first_id from the output, so that the engine can
+ * process them itself, for example for requests that it made internally. Returns their number. *ret
+ * is allocated in the arena. */
 size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_reply **ret);
 
-/* Gives the send an id (returned) when send->id is 0. All its texts are lent. */
+/* Adds a send and returns its ID, assigning a new one if send->id is 0. All its strings are
+ * borrowed. */
 uint64_t out_send(struct out *out, const struct engine_send *send);
-uint64_t out_next_send_id(struct out *out); /* to file the id before the send is written */
+/* Reserves a send ID, so that the caller can record it before adding the send. */
+uint64_t out_next_send_id(struct out *out);
 
-#define ENGINE_SOON_MS 50 /* rows that are put soon may wait so long */
-/* Overhead of a transaction in the store's queue; an operation has that of a struct row_op. */
+#define ENGINE_SOON_MS 50 /* How long rows added with out_put_soon may be delayed. */
+/* Bytes of overhead that each transaction takes in the store's queue. Each row operation adds
+ * sizeof(struct row_op). */
 #define ENGINE_TXN_BYTES 64
 
-/* Rows of this step's transaction. key and value are copied. */
+/* out_put and out_delete add a row operation to this step's transaction. They copy the key and
+ * value. */
 void out_put(struct out *out, uint32_t kind, struct str key, struct str value);
 void out_delete(struct out *out, uint32_t kind, struct str key);
-/* The same as out_put for a row that neither an answer nor a send waits for: a transaction of
- * nothing else need not be written at once. */
+/* Works like out_put, for a row that no reply or send waits for. A transaction that contains only
+ * such rows may be delayed by ENGINE_SOON_MS. */
 void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value);
-void out_let_rows_wait(struct out *out, int64_t ms); /* all of this step; less than those do */
-uint64_t out_txn(const struct out *out); /* the number that this step's rows have, or will have if
-                                            any are added */
+/* Allows the store to delay this step's whole transaction by `ms`, which should be less than
+ * ENGINE_SOON_MS. */
+void out_let_rows_wait(struct out *out, int64_t ms);
+/* Returns the transaction number that this step's rows have, or will have if any are added. */
+uint64_t out_txn(const struct out *out);
 bool out_has_rows(const struct out *out);
-/* What they take of the store's queue; ENGINE_TXN_BYTES included, 0 when there are none. */
+/* Returns the space that this step's rows take in the store's queue, including ENGINE_TXN_BYTES.
+ * Returns 0 if there are no rows. */
 uint64_t out_row_bytes(const struct out *out);
 
 #define OUT_LOG(out, level, component, msg, ...) \
     out_log((out), (level), (component), (msg), (const struct kv[]){__VA_ARGS__}, \
             sizeof((const struct kv[]){__VA_ARGS__}) / sizeof(struct kv))
-/* component and msg are constants; the fields' texts are copied. */
+/* Adds a log record. `component` and `msg` must be string constants. String values are copied. */
 void out_log(struct out *out, enum log_level level, const char *component, const char *msg,
              const struct kv *kv, size_t kv_n);
-void out_ledger(struct out *out, const struct ledger_row *row); /* its texts are copied */
+/* Adds a ledger row and copies its strings. */
+void out_ledger(struct out *out, const struct ledger_row *row);
 void out_add_event(struct out *out, const char *type, bool v2,
-                   struct str json);                                     /* json is copied */
-void out_stay(struct out *out);                                          /* sets `stays` */
-void out_cluster(struct out *out, const struct engine_cluster *cluster); /* all is lent */
+                   struct str json); /* Adds an event and copies `json`. */
+/* Sets engine_output.stays, to keep HTTP running during shutdown. */
+void out_stay(struct out *out);
+/* Sets the cluster output. All of its data is borrowed. */
+void out_cluster(struct out *out, const struct engine_cluster *cluster);

@@ -1,6 +1,8 @@
-/* By how much an epoch rises after a loss. One backup may be restored twice, and the second life
- * must not give out the first one's numbers: so the step differs from start to start. It is small,
- * as global nodes refuse an epoch that is a million ahead of their own. */
+/* Computes how much an epoch increases after data loss.
+ *
+ * The increment differs at each start, because the same backup may be restored twice and the second
+ * run must not reuse the first run's numbers. It is small because global nodes reject an epoch that
+ * is a million ahead of the one they know. */
 #pragma once
 
 #include "common/base/hash.h"

@@ -35,11 +35,12 @@ void store_queue_stored(struct store_queue *q, uint64_t txn, enum store_result r
         while (q->first < q->n && q->v[q->first].txn <= txn)
             pop_first(q);
     } else if (result == STORE_FULL) {
-        for (size_t i = q->n; i > q->first && q->v[i - 1].txn >= txn; i--) { /* a recent one */
+        for (size_t i = q->n; i > q->first && q->v[i - 1].txn >= txn; i--) {
+            /* Search backward, because the rejected transaction is recent. */
             if (q->v[i - 1].txn != txn)
                 continue;
             q->bytes -= q->v[i - 1].bytes;
-            q->v[i - 1].bytes = 0; /* goes with those before it */
+            q->v[i - 1].bytes = 0; /* The empty entry is removed later, with its predecessors. */
         }
     }
 }

@@ -1,6 +1,6 @@
-/* An engine's own count of what the store has been given and has not reported yet: how full the
- * store's queue is, without asking it. Pure. The count is never below what the queue holds, but for
- * a transaction that was reported as full and is kept nevertheless. */
+/* Tracks the transactions that an engine has submitted but has no result for yet, so that it can
+ * estimate how full the store's write queue is without I/O. The estimate is never too low, unless
+ * the store keeps a transaction that it reported as STORE_FULL. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -8,15 +8,16 @@
 struct store_queue {
     struct store_queue_txn {
         uint64_t txn, bytes;
-    } * v;          /* in the order of txn, from `first` on */
-    size_t n, cap;  /* at most as many as the bytes allow: each has an overhead */
-    size_t first;   /* those before it are done with */
-    uint64_t bytes; /* of all that wait */
+    } * v; /* Pending transactions in txn order, starting at index `first`. */
+    /* Limited by the queue's byte limit, because every transaction has a minimum size. */
+    size_t n, cap;
+    size_t first;   /* Entries before this index are complete. */
+    uint64_t bytes; /* Total size of the pending transactions. */
 };
 
 void store_queue_clear(struct store_queue *q);
-/* Of the step that has put them; bytes as out_row_bytes counts. */
+/* Records a step's transaction. `bytes` is the value of out_row_bytes. */
 void store_queue_put(struct store_queue *q, uint64_t txn, uint64_t bytes);
-/* STORE_OK: nothing up to txn waits any more. STORE_FULL: that one was not kept. STORE_UNKNOWN: all
- * of it waits on. */
+/* Applies a transaction result. STORE_OK removes all transactions up to txn, STORE_FULL removes
+ * only txn, and STORE_UNKNOWN leaves everything pending. */
 void store_queue_stored(struct store_queue *q, uint64_t txn, enum store_result result);

@@ -2,8 +2,8 @@
 
 #include "common/base/hash.h"
 
-/* The assembler puts the file's bytes between two symbols. WEB_FOLDER comes from CMakeLists.txt,
- * which also says that this file depends on those. */
+/* Embeds a file between two assembler symbols. CMakeLists.txt defines WEB_FOLDER and makes this
+ * source file depend on the embedded files. */
 #define EMBED(name, file) \
     __asm__(".section .rodata\n" \
             "web_" #name ": .incbin \"" WEB_FOLDER "/" file "\"\n" \
@@ -33,7 +33,8 @@ EMBED(presence, "presence.js");
 EMBED(places, "places.js");
 EMBED(renew, "renew.js");
 EMBED(schedules, "schedules.js");
-EMBED(robots, "robots.txt"); /* Google Calendar fetches no calendar without one */
+/* Google Calendar only fetches calendars from servers that have a robots.txt. */
+EMBED(robots, "robots.txt");
 EMBED(silences, "silences.js");
 EMBED(status, "status.js");
 EMBED(times, "times.js");
@@ -101,7 +102,8 @@ void web_asset_reply(const struct web_asset *asset, const struct engine_request 
                        .request_id = r->id,
                        .status = known ? 304 : 200,
                        .content_type = asset->type,
-                       .headers = {{"Cache-Control", STR("no-cache")}, /* asked for by its tag */
+                       /* Revalidate using the ETag. */
+                       .headers = {{"Cache-Control", STR("no-cache")},
                                    {"ETag", tag},
                                    {"Content-Security-Policy",
                                     STR("default-src 'none'; script-src 'self'; style-src 'self'; "

@@ -1,13 +1,14 @@
-/* The files of common/web, built into both programs and the same for everybody: nothing of what
- * they show is in them, so the global tier wants no login for them. */
+/* Serves the static files in common/web, which are embedded in both binaries. They are the same for
+ * every user and contain no data, so global nodes serve them without authentication. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 struct web_asset;
 
-/* NULL: there is no such file. "/" is the page itself. */
+/* Returns the file for this path, or NULL if there is none. "/" is index.html. */
 const struct web_asset *web_asset_find(struct str path);
-const struct web_asset *web_asset_find_edge(struct str path); /* what an edge serves there */
+/* Works like web_asset_find, but returns the edge's version of tier.js. */
+const struct web_asset *web_asset_find_edge(struct str path);
 void web_asset_reply(const struct web_asset *asset, const struct engine_request *r,
                      struct out *out);
