@@ -1,8 +1,8 @@
-/* Names and values as forms and queries carry them: application/x-www-form-urlencoded, escaped as
- * Go's url.Values are. */
+/* Encodes form bodies and URL queries as application/x-www-form-urlencoded, with the same escaping
+ * as Go's url.Values. */
 #pragma once
 
 #include "common/base/buf.h"
 
-/* name=value, behind a "&" unless b is empty. Order is the caller's. */
+/* Appends name=value to `b`, preceded by "&" unless `b` is empty. The pairs are not sorted. */
 void query_add(struct buf *b, const char *name, struct str value);

@@ -4,18 +4,19 @@
 #include "common/base/buf.h"
 #include "common/base/utf8.h"
 
-#define OPEN_MAX 32   /* tags within each other; a text ends before the next one */
-#define TAG_MAX 4096  /* bytes */
-#define ENTITY_MAX 12 /* bytes, "&#x10FFFF;" among them */
+/* Maximum tag nesting depth. The text is truncated before a tag that exceeds it. */
+#define OPEN_MAX 32
+#define TAG_MAX 4096  /* Maximum length of a tag in bytes. */
+#define ENTITY_MAX 12 /* Maximum length in bytes, enough for "&#x10FFFF;". */
 #define ELLIPSIS "\xe2\x80\xa6"
 
 enum kind { SEEN, OPENS, CLOSES };
 
 struct piece {
     enum kind kind;
-    struct str text; /* all of it */
-    struct str name; /* of a tag */
-    size_t size;     /* what is seen */
+    struct str text; /* The complete source text of the token. */
+    struct str name; /* Tag name, if the token is a tag. */
+    size_t size;     /* Visible length in UTF-16 code units. */
 };
 
 static struct str tag_name(struct str s)
@@ -40,7 +41,8 @@ static bool read_tag(struct str s, struct piece *ret)
     return ret->name.n > 0;
 }
 
-/* Telegram knows four names; others are shown as they are written. */
+/* Returns true if Telegram decodes this entity. It supports numeric entities and four named ones,
+ * and displays all others literally. */
 static bool is_known(struct str name)
 {
     static const char *const names[] = {"lt", "gt", "amp", "quot"};
@@ -58,7 +60,8 @@ static bool is_known(struct str name)
     return i == name.n && i > 1;
 }
 
-/* An entity that stands for a character beyond U+FFFF is rare enough to count as one. */
+/* Reads the entity at the start of `s`, if there is one. Every entity counts as one code unit,
+ * because entities for characters above U+FFFF are rare. */
 static bool read_entity(struct str s, struct piece *ret)
 {
     size_t end = s.p[0] == '&' ? str_find_char(str_sub(s, 0, ENTITY_MAX), ';') : ENTITY_MAX;

@@ -1,10 +1,12 @@
-/* The HTML of messages: what is seen of it, and how to end it early. Tags need not be known; what
- * opens one and never closes it is text. */
+/* Measures and truncates HTML messages by their visible text. Any tag name is accepted, and a "<"
+ * without a matching ">" counts as text. */
 #pragma once
 
 #include "common/base/arena.h"
 
-/* How many UTF-16 code units are seen: none for a tag, those of its character for an entity. */
+/* Returns the visible length in UTF-16 code units. Tags do not count, and an entity counts as
+ * one. */
 size_t html_text_size(struct str html);
-/* So much of it that at most `max` are seen with the "…" at its end, and all tags are closed. */
+/* Truncates the HTML to at most `max` visible UTF-16 code units, including the "…" that is
+ * appended, and closes all open tags. */
 struct str html_text_cut(struct str html, size_t max, struct arena *a);

@@ -5,14 +5,15 @@
 
 #include <errno.h>
 
-#define ALERTS_ABRIDGED 1000 /* at most, of a message that gets too large with all of them */
+/* Maximum number of alerts kept if a message with all alerts is too large. */
+#define ALERTS_ABRIDGED 1000
 #define BODY_BYTES_CHEAP MIB(1)
 #define FEW_ALERTS 5
-#define BODY_BYTES_READ KIB(64) /* at most, of what people read */
+#define BODY_BYTES_READ KIB(64) /* Above this size, a body is assumed not to be read by people. */
 #define LONG_TEXT 512
 #define SPREAD_LEAST_MS 2000
 
-/* ---- what a service takes: the rows of services.h ---- */
+/* ---- service table lookup (see service_limits.h) ---- */
 
 static const struct service *find_in(const struct service *rows, const char *name)
 {
@@ -43,7 +44,7 @@ struct str service_word(const struct integration_call *c, const char *name, stru
     return said;
 }
 
-/* ---- requests ---- */
+/* ---- request headers ---- */
 
 static bool has_header(const struct engine_send *s, const char *name)
 {
@@ -61,12 +62,12 @@ static void add_user_agent(const struct integration_call *c, struct engine_send 
                            arena_fmt(c->arena, "Alertmanager/" STR_FMT, STR_ARG(c->env->version)));
 }
 
-/* ---- messages that are too large ---- */
+/* ---- oversized messages ---- */
 
-/* How much of a notice is said. */
+/* Describes how much of a notice goes into the message. */
 struct part {
     size_t alerts_n;
-    size_t text_max; /* of an alert's texts; 0: all */
+    size_t text_max; /* Maximum bytes per label or annotation value, or 0 for no limit. */
 };
 
 static int build_part(const struct integration *in, struct integration_call *c, struct part p,
@@ -92,8 +93,9 @@ static int build_part(const struct integration *in, struct integration_call *c, 
     return r;
 }
 
-/* What to try when a message of this part was too large: fewer alerts, then, of the last one, less
- * of what it says. False when there is nothing left to leave out. */
+/* Shrinks *p after a message was too large. It first reduces the number of alerts, and once a
+ * single alert is left, it shortens that alert's labels and annotations. Returns false if nothing
+ * more can be removed. */
 static bool make_smaller(struct part *p)
 {
     static const size_t texts[] = {4096, 1024, 256};
@@ -111,8 +113,9 @@ static bool make_smaller(struct part *p)
     return false;
 }
 
-/* A message with p's alerts has room and lies in *ret; one with too_many has none. What is between
- * them is looked for where that is cheap, until it would add less than an eighth. */
+/* Adds as many alerts to the message as will fit. On entry, *ret holds a message with p.alerts_n
+ * alerts, and `too_many` alerts are known not to fit. The binary search between the two stops when
+ * bodies become expensive to build, or when it could add less than one eighth more alerts. */
 static void add_alerts(const struct integration *in, struct integration_call *c, struct part p,
                        size_t too_many, struct engine_send *ret)
 {
@@ -135,7 +138,7 @@ static void add_alerts(const struct integration *in, struct integration_call *c,
     *c = best;
 }
 
-/* Of as much of p as has room. */
+/* Builds the largest message, up to the size given by `p`, that fits the service's limits. */
 static int build_largest(const struct integration *in, struct integration_call *c, struct part p,
                          struct engine_send *ret, struct err *err)
 {
@@ -153,7 +156,8 @@ static int build_largest(const struct integration *in, struct integration_call *
             break;
         }
     }
-    if (r == -E2BIG && ret->body.n > 0) /* the service may take it all the same */
+    /* Send the oversized body, because the service may accept it anyway. */
+    if (r == -E2BIG && ret->body.n > 0)
         r = 0;
     if (r == 0 && too_many > p.alerts_n)
         add_alerts(in, c, p, too_many, ret);
@@ -171,8 +175,8 @@ static bool has_longer_text(const struct notice *n, size_t bytes)
     return false;
 }
 
-/* One alert that says a lot is not to take the room of many: with its texts cut there may be more.
- */
+/* Rebuilds the message with truncated labels and annotations if only a few alerts fit, and keeps
+ * the result if it has more alerts. This stops one verbose alert from crowding out the others. */
 static void cut_for_more(const struct integration *in, struct integration_call *c,
                          struct engine_send *ret)
 {
@@ -190,8 +194,9 @@ static void cut_for_more(const struct integration *in, struct integration_call *
         *c = before;
 }
 
-/* A template that fails when it runs costs its text, not the message: who is to be woken is told
- * what there is, and what is wrong with the receiver. r, err: of the attempt without that. */
+/* Rebuilds the message with fallback text after a template has failed, so that the recipient still
+ * gets the alerts and also sees the template error. `r` and *err are the result of the build
+ * without fallback text. */
 static int build_mended(const struct integration *in, struct integration_call *c, struct part p,
                         int r, struct engine_send *ret, struct err *err)
 {
@@ -203,7 +208,7 @@ static int build_mended(const struct integration *in, struct integration_call *c
     if (mended < 0 && r == 0)
         *err = other;
     else if (mended < 0)
-        return r; /* what it lacks, it lacks by that template */
+        return r; /* Keep the first error, because the failed template is the root cause. */
     c->ignored = c->fault;
     return mended;
 }
@@ -259,9 +264,10 @@ int integration_build(const struct integration *in, struct integration_call *c,
     return build_notice(in, c, ret, err);
 }
 
-/* ---- what a service means by an answer ---- */
+/* ---- classifying error responses ---- */
 
-/* What an answer by HTTP means wherever no row says otherwise (RFC 9110 §15.5, RFC 6585 §4). */
+/* Default meanings of HTTP status codes, used if no rule of the service matches (RFC 9110 §15.5,
+ * RFC 6585 §4). */
 static const struct service_answer usual[] = {
     {.status = 408, .means = SERVICE_PASSING},
     {.status = 413, .means = SERVICE_TOO_LARGE},
@@ -273,7 +279,8 @@ static bool is_of_number(struct str s, size_t at)
     return at < s.n && (s.p[at] == '.' || ascii_is_digit(s.p[at]));
 }
 
-/* A code such as 5.3.4 is no part of an address such as 10.5.3.4. */
+/* Returns true if `body` contains `words`. A numeric code must not be part of a longer number, so
+ * that 5.3.4 does not match the address 10.5.3.4. */
 static bool says(struct str body, struct str words)
 {
     bool number = is_of_number(words, 0);
@@ -356,9 +363,10 @@ int64_t service_wait_ms(const struct service *s, const struct engine_delivery *d
     return max_i64(n < (double)MS_PER_DAY ? (int64_t)(n + 0.999) : MS_PER_DAY, w->least_ms);
 }
 
-/* ---- answers ---- */
+/* ---- handling responses ---- */
 
-/* The same message with less in it, as the next request of this attempt. */
+/* Builds a smaller version of the rejected message into *next, as the next request of this attempt.
+ * Returns false if the message cannot be made smaller. */
 static bool answer_smaller(const struct integration *in, struct integration_call *c,
                            struct engine_send *next)
 {
@@ -374,7 +382,8 @@ static bool answer_smaller(const struct integration *in, struct integration_call
     return false;
 }
 
-/* Those who wait for the same service are not to come back at the same moment. */
+/* Adds random jitter to a retry delay, so that requests waiting for the same service are not all
+ * retried at the same moment. */
 static int64_t spread(const struct integration_call *c, int64_t delay_ms)
 {
     if (delay_ms <= 0 || c->env->rand == NULL)
@@ -382,7 +391,8 @@ static int64_t spread(const struct integration_call *c, int64_t delay_ms)
     return delay_ms + rand_between(c->env->rand, 0, max_i64(delay_ms / 2, SPREAD_LEAST_MS));
 }
 
-/* What follows from a refusal, by the service's row. */
+/* Applies the service's error rules to the result `j` of a rejected request, and returns the
+ * adjusted result. */
 static struct judgement refused(const struct integration *in, struct integration_call *c,
                                 const struct engine_delivery *d, struct judgement j,
                                 struct engine_send *next)
@@ -395,7 +405,8 @@ static struct judgement refused(const struct integration *in, struct integration
         break;
     case SERVICE_PASSING:
         j.verdict = VERDICT_RETRY;
-        if (d->status / 100 == 2) /* judge took it for a refusal of the message */
+        /* The handler blamed the message, but the service had a temporary failure. */
+        if (d->status / 100 == 2)
             j.reason = "serverError";
         break;
     case SERVICE_FINAL:
@@ -411,8 +422,9 @@ static struct judgement refused(const struct integration *in, struct integration
     return j;
 }
 
-/* The page of a login, most often: a proxy sends everybody there who has no session. Programs that
- * answer by a redirect lead to something for programs; many call any text HTML. */
+/* Returns true if the response is an HTML page. After a redirect, that is usually the login page of
+ * an authenticating proxy, because APIs redirect to machine-readable content. The body is checked
+ * too, because many servers label any text as HTML. */
 static bool is_web_page(const struct engine_delivery *d)
 {
     static const struct str types[] = {STR_INIT("text/html"), STR_INIT("application/xhtml+xml")};
@@ -436,7 +448,8 @@ static struct judgement judge_delivery(const struct integration *in, struct inte
     struct judgement j;
 
     *next = (struct engine_send){0};
-    /* Of a 413 the status will do: who sends it need not read on, and may close the connection. */
+    /* For a 413, the status is enough even if the response is incomplete, because the server may
+     * stop reading and close the connection. */
     if (d->outcome != SEND_ANSWERED && !broke_off && d->status != 413)
         return unanswered;
     if (d->elsewhere && d->status / 100 == 2 && is_web_page(d))
@@ -445,7 +458,7 @@ static struct judgement judge_delivery(const struct integration *in, struct inte
                                "the message");
     j = in->judge(c, d, next);
     if (broke_off && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
-        return unanswered; /* the rest of the body was needed */
+        return unanswered; /* The incomplete body was not enough to confirm success. */
     if (j.verdict == VERDICT_RETRY || j.verdict == VERDICT_GIVE_UP)
         j = refused(in, c, d, j, next);
     if (j.verdict == VERDICT_NEXT) {

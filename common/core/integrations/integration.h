@@ -1,10 +1,12 @@
-/* The one shape of every integration: a field table, a pure build and a pure judge. One file each.
+/* Defines the interface that every integration implements: a table of settings, a function that
+ * builds a request, and a response handler. Neither function performs I/O. The implementations are
+ * in services/, and their shared helpers are in message.h.
  *
- * An attempt begins with build, which makes a request of the configuration and the notice. judge
- * reads the answer: it has arrived, is to be tried again, never will, or the next request of the
- * same attempt is needed (VERDICT_NEXT). A retry is a new attempt and begins with build, so that
- * secrets and texts are those of its time. common/core/integrations/message.h has what they share.
- */
+ * An attempt starts with `build`, which creates a request from the configuration and the notice.
+ * The response handler then decides whether the message was delivered, should be retried, has
+ * failed permanently, or needs another request in the same attempt (VERDICT_NEXT). A retry is a new
+ * attempt and calls `build` again, so it uses the current secrets and renders the templates
+ * again. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -13,10 +15,10 @@
 #include "common/core/schema/am_global.h"
 #include "common/core/template/template.h"
 
-/* What one entry of one receiver keeps in memory between notifications: a token, for one. Forgotten
- * with the configuration and with the process. */
+/* A value that one configured integration caches between notifications, such as an access token. It
+ * is lost when the configuration is replaced or the process exits. */
 struct integration_memory {
-    char *text; /* owned; NULL: nothing */
+    char *text; /* Owned. NULL if nothing is cached. */
     int64_t until_mono_ms;
 };
 
@@ -24,113 +26,151 @@ struct rand;
 struct service;
 struct aws_environment;
 
-/* The world of an attempt, beside the notice. Lent; anything may be missing (zero, NULL). */
+/* The inputs of an attempt other than the notice and the configuration. All members are borrowed,
+ * and any of them may be zero or NULL. */
 struct integration_env {
-    const struct template_set *templates; /* never NULL when something is built */
+    const struct template_set *templates; /* Must not be NULL when a request is built. */
     const struct secret_files *files;
     struct now now;
     struct template_zones zones;
-    struct str version;                /* of the Alertmanager that it stands for, in User-Agent */
-    struct str host;                   /* this machine's name, in Message-Id */
-    struct labels route_labels;        /* .RouteLabels, rendered */
-    struct rand *rand;                 /* NULL: zeros are used */
-    const struct aws_environment *aws; /* NULL: none; may change from step to step */
+    struct str version;                /* Alertmanager version reported in User-Agent. */
+    struct str host;                   /* Local host name, used in Message-Id. */
+    struct labels route_labels;        /* The rendered value of .RouteLabels. */
+    struct rand *rand;                 /* If NULL, zeros are used instead of random numbers. */
+    const struct aws_environment *aws; /* May be NULL, and may change between engine steps. */
     struct integration_memory *memory;
 };
 
-/* One attempt: from build to the last judge. All results lie in the arena, which lives as long. */
+/* The state of one attempt, from building the first request to handling the last response. All
+ * results are allocated in `arena`, which lives as long as the attempt. */
 struct integration_call {
     const void *config;
     const struct notice *notice;
     const struct integration_env *env;
     struct arena *arena;
-    /* What was kept with the last notification about this group, unless this is the first of an
-     * incident; what is left in it is kept when this one has been sent. Alertmanager's
-     * receiver_data. */
+    /* Data that persists between notifications for a group, like Alertmanager's receiver_data. It
+     * starts as the data saved by the previous notification, or empty for the first notification of
+     * an incident. Its final value is saved once this notification has been sent. */
     struct labels kept;
-    void *flow; /* build's, for judge: what an answer is read with, where several requests stand;
-                   NULL when an attempt begins */
-    bool cut;   /* build made a text shorter: the service takes no more */
-    size_t left_out;    /* alerts for which the message had no room; the next attempt at the same
-                           notice begins without them */
-    struct str ignored; /* the failure of a template that build passed over */
-    /* What build has found out about a page: */
-    struct str address;   /* where it goes (page_address.h) */
-    bool to_former_key;   /* this follow-up goes to a key that is not configured any more */
-    bool left_open;       /* it continues the open page, as notice_page.repeats_open asked */
-    int64_t escalates_ms; /* how long the service goes on notifying by itself; 0: it does not */
-    /* integration_build's own: */
+    /* Service-specific state that `build` leaves for the response handler, such as the position in
+     * a sequence of requests. NULL at the start of an attempt. */
+    void *flow;
+    bool cut; /* True if a string was truncated to fit the service's limit. */
+    /* Number of alerts that did not fit in the message. The next attempt for the same notice starts
+     * without them. */
+    size_t left_out;
+    struct str ignored; /* A template error that did not stop the message from being built. */
+    /* The next four members are set by `build` if the notice is a page or a follow-up. */
+    struct str address; /* The page's destination (see page_address.h). */
+    /* True if this follow-up goes to a service key that has been removed from the configuration. */
+    bool to_former_key;
+    /* True if this repeat continues the open page, as notice_page.repeats_open requested. */
+    bool left_open;
+    /* How long the service keeps escalating by itself, or 0 if it does not escalate. */
+    int64_t escalates_ms;
+    /* The remaining members are internal state of integration_build. */
     const struct integration *integration;
-    struct str fault;              /* of the first template that failed */
-    struct str astray;             /* … that says where it goes: it reaches nobody */
-    bool mends;                    /* texts that fail are replaced (message.h) */
-    const struct service *service; /* what it may say */
-    const struct notice *whole;    /* notice may have fewer alerts, and shorter texts, than this */
-    size_t text_max;               /* bytes of one text of an alert; 0: all */
-    bool counted;                  /* a text says itself how many alerts it leaves out */
-    size_t body_bytes;             /* of the last request */
-    size_t overlong;               /* bytes of the last list that had no room; 0: none */
-    bool unlisted; /* it is as long whatever the number of alerts: it is cut, of all of them */
+    struct str fault; /* Error from the first template that failed. */
+    /* Error from a destination template that uses a contact the user does not have. If set, the
+     * message is not sent. */
+    struct str astray;
+    bool mends; /* If true, failed templates are replaced with fallback text (see message.h). */
+    const struct service *service; /* The service's limits (see service_limits.h). */
+    /* The complete notice. `notice` may have fewer alerts and shorter labels and annotations. */
+    const struct notice *whole;
+    size_t text_max; /* Maximum bytes per label or annotation value, or 0 for no limit. */
+    /* True if a template called .AlertsBeyond and so reports the number of omitted alerts
+     * itself. */
+    bool counted;
+    size_t body_bytes; /* Body size of the most recent request. */
+    size_t overlong; /* Size in bytes of the last alert list that was too long, or 0 if none was. */
+    /* True if the oversized text does not shrink with fewer alerts. It is then rendered from all
+     * alerts and truncated. */
+    bool unlisted;
 };
 
 enum verdict { VERDICT_SENT, VERDICT_RETRY, VERDICT_GIVE_UP, VERDICT_NEXT };
 
 struct judgement {
     enum verdict verdict;
-    int64_t delay_ms;    /* VERDICT_RETRY: at least this long; 0 leaves it to the backoff */
-    const char *reason;  /* RETRY, GIVE_UP: Alertmanager's failure reason: clientError, serverError,
-                            authError, rateLimited, other … */
-    struct str error;    /* RETRY, GIVE_UP: what a person reads; empty: the status says it */
-    struct str partly;   /* SENT: what the service did not take of it, for the log */
-    struct str outdated; /* SENT: what the configuration should say instead, for the log */
+    int64_t delay_ms; /* For VERDICT_RETRY, the minimum delay. If 0, the normal backoff applies. */
+    /* For VERDICT_RETRY and VERDICT_GIVE_UP, Alertmanager's failure reason, such as clientError,
+     * serverError, authError, rateLimited or other. */
+    const char *reason;
+    /* For VERDICT_RETRY and VERDICT_GIVE_UP, the error message. If empty, a message with the status
+     * code is used. */
+    struct str error;
+    /* For VERDICT_SENT, a log message about any part that the service rejected, such as some of the
+     * recipients. */
+    struct str partly;
+    /* For VERDICT_SENT, a log message about a setting that is out of date and should be changed. */
+    struct str outdated;
 };
 
 struct integration {
-    const char *name;              /* webhook, slack … as in Alertmanager's log keys */
-    struct config_section section; /* an entry of webhook_configs, which is its name */
-    bool own;                      /* tocsin's: files of Alertmanager's must not have it */
-    /* A program reads it alert by alert: it is told of each, be it in several messages. People read
-     * in one how many more there are. */
+    const char *name; /* Name as in Alertmanager's logs, such as "webhook" or "slack". */
+    /* Describes one item of the integration's configuration list, and is named after that list (for
+     * example, webhook_configs). */
+    struct config_section section;
+    /* True for tocsin extensions, which are not allowed in Alertmanager's configuration files. */
+    bool own;
+    /* True if a program processes the alerts individually, so every alert must be delivered, in
+     * several messages if necessary. Otherwise a single message is sent that states how many alerts
+     * were omitted. */
     bool is_itemized;
-    /* It wakes people by itself: what a page opens there, under its own key, stays open until it is
-     * closed. */
+    /* True if the service pages people itself. Each page opens an alert there under a separate key,
+     * and that alert stays open until it is closed. */
     bool keeps_pages;
-    /* An account is one place for all who send to it: what two of them say under one key is one. */
+    /* True if keys are shared across the whole account, so the service merges messages from
+     * different senders that use the same key. */
     bool has_shared_keys;
     /* The user defines the payload, so any of its texts may be the main text of the message. */
     bool has_free_form_body;
-    /* As the section's check, but once it has inherited from `global`: what is missing everywhere.
-     */
+    /* Validates and completes the settings after they have inherited from `global`, for example to
+     * report a value that is set in neither place. */
     int (*complete)(void *config, const struct am_global *global, struct arena *a, struct err *err);
-    /* The receiver has another entry of the kind before this one; NULL: what of it? */
+    /* Called for each earlier integration of the same type in the same receiver, with that
+     * integration's settings in `other`. May be NULL. */
     void (*meet)(void *config, const void *other);
-    /* Fills *ret (url, method, headers, body, timeout_ms, http …; id, way and lane stay the
-     * caller's), all in the arena. 1: there is nothing to be said, which is a success. -EAGAIN is
-     * tried again, -E2BIG with fewer alerts; any other failure is final. */
+    /* Builds the first request of an attempt into *ret, allocating from the call's arena. The
+     * caller sets the request's id, way and lane.
+     *
+     * Returns 0 if there is a request to send, and 1 if there is nothing to send, which counts as
+     * success. -EAGAIN causes a retry, and -E2BIG causes a rebuild with fewer alerts. Any other
+     * error is permanent. */
     int (*build)(struct integration_call *c, struct engine_send *ret, struct err *err);
-    /* What an answer means; only called when there is one (SEND_ANSWERED), or a 2xx whose body
-     * broke off, of which SENT and NEXT count. *next is zeroed, to be filled like build's for NEXT.
-     * With SENT it may be a mail for those recipients who were refused for now. */
+    /* Interprets a response. It is called for complete responses (SEND_ANSWERED) and for a 2xx
+     * response with an incomplete body, in which case only VERDICT_SENT and VERDICT_NEXT are
+     * honored. It is also called for an incomplete 413 response.
+     *
+     * *next starts zeroed. With VERDICT_NEXT, the handler stores the next request in it. With
+     * VERDICT_SENT, it may store an email for the recipients that were temporarily rejected. */
     struct judgement (*judge)(struct integration_call *c, const struct engine_delivery *d,
                               struct engine_send *next);
-    /* Whether the last request, which got no answer, must not be tried again. NULL: it may. */
+    /* Returns true if the last request must not be retried when it gets no response. If this
+     * callback is NULL, such requests are always retried. */
     bool (*is_final_unanswered)(const struct integration_call *c);
 };
 
-/* build, with a User-Agent if it has none. What gets too large is built of fewer alerts. */
+/* Calls the integration's `build` and adds a User-Agent header if there is none. A message that is
+ * too large is rebuilt with fewer alerts. */
 MUST_CHECK int integration_build(const struct integration *in, struct integration_call *c,
                                  struct engine_send *ret, struct err *err);
-/* Of any outcome: judge when there is an answer. *next as build's. */
+/* Returns the result of a request, whatever its outcome, and calls the integration's response
+ * handler if there was a response. Any further request is stored in *next. */
 struct judgement integration_judge(const struct integration *in, struct integration_call *c,
                                    const struct engine_delivery *d, struct engine_send *next);
-/* The send as it lies in the arena of the call, copied for a step's output. */
+/* Copies a request from the call's arena into `a`, so that it can be part of an engine step's
+ * output. */
 struct engine_send integration_copy_send(const struct engine_send *s, struct arena *a);
 
-/* The first rows of an entry's table. otherwise: "true" or "false", without a send_resolved. */
+/* Defines the send_resolved setting, which comes first in every integration's table. `otherwise` is
+ * the default, either "true" or "false". */
 #define SEND_RESOLVED(otherwise) \
     KEY(send_resolved, BOOL, "Tell when alerts have resolved, too.", .fallback = (otherwise), \
         .always = true)
-/* For a service that escalates by itself. Its struct has `int64_t retrigger_ms`. */
+/* Defines the retrigger_after setting for a service that escalates by itself. The configuration
+ * struct must have a member `int64_t retrigger_ms`. */
 #define RETRIGGER_AFTER \
     KEY_AT(retrigger_after, retrigger_ms, DURATION, \
            "How long repeats of an escalation policy leave an open page alone, so that the " \

@@ -3,7 +3,8 @@
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 
-/* A cursor. A function that fails says why and returns its code; all take what they have read. */
+/* Parser state. Parsing functions consume the input that they read. On failure, they set `err` and
+ * return its code. */
 struct parser {
     struct arena *arena;
     struct str rest;
@@ -29,7 +30,7 @@ static int fail_quoting(struct parser *p, const char *why, struct str what)
 
 /* ---- characters ---- */
 
-static int peek(const struct parser *p) /* -1 at the end */
+static int peek(const struct parser *p) /* Returns -1 at the end of the input. */
 {
     return p->rest.n > 0 ? (unsigned char)p->rest.p[0] : -1;
 }
@@ -65,7 +66,8 @@ static bool is_atext(uint32_t r, bool dot)
     return is_visible(r) && (r >= 0x80 || strchr("()<>[]:;@\\,\"", (int)r) == NULL);
 }
 
-/* The rune at hand; 0 and its length, or a failure when its bytes are no UTF-8. */
+/* Decodes the next code point and its length in bytes without consuming it. Fails if the input is
+ * not valid UTF-8. */
 static int decode(struct parser *p, const char *where, uint32_t *ret_rune, size_t *ret_n)
 {
     *ret_n = utf8_decode(p->rest, ret_rune);
@@ -80,8 +82,8 @@ static int decode(struct parser *p, const char *where, uint32_t *ret_rune, size_
 
 /* ---- words ---- */
 
-/* Atoms have no dots, dot-atoms have them between characters; a permissive one has them anywhere.
- */
+/* Where an atom may contain dots. A dot-atom allows them only between other characters, while a
+ * display name allows them anywhere. */
 enum dots { DOTS_BETWEEN, DOTS_ANYWHERE };
 
 static int take_atom(struct parser *p, enum dots dots, struct str *ret)
@@ -109,7 +111,7 @@ static int take_atom(struct parser *p, enum dots dots, struct str *ret)
     return ret->p[ret->n - 1] == '.' ? fail(p, "trailing dot in atom") : 0;
 }
 
-/* What stands between the quotes, escapes resolved. */
+/* Parses a quoted string and returns its unescaped content in *ret. */
 static int take_quoted(struct parser *p, struct str *ret)
 {
     char *text = arena_alloc(p->arena, p->rest.n);
@@ -140,7 +142,8 @@ static int take_quoted(struct parser *p, struct str *ret)
     return fail(p, "unclosed quoted-string");
 }
 
-/* Behind its "(": comments nest, a backslash takes the next character. */
+/* Parses a comment whose opening "(" has already been consumed. Comments may nest, and a backslash
+ * escapes the next character. Returns false if the comment is not closed. */
 static bool take_comment(struct parser *p, struct str *ret)
 {
     struct str whole = p->rest;
@@ -181,8 +184,8 @@ static bool is_dot_atom_text(struct str s)
     return true;
 }
 
-/* A display name, its words with a blank between. *ret_bare: it is one word that could have been
- * meant as an address. */
+/* Parses a display name and joins its words with single spaces. Sets *ret_bare if the name is a
+ * single word, which may have been intended as an address. */
 static int take_phrase(struct parser *p, struct str *ret, bool *ret_bare)
 {
     size_t words = 0;
@@ -215,7 +218,8 @@ static int take_phrase(struct parser *p, struct str *ret, bool *ret_bare)
 
 /* ---- addresses ---- */
 
-/* [192.0.2.1]; whether the numbers are an address is the mail server's to say. */
+/* Parses a domain literal such as [192.0.2.1]. Checking that it is a valid IP address is left to
+ * the mail server. */
 static int take_literal(struct parser *p, struct str *ret)
 {
     struct str whole = p->rest;
@@ -232,7 +236,7 @@ static int take_literal(struct parser *p, struct str *ret)
     return 0;
 }
 
-/* As it was, or in quotes when it is no dot-atom. */
+/* Returns the local part unchanged if it is a dot-atom, and quoted otherwise. */
 static struct str local_part(struct parser *p, struct str text)
 {
     struct parser plain = {.arena = p->arena, .rest = text, .err = &(struct err){0}};
@@ -287,7 +291,7 @@ static int take_name_comment(struct parser *p, struct str *ret)
 
 static int take_group(struct parser *p);
 
-/* An address by itself or, where it is none, "name <address>" or "name: address, …;". */
+/* Parses a bare address or, failing that, "name <address>" or a group ("name: address, …;"). */
 static int take_address(struct parser *p, bool may_be_group)
 {
     struct parser before;

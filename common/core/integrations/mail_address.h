@@ -1,21 +1,21 @@
-/* Lists of mail addresses, RFC 5322 as Go's net/mail reads it: names, comments, groups and quoted
- * parts, UTF-8 in all of them. */
+/* Parses lists of email addresses (RFC 5322) the way Go's net/mail does. Display names, comments,
+ * groups and quoted strings are supported, and all of them may contain UTF-8. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
-/* The addresses alone (local part, @, domain), as an envelope has them: a local part that needs
- * quotes has them. No control character is in any, and no space outside of quotes. What is wrong is
- * said in Go's words ("mail: missing '@' or angle-addr"). An empty list can be the result ("a:;").
- */
+/* Parses an address list and returns the bare addresses (local-part@domain) for an SMTP envelope. A
+ * local part is quoted if necessary. The addresses contain no control characters, and no spaces
+ * outside quotes. The list may be empty, for example for the empty group "a:;". Error messages
+ * match Go's, such as "mail: missing '@' or angle-addr". */
 MUST_CHECK int address_list_parse(struct arena *a, struct str text, const struct str **ret,
                                   size_t *ret_n, struct err *err);
 
 struct address {
-    struct str name; /* as it reads, without quotes; "" for none */
-    struct str spec; /* as above */
+    struct str name; /* Display name without quotes. Empty if there is none. */
+    struct str spec; /* The bare address, as returned by address_list_parse. */
 };
-/* The same with their names. */
+/* Parses an address list like address_list_parse, but also returns the display names. */
 MUST_CHECK int address_list_read(struct arena *a, struct str text, const struct address **ret,
                                  size_t *ret_n, struct err *err);

@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* ---- texts ---- */
+/* ---- rendering templates ---- */
 
 void message_init(struct message *m, struct integration_call *c)
 {
@@ -33,7 +33,8 @@ static int execute(const struct message *m, enum template_mode mode, struct tv d
     return template_execute(e->templates, mode, text, data, &env, m->call->arena, ret, err);
 }
 
-/* The row of the field that has this text; NULL: it is part of another one. */
+/* Returns the setting whose value is `text`, compared by pointer. Returns NULL if `text` is not a
+ * top-level setting, for example if it is part of a nested one. */
 static const struct config_field *field_of(const struct integration_call *c, struct str text)
 {
     for (size_t i = 0; i < c->integration->section.fields_n; i++) {
@@ -49,7 +50,8 @@ static const struct config_field *field_of(const struct integration_call *c, str
     return NULL;
 }
 
-/* Whether it is what people read first. Of what a webhook is to send any text may be. */
+/* Returns true if the setting `f` is the main text of the message. `f` is NULL for a nested string,
+ * which counts as main text if the user defines the payload. */
 static bool is_body(const struct integration_call *c, const struct config_field *f)
 {
     static const char *const names[] = {"text", "message", "description", "state_message", "html"};
@@ -68,7 +70,7 @@ static bool is_body(const struct integration_call *c, const struct config_field 
     "{{ end }}{{ range .Annotations.SortedPairs }}\n  {{ .Name }}: {{ .Value }}{{ end }}\n{{ end " \
     "}}"
 
-/* before is a template, too. */
+/* Renders the template `before`, followed by a note that shows the recorded template error. */
 static struct str with_fault(const struct message *m, enum template_mode mode, struct tv data,
                              struct str before)
 {
@@ -86,8 +88,9 @@ static struct str with_fault(const struct message *m, enum template_mode mode, s
     return ret;
 }
 
-/* A text that says where the message goes, not what it says: a message for a person who lacks that
- * contact is not to reach anybody else. */
+/* Returns true if the template `text` may select the destination of the message. Such a template
+ * must not get fallback text if the user lacks the contact it refers to, because the message could
+ * reach the wrong person. */
 static bool is_address(const struct integration_call *c, struct str text)
 {
     const struct config_field *f = field_of(c, text);
@@ -95,7 +98,8 @@ static bool is_address(const struct integration_call *c, struct str text)
     return f == NULL || (f->fallback == NULL && !is_body(c, f));
 }
 
-/* What stands in the place of a text that fails; partly: what was made of it so far. */
+/* Returns the fallback text for the failed template `text`. `partly` is the output that the
+ * template produced before it failed. */
 static struct str replacement(const struct message *m, enum template_mode mode, struct tv data,
                               struct str text, struct str partly)
 {
@@ -246,21 +250,22 @@ int message_secret(const struct integration_call *c, struct str inline_text, str
     return r;
 }
 
-/* ---- Alertmanager's data, as JSON ---- */
+/* ---- Alertmanager's webhook payload ---- */
 
 static void put_status(struct json_writer *w, bool resolved)
 {
     json_put_str(w, "status", resolved ? STR("resolved") : STR("firing"));
 }
 
-/* As Go writes it: without zeros at the end of the fraction. WALL_ABSENT is the year 1. */
+/* Writes a timestamp as Go does, without trailing zeros in the fractional seconds. WALL_ABSENT is
+ * written as the year 1. */
 static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
 {
     enum { SECONDS_END = sizeof("2006-01-02T15:04:05") - 1 };
     struct buf b CLEARED = BUF_EMPTY;
 
     time_add_rfc3339_ms(&b, wall_ms);
-    b.n--; /* the Z */
+    b.n--; /* Remove the trailing "Z". */
     while (b.n > SECONDS_END + 1 && b.p[b.n - 1] == '0')
         b.n--;
     b.n -= b.p[b.n - 1] == '.';
@@ -405,7 +410,7 @@ void message_add_header(struct engine_send *s, const char *name, struct str valu
     s->headers[i] = (struct engine_header){.name = name, .value = value};
 }
 
-/* ---- memory ---- */
+/* ---- per-integration cache ---- */
 
 void message_remember(const struct integration_call *c, struct str text, int64_t ms)
 {

@@ -1,81 +1,91 @@
-/* What the integrations share: texts rendered from a notice, cut to a service's limits, written as
- * JSON, and the usual reading of an answer. Texts are cut by common/core/template/truncate.h. */
+/* Helpers shared by all integrations. They render templates from a notice, write JSON request
+ * bodies and interpret responses. Truncation is implemented in common/core/template/truncate.h. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml.h"
 #include "common/core/integrations/notice_alerts.h"
 
-#define MESSAGE_BYTES_MAX MIB(64) /* of a request's body */
+#define MESSAGE_BYTES_MAX MIB(64) /* Maximum size of a request body. */
 
-/* Rendering field by field with one error for all, as Alertmanager does: the text that fails is
- * what was made of it so far, those after it are empty. integration_build then builds the message
- * again with call->mends: there no text fails. What people read has the alerts in plain words and
- * the fault instead; another field its default, or what was made of it so far. */
+/* Renders the fields of a message one by one and records only the first error, as Alertmanager
+ * does. The template that fails yields its partial output, and all later ones yield an empty
+ * string.
+ *
+ * After such a failure, integration_build builds the message again in fallback mode, where a
+ * template error is not fatal. The main text is then replaced by a plain list of the alerts and the
+ * error. Any other field gets its default value, or else its partial output. */
 struct message {
     struct integration_call *call;
     struct tv data;
-    struct tv whole; /* of all alerts; made when it is needed */
+    struct tv whole; /* Template data for all alerts, created on first use. */
     struct err err;
-    int failed;    /* the first failure's code, or 0 */
-    bool replaced; /* the last text failed: other words stand in its place */
-    bool literal;  /* message_deep: texts and keys stay what they are, whatever they look like */
+    int failed;    /* Code of the first error, or 0. */
+    bool replaced; /* True if the last template failed and was replaced with fallback text. */
+    /* If true, message_deep writes strings and keys as strings instead of interpreting them as
+     * YAML. */
+    bool literal;
 };
 
 void message_init(struct message *m, struct integration_call *c);
 struct str message_text(struct message *m, struct str text);
 struct str message_html(struct message *m, struct str text);
-/* Of all alerts, even when the message lists only some of them. */
+/* Renders `text` with the data of all alerts, even if the message lists only some of them. */
 struct str message_headline(struct message *m, struct str text);
-/* Without Unicode's white space at both ends; lent. */
+/* Returns `s` without leading and trailing Unicode white space. The result points into `s`. */
 struct str message_trim(struct str s);
-/* The first failure, with err set, else 0. */
+/* Returns the code of the first rendering error and sets *err, or returns 0 if there was none. */
 MUST_CHECK int message_check(const struct message *m, struct err *err);
-/* For those who send what there is all the same: leaves it to the caller of build to say. */
+/* Records any rendering error in call->ignored for the caller of `build` to log. This is for
+ * integrations that send the message despite the error. */
 void message_ignore(const struct message *m);
-/* A text of at most so many code points (cut_runes); call->cut says whether one was too long. */
+/* Truncates `text` to at most `n` code points, and sets call->cut if it was longer. */
 struct str message_runes(struct message *m, struct str text, size_t n);
-/* Renders in place the texts (struct str) at these offsets of a copy of the configuration, in this
- * order: the order decides which of several failures is told. */
+/* Renders in place the templates (struct str) at the given offsets of `config`, which must be a
+ * copy of the configuration. If several templates fail, the first one in `offsets` is reported. */
 void message_render(struct message *m, void *config, const size_t *offsets, size_t n);
 
-/* Writes a value of the configuration, every text in it rendered and what comes out of that read as
- * YAML. literal_keys: those of the top level are no templates. The first failure ends it, and *err
- * says so; what was written is then unfinished. */
+/* Writes a nested configuration value as JSON. Each string in it is rendered as a template, and the
+ * output is then parsed as YAML. With MESSAGE_KEYS_LITERAL, the top-level keys are not rendered.
+ * The first error stops the function, sets *err and leaves the JSON incomplete. */
 enum message_keys { MESSAGE_KEYS_RENDERED, MESSAGE_KEYS_LITERAL };
 MUST_CHECK int message_deep(struct message *m, const struct yaml_node *value,
                             enum message_keys keys, struct json_writer *w, struct err *err);
 
-/* Lower-case hex SHA-256 of the group key. */
+/* Returns the SHA-256 hash of the group key in lowercase hex. */
 struct str message_group_hash(const struct integration_call *c);
-/* Under which a service that wakes people keeps what this opens, acknowledges or closes: the same,
- * but each page has its own, since a repetition under one key wakes nobody. */
+/* Returns the key that identifies the alert to open, acknowledge or close at a paging service. For
+ * a group notification, this is the hash of the group key. Each page has a separate key, which its
+ * follow-ups reuse, because the service would not notify anyone of a repeated key. */
 struct str message_key(const struct integration_call *c);
 
-/* A secret given inline or by a file, white space of the file's ends dropped; "" when neither is.
- * -ENOENT when the file can't be read. */
+/* Gets a secret that is set either inline or in a file. The file's content is trimmed of white
+ * space, and *ret is empty if neither is set. Returns -ENOENT if the file cannot be read. */
 MUST_CHECK int message_secret(const struct integration_call *c, struct str inline_text,
                               struct str file, struct str *ret, struct err *err);
 
-/* The data of Alertmanager's webhook, and of those who took it over; of the alerts the first
- * alerts_n, while all else is said of all. */
+/* Writes the JSON payload of Alertmanager's webhook, which other services also use. Only the first
+ * `alerts_n` alerts are listed, but the other fields describe all alerts. */
 void message_put_data(struct json_writer *w, const struct notice *n, size_t alerts_n,
                       struct labels route_labels, const char *version);
-/* The notice with at most so many alerts (0 and less: all); what is common, and the status, is then
- * that of those. */
+/* Returns a copy of the notice with at most `max_alerts` alerts, or with all alerts if `max_alerts`
+ * is 0 or negative. The status and the common labels and annotations are recomputed from the
+ * remaining alerts. */
 struct notice message_cut_alerts(const struct notice *n, int64_t max_alerts, struct arena *a);
 
-/* A text that is left out when empty. */
+/* Writes a string member, unless the value is empty. */
 void message_put_nonempty(struct json_writer *w, const char *key, struct str v);
 
-/* The body as Go's encoder leaves it: with a newline at its end. Takes b's content, which is
- * cleared. -E2BIG when it did not fit. */
+/* Copies the content of `b` into the arena as a request body, and clears `b`. A newline is
+ * appended, as Go's JSON encoder does. Returns -E2BIG if the buffer overflowed. */
 MUST_CHECK int message_body(struct buf *b, struct arena *a, struct str *ret, struct err *err);
 
-/* A POST of JSON; the texts lie in the arena. */
+/* Returns a POST request with a JSON body. `url` and `body` are not copied, so they must be in the
+ * call's arena. */
 struct engine_send message_post_json(struct str url, struct str body,
                                      const struct http_config *http);
-/* Such a body being written, and the request made of it. post clears it in any case. */
+/* A JSON request body under construction. message_json_post turns it into a POST request and frees
+ * the buffer, even on failure. */
 struct message_json {
     struct buf b;
     struct json_writer w;
@@ -84,45 +94,54 @@ void message_json_init(struct message_json *j);
 MUST_CHECK int message_json_post(struct message_json *j, const struct integration_call *c,
                                  struct str url, const struct http_config *http,
                                  struct engine_send *ret, struct err *err);
-/* Adds a header; there is room for ENGINE_SEND_HEADERS_MAX, asserted. An Authorization set here
- * stands before http_config's. */
+/* Adds a header to the request, and asserts that ENGINE_SEND_HEADERS_MAX is not exceeded. An
+ * Authorization header added here takes precedence over the one from http_config. */
 void message_add_header(struct engine_send *s, const char *name, struct str value);
 
-/* Alertmanager's retrier: 2xx is sent; 5xx and those in `retry` (ending with 0; NULL: none) are
- * tried again, no sooner than Retry-After says; all else is final. `details` go behind the status
- * in the error; "" for none. */
+/* Classifies a response by its status, like Alertmanager's retrier. A 2xx means success. A 5xx or a
+ * status listed in `retry` is retried, no sooner than Retry-After allows. Any other status is a
+ * permanent failure. `retry` is a zero-terminated list or NULL. `details` may be empty, and is
+ * appended to the status in the error message. */
 struct judgement message_judge(const struct integration_call *c, const struct engine_delivery *d,
                                const int *retry, struct str details);
-/* The error with words in front of it; one without an error is left as it is. */
+/* Returns `j` with `words` prepended to its error message. If there is no error message, `j` is
+ * returned unchanged. */
 struct judgement message_wrap(struct judgement j, struct arena *a, struct str words);
-/* The answer's JSON object, or NULL for a null: the caller puts it. False when it is no such thing;
- * `whole`: nor when something stands behind it. */
+/* Parses the response body as a JSON object, which the caller releases with json_object_put. A JSON
+ * null yields NULL. Returns false if the body is anything else, or if `whole` is set and data
+ * follows the object. */
 MUST_CHECK bool message_answer(const struct engine_delivery *d, bool whole,
                                struct json_object **ret);
-/* A text of it, lent; "" when it is absent or null, or o is NULL. False when it is something else.
- */
+/* Gets the string member `key`, borrowed from `o`. The result is empty if the member is missing or
+ * null, or if `o` is NULL. Returns false if the member has another type. */
 MUST_CHECK bool message_answer_text(struct json_object *o, const char *key, struct str *ret);
-/* A list of texts, joined. */
+/* Gets the member `key`, an array of strings, and joins its items with `between`. Returns false if
+ * the member has another type. */
 MUST_CHECK bool message_answer_texts(struct json_object *o, const char *key, const char *between,
                                      struct arena *a, struct str *ret);
-/* The reason label that belongs to a status. */
+/* Returns the failure reason label for an HTTP status, such as "authError" for 401. */
 const char *message_reason(int status);
-/* Final, or to be tried again, with words. */
+/* Returns a failure result with the verdict `v` (retry or give up) and a formatted error
+ * message. */
 struct judgement message_refused(struct arena *a, enum verdict v, const char *reason,
                                  const char *fmt, ...) PRINTF_LIKE(4, 5);
 
-/* Members of an answer that is a JSON object, as Go's decoder finds them: a key in any case of its
- * letters, null as if it were absent. "parameters/retry_after" is a member of a member. */
+/* Describes a member to extract from a JSON response. As in Go's decoder, keys are case-insensitive
+ * and null is treated as missing. The key may be a path to a nested member, such as
+ * "parameters/retry_after". */
 struct message_member {
     const char *key;
     enum message_member_kind { MESSAGE_BOOL, MESSAGE_TEXT, MESSAGE_NUMBER } kind;
-    void *ret; /* bool, struct str (in the arena), int64_t; untouched when it is absent */
+    /* Points to a bool, a struct str (allocated in the arena) or an int64_t. The value is left
+     * unchanged if the member is missing. */
+    void *ret;
 };
-/* -EINVAL with words when the answer is no JSON, no object, or a member is of another kind. */
+/* Extracts the `n` members described by `v` from a response body. Returns -EINVAL and sets *err if
+ * the body is not a JSON object or a member has the wrong type. */
 MUST_CHECK int message_read_answer(const struct integration_call *c, struct str body,
                                    const struct message_member *v, size_t n, struct err *err);
 
-/* Keeps a text in the entry's memory for so long; drops it when n is 0. */
+/* Caches `text` for this integration for `ms` milliseconds. An empty string clears the cache. */
 void message_remember(const struct integration_call *c, struct str text, int64_t ms);
-struct str
-message_remembered(const struct integration_call *c); /* "" when there is none any more */
+/* Returns an empty string if nothing is cached or the cached value has expired. */
+struct str message_remembered(const struct integration_call *c);

@@ -1,3 +1,4 @@
+/* Implements message_deep (see message.h), which renders a nested configuration value as JSON. */
 #include "common/core/integrations/message.h"
 
 #include "common/base/yaml/yaml_value.h"
@@ -6,16 +7,17 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* Two kinds of trees are written: what the configuration has, whose texts are templates, and what a
- * rendered text reads as, which is final: its texts are not looked at again. */
+/* State for writing a YAML tree as JSON. In a tree from the configuration, the strings are
+ * templates. In a tree that was parsed from a template's output, the strings are written as they
+ * are. */
 
 struct deep {
-    struct message *m; /* NULL within a rendered text */
+    struct message *m; /* NULL while writing a tree parsed from a template's output. */
     struct json_writer *w;
     struct err *err;
 };
 
-struct entry { /* of a map, under its rendered key */
+struct entry { /* A map entry with its rendered key. */
     struct str key;
     size_t place;
     const struct yaml_node *value;
@@ -139,7 +141,8 @@ static int compare(const void *x, const void *y)
     return order != 0 ? order : a->place < b->place ? -1 : a->place > b->place;
 }
 
-/* The entries in the order of their keys; of keys that are equal when rendered, the last. */
+/* Stores the entries of the map `n` in `v`, sorted by key. If several keys render to the same
+ * string, the last entry wins. */
 static int collect(struct deep *d, const struct yaml_node *n, enum message_keys keys,
                    struct entry *v, size_t *ret_n)
 {
@@ -186,7 +189,7 @@ static int put_map(struct deep *d, const struct yaml_node *n, enum message_keys 
     return r;
 }
 
-/* The recursion ends at JSON_WRITER_DEPTH_MAX, whatever the tree. */
+/* Writes any YAML node as JSON. The recursion is limited to JSON_WRITER_DEPTH_MAX levels. */
 static int put_value(struct deep *d, const struct yaml_node *n, enum message_keys keys)
 {
     if (d->w->out->overflow)

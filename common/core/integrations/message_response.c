@@ -3,10 +3,11 @@
 #include <errno.h>
 #include <stdarg.h>
 
-/* Answers as Go's decoder reads them into a struct: names in any case, null for nothing, another
- * type than the expected one makes the whole answer unreadable. */
+/* Parses and classifies the responses of services (see message.h). JSON is read the way Go decodes
+ * it into a struct: keys are case-insensitive, null is treated as missing, and a member of the
+ * wrong type makes the whole response invalid. */
 
-/* NULL for a null. */
+/* Parses `body` as a JSON object. Sets *ret to NULL if the body is a JSON null. */
 static int parse(struct str body, bool whole, struct json_object **ret, struct err *err)
 {
     struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = !whole};
@@ -60,9 +61,10 @@ bool message_answer_texts(struct json_object *o, const char *key, const char *be
     return good;
 }
 
-/* ---- all members at once ---- */
+/* ---- extracting several members at once ---- */
 
-/* NULL: absent, null, or within something that is no object. */
+/* Returns the member at a slash-separated path, or NULL if it is missing or null, or if one of its
+ * parents is not an object. */
 static struct json_object *member_at(struct json_object *o, struct str path, struct arena *a)
 {
     struct str key;
@@ -105,7 +107,7 @@ int message_read_answer(const struct integration_call *c, struct str body,
     return r;
 }
 
-/* ---- what an answer means ---- */
+/* ---- classifying responses ---- */
 
 const char *message_reason(int status)
 {

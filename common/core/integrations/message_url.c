@@ -15,12 +15,12 @@ struct str url_segment(struct arena *a, struct str s)
     return buf_take(&b, a);
 }
 
-/* ---- parts ---- */
+/* ---- splitting URLs ---- */
 
 struct parts {
     struct str origin; /* scheme://user@host:port */
     struct str path;
-    struct str query; /* with its question mark; empty when there is none */
+    struct str query; /* Includes the leading "?". Empty if there is no query. */
 };
 
 static size_t find_any(struct str s, size_t from, const char *set)
@@ -33,7 +33,7 @@ static size_t find_any(struct str s, size_t from, const char *set)
 static struct parts split(struct str url)
 {
     size_t scheme = str_find_char(url, ':');
-    size_t host = scheme + 3 <= url.n ? scheme + 3 : url.n; /* behind :// */
+    size_t host = scheme + 3 <= url.n ? scheme + 3 : url.n; /* Skip "://". */
     size_t path = find_any(url, host, "/?#"), query = find_any(url, path, "?#");
 
     return (struct parts){.origin = str_sub(url, 0, path),
@@ -70,7 +70,7 @@ struct str url_path(struct str url)
     return split(url).path;
 }
 
-/* ---- building ---- */
+/* ---- building URLs ---- */
 
 struct str url_append(struct arena *a, struct str url, struct str raw)
 {
@@ -122,7 +122,8 @@ static int compare(const void *x, const void *y)
     return order != 0 ? order : a->place < b->place ? -1 : a->place > b->place;
 }
 
-/* What is not well escaped, or has a semicolon, is no parameter to Go. */
+/* Parses a query string. Like Go, this skips parameters that contain a semicolon or an invalid
+ * escape. */
 static void parse_query(struct parameters *to, struct str query, struct arena *a)
 {
     struct str piece;

@@ -1,20 +1,22 @@
-/* URLs of requests, put together as Go's net/url does it (queries: query.h): what comes from labels
- * is escaped, so that it stays where it belongs. The URLs given were checked by config_check_url.
- * Fragments, which nobody sends, are dropped. */
+/* Builds request URLs the way Go's net/url does. Values are escaped, so a label cannot change the
+ * structure of a URL. Input URLs must have passed config_check_url. Fragments are dropped, because
+ * they are never sent. See form_encoding.h for queries. */
 #pragma once
 
 #include "common/base/arena.h"
 
-/* One segment of a path: a slash in it is escaped, too. */
+/* Escapes `s` for use as a single path segment. Slashes are escaped too. */
 struct str url_segment(struct arena *a, struct str s);
 
-struct str url_authority(struct str url); /* what Go calls Host: with its port, without user */
-struct str url_path(struct str url);      /* as written, still escaped */
+/* Returns the host and port without user information, like Go's URL.Host. */
+struct str url_authority(struct str url);
+struct str url_path(struct str url); /* Returns the path without unescaping it. */
 
-/* The text added to the path; its slashes are separators. */
+/* Appends the unescaped string `raw` to the URL's path. Slashes in `raw` remain path separators. */
 struct str url_append(struct arena *a, struct str url, struct str raw);
-/* The path that begins where the URL's ends, cleaned of "//", "." and "..", as JoinPath. `path` is
- * escaped already. */
+/* Appends `path`, which must already be escaped, to the URL's path. Like Go's JoinPath, this
+ * removes empty segments and resolves "." and "..". */
 struct str url_join(struct arena *a, struct str url, struct str path);
-/* The query with the parameter in place of any of its name, sorted by name. */
+/* Returns the URL with the query parameter `key` set to `value`, replacing any existing values. The
+ * parameters are sorted by name. */
 struct str url_with_parameter(struct arena *a, struct str url, const char *key, struct str value);

@@ -9,7 +9,8 @@ static struct labels notice_labels(const struct notice_alert *m, bool annotation
     return annotations ? m->annotations : m->labels;
 }
 
-/* Annotations may be empty, so labels_get would not do. */
+/* Returns true if `l` contains the pair. labels_get is not suitable, because it cannot distinguish
+ * an empty annotation from a missing one. */
 static bool has_pair(struct labels l, const struct label *pair)
 {
     LABELS_EACH (&l, it) {
@@ -64,7 +65,7 @@ static void shorten(struct notice_alert *v, size_t max, struct arena *a)
 {
     v->labels = shortened(v->labels, max, a);
     v->annotations = shortened(v->annotations, max, a);
-    if (v->generator_url.n > max) /* a part of a link leads nowhere */
+    if (v->generator_url.n > max) /* Drop the URL, because a truncated link would not work. */
         v->generator_url = STR_EMPTY;
 }
 

@@ -1,15 +1,18 @@
-/* Facts about a notice. */
+/* Computes the common labels of a notice's alerts, and selects the alerts for a message that has no
+ * room for all of them. */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
-/* The label (annotation) pairs that all alerts have. The array lies in the arena, texts are lent.
- */
+/* These two functions return the label or annotation pairs that all alerts have in common. The
+ * array is allocated in the arena, and the strings are borrowed from the alerts. */
 struct labels notice_common_labels(const struct notice_alert *v, size_t n, struct arena *a);
 struct labels notice_common_annotations(const struct notice_alert *v, size_t n, struct arena *a);
-/* Of each alert: whether a message with so many has it, by notice.order. */
+/* Returns one flag per alert, which is true if the alert belongs in a message limited to `alerts_n`
+ * alerts. Alerts are selected according to notice.order. */
 const bool *notice_chosen(const struct notice *n, size_t alerts_n, struct arena *a);
-/* The notice with so many of its alerts (notice_chosen), firing ones first, and of their texts at
- * most so many bytes (0: all); all else in it is still said of all. */
+/* Returns a copy of the notice with only the `alerts_n` alerts that notice_chosen selects, firing
+ * alerts first. Label and annotation values are truncated to `text_max` bytes, unless that is 0.
+ * The status and the common labels still describe all alerts. */
 const struct notice *notice_abridged(const struct notice *n, size_t alerts_n, size_t text_max,
                                      struct arena *a);

@@ -1,6 +1,6 @@
 #include "common/core/integrations/page_address.h"
 
-/* An address is a sequence of NAME=VALUE, each followed by this character. */
+/* An address is a sequence of NAME=VALUE pairs, each followed by this character. */
 #define TERMINATOR '\x1f'
 
 static bool find_value(struct str address, struct str prefix, struct str *ret)

@@ -2,11 +2,13 @@
 
 #include <assert.h>
 
-#define TITLE_SITES 2 /* are in the title */
+#define TITLE_SITES 2 /* Number of sites that a page's title names. */
 
 static const struct {
     struct page_field field;
-    bool firing, over; /* only then */
+    /* If set, the field is included only in pages, or only after the incident is resolved,
+     * respectively. */
+    bool firing, over;
     bool sites;
 } fields[] = {
     {{"Severity", "severity", "{{ .Incident.Severity }}", true}},

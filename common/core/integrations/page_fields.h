@@ -1,5 +1,6 @@
-/* What a page says of its incident as names and values, for services that show such beside a text;
- * and texts that pages have where Alertmanager has none. */
+/* Provides the incident details of a page (severity, sites and so on) as name-value pairs, for
+ * services that show such fields next to the text. Also lets pages use different default templates
+ * than Alertmanager's. */
 #pragma once
 
 #include "common/core/integrations/message.h"
@@ -7,15 +8,16 @@
 #define PAGE_FIELDS_MAX 8
 
 struct page_field {
-    const char *title; /* for people */
-    const char *name;  /* for programs */
-    const char *value; /* a template */
-    bool brief;        /* a chat message has it */
+    const char *title; /* Human-readable title. */
+    const char *name;  /* Machine-readable name. */
+    const char *value; /* Template for the value. */
+    bool brief;        /* True if chat messages include the field. */
 };
 
-/* Those that have something to say by now; none of a notification that is no page. Returns how many
- * of *ret, which has room for PAGE_FIELDS_MAX. */
+/* Stores the fields that apply to this page or follow-up in `ret`, which must have room for
+ * PAGE_FIELDS_MAX, and returns their number. Returns 0 for an ordinary group notification. */
 size_t page_fields(const struct notice *n, struct page_field *ret);
-/* The entry's text; of a page another one in the place of the usual one. */
+/* Returns the template `of_page` if the notice is a page or follow-up and the setting `text` still
+ * has its default value `usual`. Otherwise returns `text`. */
 struct str page_text(const struct message *m, struct str text, const char *usual,
                      const char *of_page);

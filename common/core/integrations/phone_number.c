@@ -5,13 +5,15 @@
 
 #include <unictype.h>
 
-#define DIGITS_MAX 15 /* E.164 */
-/* A slash may follow the area code. After this many digits it separates two numbers instead. */
+#define DIGITS_MAX 15 /* Limit set by E.164. */
+/* A slash may follow the area code. After more than this many digits, a slash is assumed to
+ * separate two phone numbers. */
 #define DIGITS_BEFORE_SLASH_MAX 9
 #define FULLWIDTH_PLUS 0xff0b
 #define MINUS_SIGN 0x2212
 
-/* Address books and word processors add invisible direction marks and their own dashes. */
+/* Returns true for characters that only format a phone number. These include the invisible
+ * direction marks and Unicode dashes that address books and word processors insert. */
 static bool is_separator(uint32_t rune)
 {
     return rune == '.' || rune == '/' || rune == '(' || rune == ')' || rune == MINUS_SIGN ||
@@ -26,7 +28,8 @@ static bool starts_with_tel(struct str s)
 
 struct str phone_number(struct str written, struct arena *a)
 {
-    static const struct str trunk = STR_INIT("(0)"); /* only dialled within the country */
+    /* Trunk prefix, dialed only within the country. */
+    static const struct str trunk = STR_INIT("(0)");
     struct str s = str_trim(written);
     char *p = arena_alloc(a, s.n + 1);
     size_t n = 0;
@@ -54,7 +57,8 @@ struct str phone_number(struct str written, struct arena *a)
     return (struct str){p, n};
 }
 
-/* No country code is the prefix of another, so its first two digits decide its length. */
+/* Returns the length of the country code at the start of `digits`. No country code is a prefix of
+ * another, so the first two digits determine the length. */
 static size_t country_code_length(struct str digits)
 {
     static const char two_digits[] = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 "
@@ -66,7 +70,8 @@ static size_t country_code_length(struct str digits)
     return str_contains(str_from(two_digits), str_sub(digits, 0, 2)) ? 2 : 3;
 }
 
-/* In Italy and a few other countries, a leading 0 is part of the number. */
+/* Returns true if the country code is followed by a 0 that must not be dialed. In Italy and a few
+ * other countries, a leading 0 is part of the number. */
 static bool has_trunk_prefix(struct str digits)
 {
     static const char *const keep_zero[] = {"39", "225", "226", "229", "241", "242", "378", "379"};
@@ -79,7 +84,8 @@ static bool has_trunk_prefix(struct str digits)
     return length < digits.n && digits.p[length] == '0';
 }
 
-/* An address of another channel, such as "whatsapp:+49…" or "sip:…", is the provider's to check. */
+/* Returns true for an address on another channel, such as "whatsapp:+49…" or "sip:…". Validating
+ * such addresses is left to the provider. */
 static bool has_scheme(struct str s)
 {
     size_t n = 0;

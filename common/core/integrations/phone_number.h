@@ -1,10 +1,13 @@
-/* Phone numbers as people write them, and as services want them. */
+/* Validates phone numbers and converts them from the ways people write them to the format that
+ * services expect. */
 #pragma once
 
 #include "common/base/arena.h"
 
-/* "+49 (0)171 555-01 00" and "0049 171 5550100" are +491715550100 (E.164). A number without its
- * country keeps its digits; what is none at all (a sender's name, "whatsapp:+49…") is trimmed. */
+/* Normalizes a phone number to E.164. For example, "+49 (0)171 555-01 00" and "0049 171 5550100"
+ * both become +491715550100. A number without a country code is reduced to its digits. A string
+ * that is not a number, such as a sender name or "whatsapp:+49…", is only trimmed. */
 struct str phone_number(struct str written, struct arena *a);
-/* Why the text cannot be dialed, as the predicate of a sentence about it, or NULL if it can. */
+/* Returns NULL if the number can be dialed. Otherwise returns the reason as a phrase without a
+ * subject, such as "has more than 15 digits". */
 const char *phone_number_error(struct str written, struct arena *a);

@@ -1,14 +1,17 @@
-/* Texts and addresses without which, or with a wrong one of which, a service refuses all of a
- * message. */
+/* Sanitizes fields that would make a service reject the whole message if they were empty or
+ * malformed. */
 #pragma once
 
 #include "common/core/integrations/service_limits.h"
 
-/* service_text; a blank one becomes the title that the default templates give a group. */
+/* Renders a field like service_text, but returns the default title of the group if the result is
+ * blank. */
 struct str required_text(struct message *m, const char *name, struct str text);
-/* It if it is an address of http or https, "" otherwise: better none than no message. */
+/* Returns `url` if it is a valid HTTP or HTTPS URL, and an empty string otherwise, because omitting
+ * a link is better than having the message rejected. */
 struct str required_url(struct str url);
-/* The same of https alone. */
+/* Returns `url` if it is a valid HTTPS URL, and an empty string otherwise. */
 struct str required_https(struct str url);
-/* Line ends and control characters become blanks; of blanks alone nothing is left. */
+/* Replaces line breaks and other control characters with spaces. Returns an empty string if only
+ * white space remains. */
 struct str required_line(struct str text, struct arena *a);

@@ -1,11 +1,13 @@
-/* The labels of a group's route: templates, rendered against what the group has to say. */
+/* Renders the labels of a route. Their values are templates that are evaluated against the group's
+ * notice. */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
-bool route_labels_are_templates(struct labels l); /* one of them is, at least */
+/* Returns true if at least one label value is a template. */
+bool route_labels_are_templates(struct labels l);
 
-/* One that cannot be rendered is left out. The result lies in the arena; it is the labels given
- * when none is a template. Of env only templates, now and zones count. */
+/* Renders the labels into the arena and omits any label whose template fails. Returns `l` itself if
+ * no value is a template. Only the members `templates`, `now` and `zones` of `env` are used. */
 struct labels route_labels_render(struct labels l, const struct notice *n,
                                   const struct integration_env *env, struct arena *a);

@@ -5,7 +5,7 @@
 
 struct secret_files {
     struct arena *arena;
-    struct secret_file *v; /* sorted by path */
+    struct secret_file *v; /* Sorted by path. */
     size_t n;
 };
 

@@ -56,7 +56,7 @@ struct str secrets_redact(const struct integration *in, const struct integration
         return text;
     r.arena = arena_new(KIB(1));
     (void)secrets_collect(&r, in, c->config, c->env->files, true);
-    if (c->env->memory != NULL) /* an access token that the service has issued */
+    if (c->env->memory != NULL) /* The cache may hold an access token issued by the service. */
         redactor_add(&r, str_from(c->env->memory->text));
     text = redactor_apply(&r, str_sub(text, 0, SECRETS_TEXT_BYTES_MAX), c->arena);
     arena_free(r.arena);

@@ -1,8 +1,9 @@
+/* The limits and error rules of chat services and generic webhooks (see service_limits.h). */
 #include "common/core/integrations/service_limits.h"
 
-/* Teams counts a card as it stores it, with what it adds, and every quotation mark and backslash
- * once more: 28,897 of its 28,672 bytes were a request of 24,453. A connector has refused 20,850.
- */
+/* Teams limits the stored form of a card to 28,672 bytes. That form includes data added by Teams
+ * and counts every quotation mark and backslash twice, so a request of 24,453 bytes has been
+ * counted as 28,897. A connector has even rejected a request of 20,850 bytes. */
 #define TEAMS_BODY_BYTES 20000
 
 const struct service services_chat[] = {
@@ -17,8 +18,8 @@ const struct service services_chat[] = {
                {"message", 4096, SERVICE_RUNES, .lists = true}},
      .answers = {{400, "BASE_TYPE_MAX_LENGTH", SERVICE_TOO_LARGE},
                  {400, "MAX_EMBED_SIZE_EXCEEDED", SERVICE_TOO_LARGE}},
-     /* Before version 8, which a URL without a version is, both this and Retry-After may be in
-      * milliseconds, and whole; seconds have a fraction. */
+     /* Before API version 8, which includes URLs without a version, retry_after and the Retry-After
+      * header may be integers in milliseconds. Values in seconds have a fractional part. */
      .wait = {.member = "retry_after", .unit_ms = MS_PER_S, .whole_ms_above = 60}},
 
     {.name = "mattermost",
@@ -26,7 +27,8 @@ const struct service services_chat[] = {
                    "https://github.com/mattermost/mattermost/blob/master/server/public/model/"
                    "incoming_webhook.go"},
      .texts = {{"text", 16383, SERVICE_RUNES, .lists = true}, {"attachments", .lists = true}},
-     /* It reads as much as its settings say, 300,000 bytes at first, and cannot parse that. */
+     /* Mattermost reads a body only up to a configured size (300,000 bytes by default), so it
+      * reports a larger body as a parse error. */
      .answers = {{400, "incoming_hook.parse_data", SERVICE_TOO_LARGE},
                  {400, "split_props_length", SERVICE_TOO_LARGE}}},
 
@@ -53,7 +55,7 @@ const struct service services_chat[] = {
      .texts = {{"title", 1024, SERVICE_RUNES},
                {"text", .lists = true},
                {"message_text", 5000, SERVICE_RUNES}},
-     /* How long a text may be is a setting of the server's. */
+     /* The maximum message length is a server setting. */
      .answers = {{0, "error-message-size-exceeded", SERVICE_TOO_LARGE},
                  {0, "error-too-many-requests", SERVICE_PASSING}},
      .wait = {.after = "You must wait ", .unit_ms = MS_PER_S}},
@@ -64,11 +66,12 @@ const struct service services_chat[] = {
                    "chat.postMessage.json",
                    "https://docs.slack.dev/apis/web-api/rate-limits",
                    "https://github.com/integrations/slack/issues/812"},
-     /* An attachment's text is cut without a word. */
+     /* Slack silently truncates the text of an attachment. */
      .texts = {{"title", 1024, SERVICE_RUNES},
                {"text", 8000, SERVICE_RUNES, .lists = true},
                {"message_text", 40000, SERVICE_RUNES, .lists = true}},
-     /* A bot is refused by 200 and JSON, a webhook by another status and the word alone. */
+     /* The bot API reports errors as JSON with status 200. A webhook uses an error status and only
+      * the error code as the body. */
      .answers = {{0, "msg_too_long", SERVICE_TOO_LARGE},
                  {0, "attachment_payload_limit_exceeded", SERVICE_TOO_LARGE},
                  {0, "message_limit_exceeded", SERVICE_PASSING},
@@ -89,7 +92,8 @@ const struct service services_chat[] = {
                    "Client.cpp"},
      .texts = {{"message", 4096, SERVICE_UTF16, .lists = true},
                {"message as HTML", 4096, SERVICE_HTML, .lists = true}},
-     /* Of a text with its markup, links among it, which the 4096 are counted without. */
+     /* This limit includes markup and link targets, which do not count toward the 4,096
+      * characters. */
      .body_bytes_max = 32768,
      .answers = {{400, "message is too long", SERVICE_TOO_LARGE},
                  {400, "text is too long", SERVICE_TOO_LARGE}},
@@ -99,9 +103,9 @@ const struct service services_chat[] = {
      .documents = {"https://developer-portal-k.wbx2.com/docs/api/v1/messages/create-a-message",
                    "https://developer.webex.com/docs/basics"},
      .texts = {{"message", 7439, SERVICE_BYTES, .lists = true}},
-     .answers = {{423, NULL, SERVICE_PASSING}}}, /* "temporarily unavailable" */
+     .answers = {{423, NULL, SERVICE_PASSING}}}, /* Webex uses 423 for "temporarily unavailable". */
 
-    /* Whoever answers may have limits, and says so by 413. */
+    /* A webhook endpoint has no known limits, but it can report one with status 413. */
     {.name = "webhook", .documents = {"https://developer.mozilla.org/docs/Web/HTTP/Status/413"}},
 
     {.name = NULL},

@@ -1,7 +1,10 @@
+/* The limits, error rules and value mappings of the services that are not in service_limits_chat.c,
+ * mainly paging, ticketing, email and SMS services (see service_limits.h). */
 #include "common/core/integrations/service_limits.h"
 
-/* Whatever says no word of the service's becomes the one that is nearest to it. What nobody knows
- * becomes one that is heard: a message for a person may be too loud, but not too soft. */
+/* The following tables map common priority and severity names to the closest value that the service
+ * accepts. An unknown name maps to a level that still gets attention, because a notification that
+ * is too loud is safer than one that is too quiet. */
 
 static const struct service_word opsgenie_words[] = {
     {"priority", "P1", "P1"},
@@ -21,13 +24,15 @@ static const struct service_word opsgenie_words[] = {
     {"priority", "error", "P2"},
     {"priority", "low", "P4"},
     {"priority", "info", "P5"},
-    {"priority", NULL, ""}, /* none: P3 */
+    {"priority", NULL, ""}, /* Omit the priority, so that Opsgenie uses P3. */
     {"responder type", "team", "team"},
     {"responder type", "user", "user"},
     {"responder type", "escalation", "escalation"},
     {"responder type", "schedule", "schedule"},
-    {"responder type", "teams", "teams"}, /* ours: several between commas */
-    {"responder type", NULL, ""},         /* a user if it has a user's name, a team otherwise */
+    /* Not an Opsgenie type. Expanded from a comma-separated list of teams. */
+    {"responder type", "teams", "teams"},
+    /* An unknown type becomes "user" if a username is set, and "team" otherwise. */
+    {"responder type", NULL, ""},
     {NULL},
 };
 
@@ -46,7 +51,7 @@ static const struct service_word pagerduty_words[] = {
     {"severity", "informational", "info"},
     {"severity", "notice", "info"},
     {"severity", "none", "info"},
-    {"severity", NULL, "error"}, /* what an entry without a severity has */
+    {"severity", NULL, "error"}, /* The default value of the severity setting. */
     {NULL},
 };
 
@@ -74,20 +79,21 @@ const struct service services_incident[] = {
     {.name = "email",
      .documents = {"https://www.rfc-editor.org/rfc/rfc5321#section-4.2",
                    "https://www.rfc-editor.org/rfc/rfc3463#section-3"},
-     /* Codes are SMTP's. 552 is a full mailbox, too. */
+     /* These are SMTP codes. 552 is also used for a full mailbox (5.2.2), so that rule comes
+      * first. */
      .answers = {{0, "5.2.2", SERVICE_PASSING},
                  {0, "5.2.3", SERVICE_TOO_LARGE},
                  {0, "5.3.4", SERVICE_TOO_LARGE},
                  {552, NULL, SERVICE_TOO_LARGE}}},
 
-    {.name = "incidentio", .body_bytes_max = 524288}, /* as Alertmanager has it */
+    {.name = "incidentio", .body_bytes_max = 524288}, /* The same limit as in Alertmanager. */
 
     {.name = "jira",
      .documents = {"https://jira.atlassian.com/browse/JRACLOUD-69262",
                    "https://developer.atlassian.com/cloud/jira/platform/"
                    "build-an-app-that-respects-rate-limits/",
                    "https://github.com/prometheus-community/jiralert/issues/108"},
-     /* In Java's characters. */
+     /* Jira counts Java characters, which are UTF-16 code units. */
      .texts = {{"summary", 255, SERVICE_UTF16},
                {"description", 32767, SERVICE_UTF16, .lists = true},
                {"label", 255, SERVICE_UTF16}},
@@ -97,7 +103,7 @@ const struct service services_incident[] = {
     {.name = "opsgenie",
      .documents = {"https://docs.opsgenie.com/docs/alerts-and-alert-fields",
                    "https://github.com/prometheus/alertmanager/issues/2088"},
-     /* In Java's characters, too. */
+     /* Opsgenie counts Java characters, which are UTF-16 code units. */
      .texts = {{"message", 130, SERVICE_UTF16},
                {"description", 15000, SERVICE_UTF16, .lists = true},
                {"source", 100, SERVICE_UTF16},
@@ -122,20 +128,22 @@ const struct service services_incident[] = {
                {"message", 1024, SERVICE_RUNES, .lists = true},
                {"url", 512, SERVICE_RUNES},
                {"url_title", 100, SERVICE_RUNES}},
-     /* Of a month's messages none is left; a 429 without JSON is of what stands before the API. */
+     /* A 429 with a JSON error means that the monthly message quota is used up. A 429 without JSON
+      * comes from a proxy in front of the API and is retried. */
      .answers = {{429, "\"errors\"", SERVICE_FINAL}},
      .wait = {.least_ms = 5 * MS_PER_S},
      .words = pushover_words},
 
-    /* Attributes count into the size of a message. */
+    /* SNS counts the attributes toward the message size, so services/sns.c enforces that limit. */
     {.name = "sns",
      .documents = {"https://docs.aws.amazon.com/sdk-for-python/v1/reference/clients/sns/structures/"
                    "MessageAttributeValue/"},
      .texts = {{"subject", 99, SERVICE_RUNES}, {"message", .lists = true}},
-     .answers = {{400, "Message too long", SERVICE_TOO_LARGE}}}, /* a topic may take less */
+     /* A topic may have a lower limit. */
+     .answers = {{400, "Message too long", SERVICE_TOO_LARGE}}},
 
-    /* A letter beyond GSM-7 may count as more than one. What a call is to do has 4000 characters,
-     * in which one of its text may take five. */
+    /* Twilio may count a character outside GSM-7 as more than one. The TwiML for a call is limited
+     * to 4,000 characters, and escaping can turn one character of speech into five. */
     {.name = "twilio",
      .documents = {"https://www.twilio.com/docs/messaging/api/message-resource",
                    "https://www.twilio.com/docs/api/errors/21617",
@@ -148,9 +156,9 @@ const struct service services_incident[] = {
      .answers = {{0, "21617", SERVICE_TOO_LARGE},
                  {0, "21658", SERVICE_TOO_LARGE},
                  {0, "32018", SERVICE_TOO_LARGE},
-                 {0, "10004", SERVICE_PASSING},   /* too many calls at a time */
-                 {0, "21611", SERVICE_PASSING},   /* the number's queue of messages is full */
-                 {0, "22005", SERVICE_PASSING}}}, /* … the account's of calls */
+                 {0, "10004", SERVICE_PASSING},   /* Too many concurrent calls. */
+                 {0, "21611", SERVICE_PASSING},   /* The number's message queue is full. */
+                 {0, "22005", SERVICE_PASSING}}}, /* The account's call queue is full. */
 
     {.name = "victorops",
      .documents = {"https://help.splunk.com/en/splunk-enterprise/alert-and-respond/splunk-on-call/"
@@ -158,7 +166,7 @@ const struct service services_incident[] = {
                    "rest-endpoint-integration-for-splunk-on-call"},
      .texts = {{"state_message", 20480, SERVICE_RUNES, .lists = true}}},
 
-    /* Longer texts are taken, and cut without a word. */
+    /* WeChat accepts longer messages but silently truncates them. */
     {.name = "wechat",
      .documents = {"https://developer.work.weixin.qq.com/document/path/90455"},
      .texts = {{"message", 2048, SERVICE_BYTES, .lists = true}}},

@@ -1,4 +1,4 @@
-/* Texts within the limits of their service. */
+/* Fits rendered strings to the length limits of a service (see service_limits.h). */
 #include "common/base/utf8.h"
 #include "common/core/integrations/html_text.h"
 #include "common/core/integrations/service_limits.h"
@@ -6,9 +6,13 @@
 
 #include <errno.h>
 
-#define WIRE_BYTES_MAX 3 /* of one byte of a text */
-#define SAME_BYTES 8     /* two numbers of alerts may differ by so much */
-#define LIST_TEXTS 4     /* a list that must be short has room for so many texts of an alert */
+#define WIRE_BYTES_MAX 3 /* Maximum number of bytes sent for one input byte. */
+/* Lengths within this many bytes count as equal, because an alert count in the text may have more
+ * digits. */
+#define SAME_BYTES 8
+/* While label values are truncated, an alert list is limited to this many times their maximum
+ * length. */
+#define LIST_TEXTS 4
 
 static const struct service_limit *find_limit(const struct service *s, const char *name)
 {
@@ -41,7 +45,8 @@ static size_t runes(struct str s)
     return ret;
 }
 
-/* Each invalid byte is U+FFFD on the wire. */
+/* Returns the size of `s` as sent, where each invalid UTF-8 byte becomes the three bytes of
+ * U+FFFD. */
 static size_t wire_bytes(struct str s)
 {
     size_t ret = s.n, valid;
@@ -81,10 +86,10 @@ static size_t size_of(struct str s, enum service_unit unit)
     return wire_bytes(s);
 }
 
-/* As many code points as have room with all that is beyond U+FFFF counted twice. */
+/* Truncates `s` to at most `max` UTF-16 code units, including the "…" that is appended. */
 static struct str cut_utf16(struct str s, size_t max, struct arena *a)
 {
-    size_t at = 0, n = 0, units = 1; /* the "…" */
+    size_t at = 0, n = 0, units = 1; /* Reserve one unit for the "…". */
     uint32_t rune;
 
     while (at < s.n) {
@@ -112,7 +117,8 @@ static struct str cut(struct str s, size_t max, enum service_unit unit, struct a
     return cut_bytes(repaired(s, a), max, a, NULL);
 }
 
-/* "" when the list has all alerts, or there is none. */
+/* Returns the "… and N more alerts" suffix for a field. The suffix is empty if the field does not
+ * list alerts, no alerts were omitted, or the template reports the number itself. */
 static struct str missing(const struct message *m, const struct service_limit *l, struct str text)
 {
     size_t n = m->call->notice->truncated_alerts;
@@ -129,7 +135,7 @@ static struct str without_end(struct str s)
     return s;
 }
 
-/* Texts may hold a NUL. */
+/* Concatenates two strings. It uses memcpy because the strings may contain NUL bytes. */
 static struct str joined(struct str a, struct str b, struct arena *arena)
 {
     char *p;

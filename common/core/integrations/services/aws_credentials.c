@@ -6,9 +6,9 @@
 
 #include <errno.h>
 
-/* ---- the shared files ---- */
+/* ---- shared credentials and config files ---- */
 
-/* Whether "[name]" opens the profile. */
+/* Returns true if the section header `line`, such as "[name]", starts the given profile. */
 static bool is_section_of(struct str line, const char *prefix, struct str profile)
 {
     struct str name = str_trim(str_sub(line, 1, str_find_char(line, ']')));
@@ -20,7 +20,7 @@ static bool is_section_of(struct str line, const char *prefix, struct str profil
     return str_eq(name, profile);
 }
 
-/* A comment behind a value has a blank before it. */
+/* Removes a trailing comment, which starts with a "#" or ";" that follows a space or tab. */
 static struct str without_comment(struct str line)
 {
     for (size_t i = 1; i < line.n; i++) {
@@ -38,7 +38,8 @@ static struct str unquoted(struct str s)
     return quoted ? str_sub(s, 1, s.n - 1) : s;
 }
 
-/* "key = value" or "key: value", as Amazon's SDKs read it. */
+/* Returns true and stores the value in *ret if the line sets `key`. Like the AWS SDKs, this accepts
+ * "key = value" and "key: value". */
 static bool is_value_of(struct str line, const char *key, struct str *ret)
 {
     size_t eq = str_find_char(line, '='), colon = str_find_char(line, ':');
@@ -73,7 +74,8 @@ static struct str value_of(const struct aws_environment *e, struct str profile, 
     return v.n > 0 ? v : aws_profile_value(e->config, "profile ", profile, key);
 }
 
-/* What a profile can have instead of keys, and what is not done here. */
+/* Returns the name of an unsupported credential source that the profile uses instead of access
+ * keys, or NULL if there is none. */
 static const char *unsupported(const struct aws_environment *e, struct str profile)
 {
     static const char *const keys[] = {"role_arn", "credential_process", "sso_session",
@@ -128,7 +130,8 @@ int aws_find_keys(const struct aws_environment *e, struct str profile, struct aw
 
 /* ---- regions ---- */
 
-/* It becomes a part of a host's name. */
+/* Returns true if `s` looks like a region name. The check matters because the region becomes part
+ * of a host name. */
 static bool is_region(struct str s)
 {
     for (size_t i = 0; i < s.n; i++) {
@@ -179,7 +182,7 @@ struct str aws_endpoint(struct arena *a, const char *service, struct str region)
     return arena_fmt(a, "https://%s." STR_FMT ".%s", service, STR_ARG(region), domain);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static size_t find(struct str s, struct str what)
 {

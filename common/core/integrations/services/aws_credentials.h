@@ -1,39 +1,46 @@
-/* Whom Amazon's services take us for: keys of the configuration, of the environment, of the shared
- * files. Pure: what the process has of these comes in. What EC2, ECS and EKS hand out at addresses
- * of their own is not looked up. */
+/* Finds AWS credentials and regions in the configuration, the environment and the shared AWS files,
+ * and parses AWS error responses. The module performs no I/O, because the caller passes in the
+ * environment and the file contents. Credentials from the EC2, ECS and EKS metadata endpoints are
+ * not supported. */
 #pragma once
 
 #include "common/core/integrations/services/sigv4.h"
 
 #include "common/base/err.h"
 
-/* Empty where there is nothing. */
+/* The AWS settings of the process. A member is empty if its variable or file does not exist. */
 struct aws_environment {
-    struct aws_keys keys;           /* AWS_ACCESS_KEY_ID … */
-    struct str region;              /* AWS_REGION, AWS_DEFAULT_REGION */
-    struct str profile;             /* AWS_PROFILE, AWS_DEFAULT_PROFILE */
-    struct str sns_url, sts_url;    /* AWS_ENDPOINT_URL_SNS …, AWS_ENDPOINT_URL */
-    struct str credentials, config; /* the shared files' contents */
+    struct aws_keys keys; /* AWS_ACCESS_KEY_ID and related variables. */
+    struct str region;    /* AWS_REGION or AWS_DEFAULT_REGION. */
+    struct str profile;   /* AWS_PROFILE or AWS_DEFAULT_PROFILE. */
+    /* AWS_ENDPOINT_URL_SNS and AWS_ENDPOINT_URL_STS, or else AWS_ENDPOINT_URL. */
+    struct str sns_url, sts_url;
+    struct str credentials, config; /* Contents of the shared credentials and config files. */
 };
 
-/* The value of a key in a profile of such a file; `prefix` is what stands before the names of all
- * sections but [default] ("profile " in the config file). Empty when there is none. */
+/* Returns the value of `key` in a profile of a shared AWS file, or an empty string if it is not
+ * set. `prefix` precedes every section name except [default], and is "profile " in the config
+ * file. */
 struct str aws_profile_value(struct str file, const char *prefix, struct str profile,
                              const char *key);
 
-/* Of a profile that the configuration names, else the environment's, else of its profile, else of
- * the default one. Lent by *e, which may be NULL. */
+/* Finds the access keys. If `profile` is set, they come from that profile. Otherwise they come from
+ * the environment variables, or else from the environment's profile, or the default profile if the
+ * environment names none. The strings are borrowed from *e, which may be NULL. */
 MUST_CHECK int aws_find_keys(const struct aws_environment *e, struct str profile,
                              struct aws_keys *ret, struct err *err);
-/* The configuration's, else the environment's, else the profile's. */
+/* Finds the region by checking the configuration, the environment and the profile, in that
+ * order. */
 MUST_CHECK int aws_find_region(const struct aws_environment *e, struct str configured,
                                struct str profile, struct str *ret, struct err *err);
-/* https://SERVICE.REGION.amazonaws.com; elsewhere the partition's domain. */
+/* Returns https://SERVICE.REGION.amazonaws.com, or the equivalent URL for a region in another AWS
+ * partition, such as China. */
 struct str aws_endpoint(struct arena *a, const char *service, struct str region);
 
-/* The time that a service tells to who signs with a clock that is wrong: "Signature expired: A is
- * now earlier than B (TIME - 15 min.)". False when the message is another one. */
+/* Extracts the server's time from a clock skew error such as "Signature expired: A is now earlier
+ * than B (TIME - 15 min.)". Returns false for any other message. */
 bool aws_server_time(struct str message, int64_t *ret_wall_ms);
 
-/* The text between the first <tag> and </tag>, entities resolved; empty when there is none. */
+/* Returns the text between the first <tag> and </tag> with its entities decoded, or an empty string
+ * if there is no such element. */
 struct str aws_xml_text(struct arena *a, struct str body, const char *tag);

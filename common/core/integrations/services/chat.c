@@ -131,7 +131,7 @@ int chat_post(struct message *m, const struct chat_post *p, struct engine_send *
     return message_json_post(&body, m->call, url, p->http, ret, err);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 struct judgement chat_judge(struct integration_call *c, const struct engine_delivery *d,
                             struct engine_send *next UNUSED)

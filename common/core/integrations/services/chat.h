@@ -1,11 +1,11 @@
-/* What the chat services share: rows of their tables, the small tables beside a message, where an
- * incoming webhook is, and how an answer is read. */
+/* Code shared by the chat integrations: common settings, attachment fields, posting to an incoming
+ * webhook, and response handling. */
 #pragma once
 
 #include "common/core/integrations/message.h"
 #include "common/core/schema/am_global.h"
 
-/* ---- fields: a title and a value beside a message ---- */
+/* ---- fields: title-value pairs shown with a message ---- */
 
 struct chat_field {
     struct str title;
@@ -15,19 +15,22 @@ struct chat_field {
 
 extern const struct config_section slack_field_section, mattermost_field_section;
 
-/* A list of struct chat_field, rendered; whether one is short is `otherwise` where it does not say.
- */
+/* Returns a rendered copy of a list of struct chat_field. `otherwise` is the default for fields
+ * that do not set `short`. */
 struct config_list chat_render_fields(struct message *m, struct config_list fields,
                                       enum config_maybe otherwise);
-/* Behind the entry's own those of a page (page_fields.h), whose usual text leaves it to them. Still
- * to be rendered. */
+/* Returns the configured fields `own` followed by the page's incident fields (see page_fields.h),
+ * all still unrendered. The incident fields are added only if `text` is the default template
+ * `usual`, which omits those details. */
 struct config_list chat_page_fields(const struct message *m, struct config_list own,
                                     struct str text, const char *usual);
-/* "fields": […], left out when there are none; "short" is left out where nobody says. */
+/* chat_put_fields writes the "fields" array, or nothing if the list is empty. This enum selects
+ * whether "short" comes first or last in each field. "short" is omitted if it is unset. */
 enum chat_short { CHAT_SHORT_FIRST, CHAT_SHORT_LAST };
 void chat_put_fields(struct json_writer *w, struct config_list fields, enum chat_short where);
 
-/* An entry's own, and whether they stand beside each other. */
+/* Defines the `fields` and `short_fields` settings. `of` is the section that describes one
+ * field. */
 #define CHAT_FIELDS(of) \
     KEY(fields, SECTIONS, "Small tables.", .section = (of)), \
         KEY(short_fields, BOOL, "Fields that do not say stand beside each other.", .always = true)
@@ -41,11 +44,12 @@ void chat_put_fields(struct json_writer *w, struct config_list fields, enum chat
 MUST_CHECK int chat_webhook_url(const struct integration_call *c, struct str url, struct str file,
                                 struct str *ret, struct err *err);
 
-/* What a message's colour tells. */
+/* The state that determines the color of a message. */
 enum chat_state { CHAT_FIRING, CHAT_SEEN_TO, CHAT_OVER };
 enum chat_state chat_state(const struct notice *n);
 
-/* The request of a webhook whose texts have been rendered into `config`. */
+/* Describes a POST to an incoming webhook. `put` writes the body from `config`, whose templates
+ * must already be rendered. */
 struct chat_post {
     struct str url, file;
     const struct http_config *http;
@@ -55,18 +59,20 @@ struct chat_post {
 MUST_CHECK int chat_post(struct message *m, const struct chat_post *p, struct engine_send *ret,
                          struct err *err);
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* Any 2xx is a success, 5xx is tried again; more stands in the service's row (services.h). */
+/* Treats any 2xx response as success and retries after a 5xx. Service-specific rules are applied
+ * afterward (see service_limits.h). */
 struct judgement chat_judge(struct integration_call *c, const struct engine_delivery *d,
                             struct engine_send *next);
-/* The same of Microsoft Teams: a connector says 200 even when Teams behind it has refused the card,
- * and the text tells. */
+/* Handles a response from Microsoft Teams. A connector returns 200 even if Teams rejected the card,
+ * so the body is checked for an error message too. */
 struct judgement chat_judge_teams(struct integration_call *c, const struct engine_delivery *d,
                                   struct engine_send *next);
-/* The error with `channel "X": ` in front of it, X as build has called it. */
+/* chat_remember_channel records the channel while the request is built. chat_in_channel then
+ * prepends `channel "NAME": ` to the error message in `j`. */
 void chat_remember_channel(struct integration_call *c, struct str channel);
 struct judgement chat_in_channel(const struct integration_call *c, struct judgement j);
-/* An answer that says nothing that we can read is asked for again. */
+/* Returns a result that retries the request because its response could not be parsed. */
 struct judgement chat_unreadable(const struct integration_call *c, const struct engine_delivery *d,
                                  const struct err *err);

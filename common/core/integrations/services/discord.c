@@ -5,7 +5,7 @@
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/scalar.h"
 
-/* A message of an incoming webhook with one embed. */
+/* The Discord integration. It posts a message with one embed to an incoming webhook. */
 
 #define USERNAME_RUNES_MAX 80
 
@@ -29,7 +29,7 @@ static const struct config_field fields[] = {
     KEY(avatar_url, STR, "The author's picture."),
 };
 
-/* Discord refuses a whole message for a picture that is none. */
+/* Returns true if the avatar URL is valid. Discord rejects the whole message if it is not. */
 static bool is_avatar(struct str url)
 {
     struct err err = {0};
@@ -46,7 +46,8 @@ static bool contains_nocase(struct str s, struct str part)
     return false;
 }
 
-/* The same for a name that it does not allow; without one it is the webhook's own. */
+/* Returns true if Discord allows this username. A forbidden name would make Discord reject the
+ * whole message, so it is omitted and the webhook's own name is shown. */
 static bool is_username(struct str name)
 {
     size_t runes = 0;
@@ -77,7 +78,8 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
     json_close_object(w);
 }
 
-/* Unless it is asked to wait Discord says 204 to a message that it does not keep, too. */
+/* Adds wait=true to a Discord URL that has no `wait` parameter. Without it, Discord returns 204
+ * even for a message that it fails to save. */
 static struct str waiting(struct str url, struct arena *a)
 {
     static const char *const hosts[] = {"discord.com", "discordapp.com"};
@@ -104,7 +106,7 @@ static int discord_build(struct integration_call *call, struct engine_send *ret,
     c.message = service_text(&m, "message", c.message);
     c.content = service_text(&m, "content", c.content);
     if (message_trim(c.title).n + message_trim(c.message).n + message_trim(c.content).n == 0)
-        c.title = required_text(&m, "title", c.title); /* an empty message is refused */
+        c.title = required_text(&m, "title", c.title); /* Discord rejects an empty message. */
     r = chat_post(&m,
                   &(struct chat_post){.url = c.webhook_url,
                                       .file = c.webhook_url_file,

@@ -1,3 +1,5 @@
+/* The email integration. It renders the whole message before sending anything, unlike Alertmanager,
+ * which delivers an empty or partial email if a template fails. */
 #include "common/core/integrations/services/email.h"
 
 #include "common/base/hash.h"
@@ -9,18 +11,17 @@
 
 #include <stdlib.h>
 
-/* RFC 5321 §4.5.3.2 grants a server minutes for every step. A mail that is not handed over yet can
- * be sent again at once; behind its end a second attempt may double it. */
+/* Timeouts for one SMTP step, for the reply to the end of the message, and for the whole delivery.
+ * RFC 5321 §4.5.3.2 allows a server minutes for every step, but a short timeout is safe until the
+ * message has been handed over. After that, a retry could deliver it twice. */
 #define STEP_MS (30 * MS_PER_S)
 #define END_MS (10 * MS_PER_MIN)
 #define WHOLE_MS (15 * MS_PER_MIN)
 
-/* A mail. All of it is rendered before anything is sent, unlike Alertmanager's, which delivers an
- * empty or half a mail when a template fails. */
+/* ---- envelope ---- */
 
-/* ---- the envelope ---- */
-
-/* Addresses as a template leaves them, which may have written one a line. */
+/* Renders an address list and replaces line breaks with spaces, because a template may write one
+ * address per line. */
 static struct str one_line(struct message *m, struct str text)
 {
     struct str s = message_text(m, text);
@@ -55,7 +56,8 @@ static int envelope(struct message *m, const struct email_config *c, struct engi
     return ret->to_n > 0 ? 0 : err_set(err, -EINVAL, "there is no 'to' address");
 }
 
-/* A file's last newline is an editor's; Alertmanager takes it for a part of the secret. */
+/* Gets the CRAM-MD5 secret. Unlike Alertmanager, this removes a trailing newline from the secret
+ * file, because editors usually add one. */
 static int read_secret(const struct integration_call *call, const struct email_config *c,
                        struct str *ret, struct err *err)
 {
@@ -91,7 +93,8 @@ static int credentials(const struct integration_call *call, const struct email_c
     return r;
 }
 
-/* host:port, [v6]:port or :port, checked when it was loaded. */
+/* Fills in the connection settings. The smarthost was validated when the configuration was loaded,
+ * and has the form host:port, [v6]:port or :port. */
 static void smarthost(const struct email_config *c, struct engine_mail *ret)
 {
     size_t colon = c->smarthost.n;
@@ -124,7 +127,8 @@ static bool has_header(const struct email_config *c, const char *name)
     return false;
 }
 
-/* The mail has its own of these, and two would leave its reading to chance. */
+/* Returns true for the MIME headers that are always generated. Configured values for them are
+ * ignored, because duplicate headers would make the message ambiguous. */
 static bool is_own(struct str name)
 {
     return str_eq_c(name, "Content-Type") || str_eq_c(name, "Content-Transfer-Encoding") ||
@@ -138,9 +142,8 @@ static int cmp_name(const void *a, const void *b)
     return str_cmp(x->name, y->name);
 }
 
-/* The configured ones and those that are there without them, in the order of their names. A page
- * says that no person has sent it (RFC 3834), so that programs which answer for people on holiday
- * leave it alone. */
+/* Returns the configured headers plus the defaults for missing ones, sorted by name. A page is
+ * marked as Auto-Submitted (RFC 3834), so that out-of-office responders do not reply to it. */
 static struct labels all_headers(const struct email_config *c, bool page, struct arena *a)
 {
     struct label *v = ARENA_ARRAY(a, struct label, c->headers.n + 4);
@@ -186,8 +189,8 @@ static int add_headers(struct message *m, const struct email_config *c, struct b
     return 0;
 }
 
-/* A page has the same one over every retry and on every node, so that a mail server can tell a
- * repetition; other mails each have their own. */
+/* Adds the Message-Id header. A page keeps the same ID across retries and nodes, so that mail
+ * servers can detect duplicates. Every other email gets a unique ID. */
 static void add_message_id(const struct integration_call *call, struct buf *b)
 {
     const struct integration_env *e = call->env;
@@ -231,12 +234,12 @@ static void add_threading(const struct integration_call *call, const struct emai
                 STR_ARG(hash), day.p, STR_ARG(hash), day.p);
 }
 
-/* ---- the whole ---- */
+/* ---- assembling the message ---- */
 
 static int add_body(struct message *m, const struct email_config *c, const char *boundary,
                     struct buf *b, struct err *err)
 {
-    /* For watches, and for what a lock screen shows. */
+    /* Pages get a plain text part by default, for smartwatches and lock screen previews. */
     struct str template = page_text(m, c->text, "", TEMPLATE_CALL("__tocsin_text_link")),
                text = message_text(m, template), html;
 
@@ -300,11 +303,11 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
     return r;
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
-/* Whatever else a server refuses, for now or for good, is tried again until the flush's deadline,
- * as Alertmanager does: it does not look at the code either. Whoever is paged has other ways, which
- * need not wait for what is refused for good. */
+/* Handles the mail server's reply. Like Alertmanager, this retries both temporary and permanent
+ * errors until the flush's deadline, unless every recipient was permanently rejected. A page is not
+ * retried after a permanent error, so that the user's other contact methods are not delayed. */
 struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
                              struct engine_send *next)
 {

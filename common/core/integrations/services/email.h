@@ -1,4 +1,5 @@
-/* The entry of an email receiver, and the table that reads it. */
+/* The settings of the email integration, shared by email.c (sending) and email_fields.c
+ * (configuration). */
 #pragma once
 
 #include "common/core/integrations/integration.h"
@@ -21,7 +22,7 @@ struct email_config {
     struct email_threading threading;
 };
 
-/* struct integration's. */
+/* Callbacks for struct integration. */
 int email_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
                              struct engine_send *next);

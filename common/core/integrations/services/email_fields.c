@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the email integration. */
 #include "common/core/integrations/services/email.h"
 
 #include "common/core/integrations/services/registry.h"

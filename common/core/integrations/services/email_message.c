@@ -3,10 +3,11 @@
 #include "common/base/utf8.h"
 #include "common/core/integrations/mail_address.h"
 
-#define LINE_CHARS_MAX 76 /* of quoted-printable, with the "=" of a soft break */
-#define WORD_CHARS_MAX 63 /* 75 without =?utf-8?q? and ?= */
+/* Maximum quoted-printable line, including the "=" of a soft line break. */
+#define LINE_CHARS_MAX 76
+#define WORD_CHARS_MAX 63 /* The 75 characters of an encoded word, minus "=?utf-8?q?" and "?=". */
 #define HEADER_NAME_MAX 200
-#define TEXT_LINE_MAX 998 /* of a mail, without CR LF (RFC 5322 §2.1.1) */
+#define TEXT_LINE_MAX 998 /* Maximum line length, excluding CRLF (RFC 5322 §2.1.1). */
 
 static const char hex[] = "0123456789ABCDEF";
 
@@ -33,7 +34,8 @@ static bool is_plain(struct str s)
     return true;
 }
 
-/* Within a phrase there is less that may stand as it is (RFC 2047 §5 (3)). */
+/* Returns true if `c` needs no escaping in an encoded word. Fewer characters qualify in a phrase,
+ * such as a display name (RFC 2047 §5 (3)). */
 static bool is_literal_in_word(char c, bool phrase)
 {
     if (phrase && strchr("\"(),.:;<>@[\\]#$%&'^`{|}~", c) != NULL)
@@ -92,7 +94,8 @@ static void cut_back(struct buf *b, size_t n)
     b->p[n] = '\0';
 }
 
-/* Folds plain text at its last blank before each limit; false when there is none. */
+/* Appends a plain header value, folding it at the last space or tab before each line would exceed
+ * the limit. Returns false if a line has no place to fold. */
 static bool add_folded(struct buf *b, size_t line, struct str value)
 {
     while (line + value.n > TEXT_LINE_MAX) {
@@ -111,8 +114,8 @@ static bool add_folded(struct buf *b, size_t line, struct str value)
     return true;
 }
 
-/* Servers refuse lines beyond the limit. Alertmanager never folds; what it folds to is the same
- * value to who reads it. */
+/* Appends a header value that is too long for one line. Alertmanager never folds headers, but
+ * servers reject overlong lines, and folding does not change the value that the recipient sees. */
 static void add_long_value(struct buf *b, size_t line, struct str value)
 {
     size_t before = b->n;
@@ -172,7 +175,7 @@ static void add_address(struct buf *b, const struct address *a)
     }
     if (!is_plain(a->name))
         add_words(b, a->name, " ", true);
-    else if (str_starts(a->name, STR("=?"))) /* encoded by who wrote it */
+    else if (str_starts(a->name, STR("=?"))) /* The name is already an encoded word. */
         buf_add_str(b, a->name);
     else
         add_quoted(b, a->name);
@@ -226,7 +229,7 @@ void email_add_quoted_printable(struct buf *b, struct str body)
             column = 0;
             continue;
         }
-        /* White space at a line's end may get lost on the way. */
+        /* Encode white space at the end of a line, because it may be stripped in transit. */
         literal = is_blank(c) ? !is_line_end(body, i + 1) : (c >= '!' && c <= '~' && c != '=');
         if (column + (literal ? 1 : 3) > LINE_CHARS_MAX - 1) {
             buf_add_str(b, STR("=\r\n"));

@@ -1,32 +1,39 @@
-/* The bytes of a mail: headers of one line each (folded only beyond 998 bytes), words that are not
- * plain ASCII encoded (RFC 2047), bodies as quoted-printable (RFC 2045) parts of a
- * multipart/alternative. Lines end with CR LF; dots are left to who speaks SMTP. Whatever a value
- * holds, it stays within its header. */
+/* Serializes an email message. Each header is one line, which is folded only if it exceeds 998
+ * bytes. Header values that are not plain ASCII are encoded (RFC 2047), and no value can inject
+ * another header. Bodies are quoted-printable (RFC 2045) parts of a multipart/alternative message.
+ * Lines end with CRLF, and dot-stuffing is left to the SMTP client. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/rand.h"
 
-/* The name is trusted to be one (email_header_name). */
+/* Appends a header. The caller must have validated `name` with email_header_name. */
 void email_add_header(struct buf *b, struct str name, struct str value);
-/* A header of addresses (RFC 5322 §3.6.2 and its like): of what is not ASCII only the names are
- * encoded, as what stands in an encoded word is no address (RFC 2047 §5). A value that is no list
- * of addresses is like any other. */
+/* Appends a header that contains addresses, such as From or To (RFC 5322 §3.6.2). Only the display
+ * names are encoded, because an address inside an encoded word is not recognized (RFC 2047 §5). A
+ * value that is not a valid address list is written like any other header. */
 void email_add_address_header(struct buf *b, struct str name, struct str value, struct arena *a);
-bool email_is_address_header(struct str name); /* in canonical letters */
-bool email_header_name(struct str name); /* RFC 5322: visible ASCII without a colon, up to 200 */
+/* `name` must have canonical capitalization, such as "Reply-To". */
+bool email_is_address_header(struct str name);
+/* Returns true if `name` is a valid header name, which means 1 to 200 visible ASCII characters
+ * without a colon (RFC 5322). */
+bool email_header_name(struct str name);
 
-/* As it is when it is visible ASCII, spaces and tabs; otherwise as words of at most 75 characters
- * with a space between them, split between runes. */
+/* Appends `value` unchanged if it contains only visible ASCII, spaces and tabs. Otherwise appends
+ * it as space-separated RFC 2047 encoded words of at most 75 characters, without splitting a code
+ * point. */
 void email_add_q_words(struct buf *b, struct str value);
 
-/* Lines of at most 76 characters. Line ends of any kind become CR LF. */
+/* Appends `body` as quoted-printable, in lines of at most 76 characters. All line endings are
+ * converted to CRLF. */
 void email_add_quoted_printable(struct buf *b, struct str body);
 
 #define EMAIL_BOUNDARY_BYTES 60
-void email_boundary(struct rand *r, char ret[EMAIL_BOUNDARY_BYTES + 1]); /* r NULL: zeros */
+/* Generates a random MIME boundary. It consists of zeros if `r` is NULL. */
+void email_boundary(struct rand *r, char ret[EMAIL_BOUNDARY_BYTES + 1]);
 
-/* The parts and the end; NULL: there is no such part. */
+/* Appends the text part, the HTML part and the closing boundary. A part is omitted if its argument
+ * is NULL. */
 void email_add_parts(struct buf *b, const char *boundary, const struct str *text,
                      const struct str *html);

@@ -3,7 +3,8 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/integrations/message.h"
 
-/* False when it is none, or of nobody. */
+/* Parses the rejection of one recipient. Returns false if it is malformed or its recipient index is
+ * out of range. */
 static bool read_refusal(struct json_object *o, size_t to_n, struct arena *a,
                          struct email_refusal *ret)
 {

@@ -1,27 +1,29 @@
-/* What a mail server has answered: to the mail as a whole, and to recipients that it would not
- * take. io/smtp_refusals.h writes it. */
+/* Parses the mail server's replies to the message as a whole and to individual rejected recipients.
+ * The input is written by common/io/client/smtp_rejections.h. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 struct email_refusal {
-    size_t to; /* its place in the mail's list */
+    size_t to; /* Index into the email's list of recipients. */
     int code;
     struct str text;
 };
 
-struct email_answer { /* texts lie in the arena */
+struct email_answer { /* The strings are allocated in the arena. */
     struct str text;
     const struct email_refusal *refused;
     size_t refused_n;
 };
 
-/* to_n: the recipients that the mail had. */
+/* Parses the result of a delivery. `to_n` is the number of recipients of the email. */
 struct email_answer email_answer_read(const struct engine_delivery *d, size_t to_n,
                                       struct arena *a);
-/* The mail for those who were refused for now (RFC 5321 §4.2.1); NULL when there are none. */
+/* Returns a copy of the email addressed only to the temporarily rejected recipients (RFC 5321
+ * §4.2.1), or NULL if there are none. */
 const struct engine_mail *email_put_off(const struct engine_mail *m,
                                         const struct email_answer *answer, struct arena *a);
-/* Who was refused for good, and why; "" for nobody. */
+/* Returns the permanently rejected recipients with the server's reasons, or an empty string if
+ * there are none. */
 struct str email_refused(const struct engine_mail *m, const struct email_answer *answer,
                          struct arena *a);

@@ -6,11 +6,13 @@
 
 #include <errno.h>
 
-/* A request as the configuration writes it, for services that have no kind of their own. What
- * alerts say stays a text where it stands: values of a form are escaped as such, texts of JSON are
- * strings whatever they look like, and a header has one line. */
+/* The generic HTTP request integration, for services without a dedicated integration. The
+ * configuration defines the whole request. Alert data cannot change the structure of a form, a JSON
+ * body or a header: form values are escaped, rendered JSON values are always strings, and header
+ * values are reduced to one line. */
 
-#define HEADERS_MAX (ENGINE_SEND_HEADERS_MAX - 2) /* User-Agent and Idempotency-Key are added */
+/* Leaves room for User-Agent and Idempotency-Key. */
+#define HEADERS_MAX (ENGINE_SEND_HEADERS_MAX - 2)
 
 struct request_config {
     bool send_resolved, send_acknowledged;
@@ -54,7 +56,7 @@ static const struct config_field fields[] = {
     KEY(send_acknowledged, BOOL, "Tell when somebody has acknowledged a page, too."),
 };
 
-/* ---- what it may say ---- */
+/* ---- validating the settings ---- */
 
 static int check_headers(struct labels headers, struct err *err)
 {
@@ -87,7 +89,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
     return check_headers(c->headers, err);
 }
 
-/* ---- the request ---- */
+/* ---- request ---- */
 
 struct built {
     struct str url, method, body;
@@ -208,7 +210,7 @@ static int request_build(struct integration_call *call, struct engine_send *ret,
     return message_check(&m, err);
 }
 
-/* ---- the response ---- */
+/* ---- response ---- */
 
 static bool is_inside_word(struct str s, size_t at)
 {
@@ -222,8 +224,8 @@ static bool is_whole_word(struct str s, size_t from, size_t to)
     return !is_inside_word(s, from) && !is_inside_word(s, to);
 }
 
-/* True for `"ok": false`, `"ok":0`, `ok=0` and `<ok>0</ok>`, where `at` is the end of the "ok".
- * Some gateways report success as "OK: 0", so a zero counts only as the value of a field. */
+/* Returns true for `"ok": false`, `"ok":0`, `ok=0` and `<ok>0</ok>`, where `at` is the end of the
+ * "ok". Some gateways report success as "OK: 0", so a zero counts only as the value of a field. */
 static bool has_false_value(struct str s, size_t at)
 {
     bool is_field = at < s.n && str_contains(STR("\"=>"), str_sub(s, at, at + 1));
@@ -237,7 +239,8 @@ static bool has_false_value(struct str s, size_t at)
     return str_eq_nocase(str_sub(value, 0, 5), STR("false"));
 }
 
-/* True for "NOT OK", "not_ok" and a false value, where [from, to) is the "ok". */
+/* Returns true if the success word at [from, to) is negated, as in "NOT OK", "not_ok" or `"ok":
+ * false`. */
 static bool is_negated(struct str s, size_t from, size_t to)
 {
     while (from > 0 && str_contains(STR(" _-"), str_sub(s, from - 1, from)))
@@ -247,7 +250,8 @@ static bool is_negated(struct str s, size_t from, size_t to)
            has_false_value(s, to);
 }
 
-/* These words mean that sending the same request again cannot help. */
+/* Returns true if the response contains a word, such as "denied", which indicates that a retry
+ * would not help. */
 static bool has_rejection_word(struct str s)
 {
     static const struct str words[] = {STR_INIT("invalid"),      STR_INIT("denied"),

@@ -5,12 +5,14 @@
 
 #include <errno.h>
 
-/* Incident.io's alert events: the webhook's object under a version of its own. */
+/* The incident.io integration. It sends alert events in the format of Alertmanager's webhook, with
+ * a different version number. */
 
 struct incidentio_config {
     bool send_resolved;
-    const struct http_config *http_config; /* its own, or NULL */
-    const struct http_config *http;        /* what holds */
+    const struct http_config *http_config; /* As configured for this integration, or NULL. */
+    /* The effective settings: http_config, or else the global ones. */
+    const struct http_config *http;
     struct str url, url_file, alert_source_token, alert_source_token_file;
     int64_t max_alerts, timeout_ms;
     struct labels metadata;
@@ -67,7 +69,7 @@ static int build_url(struct integration_call *call, const struct incidentio_conf
     return 0;
 }
 
-/* Adds `metadata` as the last member of the object in b. */
+/* Adds `metadata` as the last member of the JSON object in `b`. */
 static int add_metadata(struct integration_call *call, struct labels metadata, struct buf *b,
                         struct err *err)
 {
@@ -122,7 +124,7 @@ static int incidentio_build(struct integration_call *call, struct engine_send *r
     return 0;
 }
 
-/* What a JSON answer says went wrong. */
+/* Returns the error details from a JSON response, or an empty string if there are none. */
 static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
 {
     struct str said[3];

@@ -6,33 +6,37 @@
 
 #include <errno.h>
 
-/* An issue of Jira to a group, found again by a label of its hash. An attempt is a search, then the
- * creation or the update of the issue, then, when its status does not fit, a transition, whose id
- * is looked up by its name. All that templates make is made at the start, so that an attempt says
- * one thing; a failure in it counts when the text is needed. */
+/* The Jira integration. It maintains one issue per alert group, and finds the issue by a label that
+ * contains the group's hash.
+ *
+ * An attempt searches for the issue and then creates or updates it. If the issue's status does not
+ * match the alerts, the attempt also looks up the configured transition by name and applies it. All
+ * templates are rendered at the start, so that the requests of one attempt are consistent, but an
+ * error in the issue's templates is reported only if the issue has to be written. */
 
-/* ---- the attempt ---- */
+/* ---- attempt state ---- */
 
 enum step { STEP_SEARCH, STEP_WRITE, STEP_FIND_TRANSITION, STEP_TRANSITION };
 
 struct flow {
     enum step step;
     bool firing, cloud;
-    bool without_priority; /* the one of the configuration has been refused */
+    bool without_priority; /* True once Jira has rejected the configured priority. */
     struct str project;
-    uint64_t created; /* id of the issue that this group has had created; 0: none */
+    uint64_t created; /* ID of the issue created earlier for this group, or 0. */
     struct jira_issue issue;
-    int issue_failed; /* why there is none: the code and its words */
+    /* Error code if `issue` could not be rendered. The message is in issue_err. */
+    int issue_failed;
     struct err issue_err;
-    /* The issue that was found. */
+    /* The following members describe the issue that the search found. */
     bool found;
-    struct str key;     /* as it goes into paths */
-    struct str raw_key; /* as people know it */
+    struct str key;     /* Issue key, escaped for use in URL paths. */
+    struct str raw_key; /* Unescaped issue key, for error messages. */
     bool has_status, done;
-    struct str transition; /* its name */
+    struct str transition; /* Name of the transition to apply. */
 };
 
-/* A request to `path` below the API, which is escaped. */
+/* Returns a Jira API request with a JSON body. */
 static struct engine_send request(const struct integration_call *call, const char *method,
                                   struct str url, struct str body)
 {
@@ -51,10 +55,11 @@ static struct str path_to(const struct integration_call *call, struct str path)
     return url_join(call->arena, c->api_url, path);
 }
 
-/* ---- the search ---- */
+/* ---- searching for the issue ---- */
 
-/* JQL's strings are close enough to Go's: quotes and backslashes are escaped by a backslash, and
- * what JQL has no escape for makes it refuse the query. */
+/* Appends the JQL query that finds the group's issue. Go's string quoting is safe for JQL, because
+ * both escape quotes and backslashes with a backslash, and Jira rejects a query with an escape that
+ * it does not know. */
 static void add_jql(struct buf *b, const struct integration_call *call, bool firing,
                     struct str project)
 {
@@ -78,7 +83,8 @@ static void add_jql(struct buf *b, const struct integration_call *call, bool fir
     buf_add_str(b, STR(" order by status ASC,resolutiondate DESC"));
 }
 
-/* By its own name, or by that under which tokens with scopes are taken. */
+/* Returns true if the server is Jira Cloud. With api_type "auto", Cloud is recognized by the host
+ * name, which ends in atlassian.net or is api.atlassian.com (used for scoped tokens). */
 static bool is_cloud(const struct jira_config *c)
 {
     struct str host = url_authority(c->api_url), site = STR("atlassian.net");
@@ -90,7 +96,8 @@ static bool is_cloud(const struct jira_config *c)
              (host.n >= site.n && str_eq_nocase(str_sub(host, host.n - site.n, host.n), site))));
 }
 
-/* Cloud has its search at another place, and in version 3 of the API only. */
+/* Returns the URL of the search endpoint. Jira Cloud uses a different path, which exists only in
+ * version 3 of the API. */
 static struct str search_url(const struct integration_call *call, bool cloud)
 {
     static const struct str v2 = STR_INIT("/rest/api/2/");
@@ -106,7 +113,8 @@ static struct str search_url(const struct integration_call *call, bool cloud)
 
 #define KEPT_ISSUE "issueId"
 
-/* The cloud finds what is new or changed after a while only, unless the search names it. */
+/* Names the previously created issue in the search request. Otherwise, Jira Cloud finds new or
+ * changed issues only after a delay. */
 static void put_reconciled(struct json_writer *w, const struct flow *f)
 {
     if (!f->cloud || f->created == 0)
@@ -153,7 +161,7 @@ int jira_build(struct integration_call *call, struct engine_send *ret, struct er
         return err_wrap(err,
                         "failed to look up existing issues: invalid project template or value");
     f->issue_failed = jira_make_issue(&m, &f->issue, &f->issue_err);
-    if (f->issue_failed == -E2BIG) { /* to be made of fewer alerts */
+    if (f->issue_failed == -E2BIG) { /* The caller rebuilds the message with fewer alerts. */
         *err = f->issue_err;
         return f->issue_failed;
     }
@@ -163,7 +171,7 @@ int jira_build(struct integration_call *call, struct engine_send *ret, struct er
     return search(call, f, ret, err);
 }
 
-/* ---- what follows from answers ---- */
+/* ---- handling responses ---- */
 
 static struct judgement unreadable(struct integration_call *call, const char *of_what)
 {
@@ -190,7 +198,8 @@ static bool read_status(struct json_object *fields, struct flow *f)
     return true;
 }
 
-/* The first issue of the answer. */
+/* Reads the first issue of a search response into *f, if there is one. Returns false if the
+ * response is malformed. */
 static bool read_issue(struct integration_call *call, struct json_object *answer, struct flow *f)
 {
     struct json_object *list = answer != NULL ? json_find_nocase(answer, "issues") : NULL, *first;
@@ -210,7 +219,7 @@ static bool read_issue(struct integration_call *call, struct json_object *answer
     f->found = true;
     f->raw_key = arena_str(call->arena, key);
     f->key = url_segment(call->arena, f->raw_key);
-    /* Else a path would lead elsewhere. */
+    /* Reject "." and "..", because they would change the path of later requests. */
     return !str_eq_c(f->key, ".") && !str_eq_c(f->key, "..");
 }
 
@@ -266,7 +275,8 @@ static struct judgement after_search(struct integration_call *call, struct flow 
     return write_issue(call, f, next);
 }
 
-/* A cloud behind a name of its own: the place of its old search answers that it is gone. */
+/* Repeats the search at the Jira Cloud endpoint if the other endpoint returned 410 Gone, which
+ * happens for a Cloud site with a custom domain. Returns true if *next holds the new request. */
 static bool search_has_moved(const struct integration_call *call, struct flow *f,
                              const struct engine_delivery *d, struct engine_send *next)
 {
@@ -279,7 +289,8 @@ static bool search_has_moved(const struct integration_call *call, struct flow *f
     return search(call, f, next, &err) == 0;
 }
 
-/* The issue may be gone by now. */
+/* Repeats a rejected search without naming the previously created issue, which may have been
+ * deleted. Returns true if *next holds the new request. */
 static bool search_without_created(struct integration_call *call, struct flow *f,
                                    const struct engine_delivery *d, struct engine_send *next)
 {
@@ -306,7 +317,8 @@ static void keep_created(struct integration_call *call, const struct engine_deli
     call->kept = (struct labels){.v = v, .n = 1};
 }
 
-/* An issue without a priority beats none: which ones there are is the project's affair. */
+/* Returns true if Jira rejected the priority. Each project defines its own priorities, and an issue
+ * without a priority is better than no issue. */
 static bool refuses_priority(const struct integration_call *call, const struct flow *f,
                              const struct engine_delivery *d)
 {
@@ -330,7 +342,8 @@ static struct judgement after_write(struct integration_call *call, struct flow *
     return next_step(f, STEP_FIND_TRANSITION);
 }
 
-/* The id of the first transition of that name; "" when there is none. */
+/* Stores the ID of the first transition named f->transition in *ret, which is left unchanged if
+ * there is none. Returns false if the response is malformed. */
 static bool read_transition(struct json_object *answer, const struct flow *f, struct str *ret)
 {
     struct json_object *list = answer != NULL ? json_find_nocase(answer, "transitions") : NULL;
@@ -418,7 +431,8 @@ struct judgement jira_judge(struct integration_call *call, const struct engine_d
     return j;
 }
 
-/* A search changes nothing; all else may have done its work. */
+/* Only a search is retried if it gets no response, because any other request may already have taken
+ * effect. */
 bool jira_is_final_unanswered(const struct integration_call *call)
 {
     const struct flow *f = call->flow;

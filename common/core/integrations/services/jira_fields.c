@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the Jira integration. */
 #include "common/core/integrations/services/jira_fields.h"
 
 #include "common/core/integrations/services/registry.h"
@@ -6,7 +7,7 @@
 
 #include <errno.h>
 
-/* A text of the issue. */
+/* The settings for an issue's summary or description. */
 #define KEYS_OF struct jira_text
 static const struct config_field text_fields[] = {
     KEY(template, TEMPLATE, "The text.", .always = true),

@@ -1,11 +1,12 @@
-/* The configuration of Jira, apart from how its requests are made. */
+/* The settings of the Jira integration, shared by jira_fields.c (configuration), jira_issue.c
+ * (issue content) and jira.c (requests). */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
 struct jira_text {
     struct str template;
-    bool enable_update; /* an issue that is there gets it, too */
+    bool enable_update; /* If true, the text is also updated in an existing issue. */
 };
 
 struct jira_config {
@@ -21,7 +22,7 @@ struct jira_config {
     const struct yaml_node *fields;
 };
 
-/* struct integration's. */
+/* Callbacks for struct integration. */
 int jira_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct judgement jira_judge(struct integration_call *c, const struct engine_delivery *d,
                             struct engine_send *next);

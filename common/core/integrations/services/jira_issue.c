@@ -19,8 +19,9 @@ struct str jira_alert_label(const struct integration_call *call)
 struct field {
     struct str key;
     struct str json;
-    bool own;         /* not of `fields`, which stand before ours */
-    bool not_updated; /* left out of an update */
+    /* True for a built-in field. A field of the same name in the `fields` setting overrides it. */
+    bool own;
+    bool not_updated; /* True if the field is omitted from updates. */
     bool priority;
 };
 
@@ -46,7 +47,7 @@ static struct str json_text(struct arena *a, struct str text)
     return taken(&b, a);
 }
 
-/* {"name":"…"}; {} when there is no text and it may be left out. */
+/* Returns the JSON object {"KEY":"TEXT"}, or {} if `text` is empty and `always` is false. */
 static struct str json_named(struct arena *a, const char *key, struct str text, bool always)
 {
     return text.n > 0 || always
@@ -60,7 +61,7 @@ static void add_field(struct issue *issue, const char *key, struct str json, boo
         (struct field){.key = str_from(key), .json = json, .own = true, .not_updated = not_updated};
 }
 
-/* A text of the configuration, or its failure under the name of the key. */
+/* Renders a template. On failure, the error message is prefixed with the setting's name. */
 static int render(struct message *m, struct str template, const char *name, struct str *ret,
                   struct err *err)
 {
@@ -88,7 +89,8 @@ static int add_custom_fields(struct message *m, const struct yaml_node *fields, 
     return 0;
 }
 
-/* Half a document is none: it is made of fewer alerts, then of shorter texts. */
+/* Returns -E2BIG if a JSON description is too long. Truncating it would produce invalid JSON, so
+ * the message is rebuilt with fewer alerts, and then with shorter strings. */
 static int check_document(struct message *m, struct str text, struct err *err)
 {
     const struct notice *n = m->call->notice;
@@ -100,7 +102,8 @@ static int check_document(struct message *m, struct str text, struct err *err)
                : 0;
 }
 
-/* A document of JSON below version 3 of the API, a text below version 2. */
+/* Adds the description, which is a JSON document in version 3 of the API and a plain string in
+ * version 2. */
 static int add_description(struct message *m, const struct jira_config *c, struct issue *issue,
                            struct err *err)
 {
@@ -139,7 +142,8 @@ static int compare_texts(const void *x, const void *y)
     return str_cmp(*a, *b);
 }
 
-/* A label has no blanks. */
+/* Renders a label and replaces white space with underscores, because Jira labels cannot contain
+ * spaces. */
 static struct str label_of(struct message *m, struct str text)
 {
     struct str s = service_text(m, "label", text);
@@ -174,7 +178,8 @@ static int add_labels(struct message *m, const struct jira_config *c, struct iss
     return 0;
 }
 
-/* In Alertmanager's order, which decides what failure is told. */
+/* Renders the fields in the same order as Alertmanager, so that the same error is reported if
+ * several templates fail. */
 static int render_issue(struct message *m, const struct jira_config *c, struct issue *issue,
                         struct err *err)
 {
@@ -208,7 +213,8 @@ static int render_issue(struct message *m, const struct jira_config *c, struct i
     return 0;
 }
 
-/* By name; of one name those of the configuration first. */
+/* Sorts fields by name. For equal names, a field from the `fields` setting comes before the
+ * built-in one. */
 static int compare_fields(const void *x, const void *y)
 {
     const struct field *a = x, *b = y;

@@ -1,18 +1,19 @@
-/* Jira's issue, as the configuration and a notice make it. */
+/* Renders the content of a Jira issue from the configuration and a notice. */
 #pragma once
 
 #include "common/core/integrations/message.h"
 
-/* The bodies of requests: an issue that is new, and one that was there, which some texts leave as
- * it is. */
+/* The request bodies for creating an issue and for updating an existing one. An update omits the
+ * texts whose enable_update is false. */
 struct jira_issue {
     struct jira_issue_body {
         struct str created, updated;
-    } whole, plain; /* plain: without the priority, should Jira refuse it */
+    } whole, plain; /* `plain` omits the priority, in case Jira rejects it. */
 };
 
-/* -EDOM when it can't be encoded; else the failure says which text it is. */
+/* Renders all request bodies for the issue. Returns -EDOM if a value cannot be encoded as JSON. For
+ * a template error, the message names the setting. */
 MUST_CHECK int jira_make_issue(struct message *m, struct jira_issue *ret, struct err *err);
 
-/* The label that the issue is found by. */
+/* Returns the Jira label that identifies the group's issue. */
 struct str jira_alert_label(const struct integration_call *call);

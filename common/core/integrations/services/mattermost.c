@@ -4,13 +4,14 @@
 
 #include <errno.h>
 
-/* A post of an incoming webhook with one attachment made of the entry's own keys, or with those
- * that it lists: https://developers.mattermost.com/integrate/webhooks/incoming */
+/* The Mattermost integration. It posts to an incoming webhook, with either the configured
+ * attachments or a single attachment built from the top-level settings. See
+ * https://developers.mattermost.com/integrate/webhooks/incoming */
 
 struct mattermost_attachment {
     struct str fallback, color, pretext, text, author_name, author_link, author_icon;
     struct str title, title_link;
-    struct config_list fields; /* of struct chat_field */
+    struct config_list fields; /* Items are struct chat_field. */
     struct str thumb_url, footer, footer_icon, image_url;
 };
 
@@ -46,7 +47,7 @@ struct mattermost_config {
     struct str webhook_url, webhook_url_file, channel, username;
     struct mattermost_attachment own;
     struct str icon_url, icon_emoji;
-    struct config_list attachments; /* of struct mattermost_attachment */
+    struct config_list attachments; /* Items are struct mattermost_attachment. */
     struct str type;
     const struct mattermost_props *props;
     const struct mattermost_priority *priority;
@@ -123,7 +124,7 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
     return 0;
 }
 
-/* ---- rendering, into copies ---- */
+/* ---- rendering into a copy of the settings ---- */
 
 static void render_attachment(struct message *m, struct mattermost_attachment *t)
 {
@@ -158,7 +159,8 @@ static struct config_list render_attachments(struct message *m, struct config_li
     return (struct config_list){.v = v, .n = from.n};
 }
 
-/* NULL when there is to be none. What goes with another priority only is taken away. */
+/* Renders the priority, or returns NULL if none is configured. Options that Mattermost does not
+ * allow at the resulting priority are turned off. */
 static const struct mattermost_priority *render_priority(struct message *m,
                                                          const struct mattermost_priority *from)
 {
@@ -201,13 +203,13 @@ static void render(struct message *m, struct mattermost_config *c)
         c->attachments = render_attachments(m, c->attachments);
         return;
     }
-    text = c->own.text; /* is rendered already */
+    text = c->own.text; /* Save the text so that it is not rendered twice. */
     c->own.text = STR_EMPTY;
     render_attachment(m, &c->own);
     c->own.text = text;
 }
 
-/* ---- the request ---- */
+/* ---- request ---- */
 
 static void put_attachment(struct json_writer *w, const struct mattermost_attachment *t)
 {

@@ -2,7 +2,7 @@
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
-/* A MessageCard of Microsoft Teams' old connectors. */
+/* The Microsoft Teams integration for legacy connectors. It posts a MessageCard. */
 
 struct msteams_config {
     bool send_resolved;
@@ -42,7 +42,7 @@ static int msteams_build(struct integration_call *call, struct engine_send *ret,
     c.text = service_text(&m, "text", c.text);
     if (message_trim(c.text).n > 0)
         c.summary = service_text(&m, "summary", c.summary);
-    else /* a card needs one of the two */
+    else /* A card needs either a text or a summary. */
         c.summary = required_text(&m, "summary", c.summary);
     return chat_post(&m,
                      &(struct chat_post){.url = c.webhook_url,
@@ -55,7 +55,8 @@ static int msteams_build(struct integration_call *call, struct engine_send *ret,
 
 #define REFUSED "Webhook message delivery failed with error"
 
-/* Of one that broke off, what came may be the beginning of that. */
+/* An incomplete response also counts as an error if its body is a prefix of Teams' error
+ * message. */
 struct judgement chat_judge_teams(struct integration_call *c, const struct engine_delivery *d,
                                   struct engine_send *next)
 {

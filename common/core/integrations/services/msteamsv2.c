@@ -2,7 +2,8 @@
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
-/* An Adaptive Card for Microsoft Teams' workflows: a heading and a text, over the whole width. */
+/* The Microsoft Teams integration for workflows. It posts a full-width Adaptive Card with a heading
+ * and a text. */
 
 struct msteamsv2_config {
     bool send_resolved;
@@ -29,7 +30,8 @@ static int complete(void *config, const struct am_global *g, struct arena *a,
     if (c->http_config == g->http_config || c->http_config->proxy.url.n > 0 ||
         g->http_config->proxy.url.n == 0)
         return 0;
-    http = ARENA_NEW(a, struct http_config); /* the one kind that merges: a proxy is taken over */
+    /* This is the only integration whose http_config inherits the global proxy URL. */
+    http = ARENA_NEW(a, struct http_config);
     *http = *c->http_config;
     http->proxy.url = g->http_config->proxy.url;
     c->http_config = http;
@@ -104,5 +106,5 @@ const struct integration integration_msteamsv2 = {
     .section = {"msteamsv2_configs", KEYS(fields)},
     .complete = complete,
     .build = msteamsv2_build,
-    .judge = chat_judge_teams, /* a connector takes such cards, too */
+    .judge = chat_judge_teams, /* Legacy connectors also accept Adaptive Cards. */
 };

@@ -8,24 +8,26 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Opsgenie's alerts: one to a group, under the hash of its key, or to a page. Created (again, which
- * adds to its count), closed, and with update_alerts its texts set anew, which a creation does not.
+/* The Opsgenie integration. It maintains one Opsgenie alert per group or per page, identified by an
+ * alias. For a group, the alias is the hash of the group key. Creating an alert again only
+ * increases its count, so update_alerts sends separate requests to update the message and
+ * description.
  *
- * An account has one alert under an alias: it notifies of the first creation only, and whoever
- * acknowledges or closes it does so for all. So when another route or entry has the same key, its
- * alert has an alias of its own, which is kept until that incident is over: what was opened under
- * another one is closed whatever the rules are then. */
+ * An alias is shared across an Opsgenie account. Only the first creation notifies anyone, and
+ * acknowledging or closing the alert affects all senders. So if another route or integration has
+ * the same group key, the alert gets a distinct alias. That alias is stored until the incident is
+ * resolved, so that the alert is closed even if the configuration changes in the meantime. */
 
-#define DETAILS_RUNES_MAX 8000 /* of all names and values */
+#define DETAILS_RUNES_MAX 8000 /* Limit for all names and values together. */
 #define USER_RUNES_MAX 100
 #define TAGS_MAX 20
 #define ACTIONS_MAX 10
 #define RESPONDERS_MAX 50
 #define KEPT_ALIAS "alias"
 
-/* ---- texts ---- */
+/* ---- rendering ---- */
 
-struct names { /* the rendered ones */
+struct names { /* A list of rendered responders. */
     struct opsgenie_responder *v;
     size_t n, cap;
 };
@@ -44,7 +46,8 @@ static void add_responder(struct arena *a, struct names *to, struct opsgenie_res
     to->v[to->n++] = r;
 }
 
-/* The pieces between commas that are not empty; the whole is trimmed, they are not. */
+/* Gets the next non-empty item of a comma-separated list, or returns false at the end. Items are
+ * not trimmed. */
 static bool next_piece(struct str *rest, struct str *ret)
 {
     while (str_split(rest, ',', ret)) {
@@ -66,7 +69,8 @@ static struct names render_responders(struct message *m, const struct config_lis
                                        .type = message_headline(m, from[i].type)};
         struct str rest = str_trim(r.name), team;
 
-        if (r.id.n + r.name.n + r.username.n == 0) /* nobody, which the service refuses */
+        /* Skip an empty responder, because Opsgenie would reject it. */
+        if (r.id.n + r.name.n + r.username.n == 0)
             continue;
         r.type = service_word(m->call, "responder type", r.type);
         if (r.type.n == 0)
@@ -75,7 +79,8 @@ static struct names render_responders(struct message *m, const struct config_lis
             add_responder(m->call->arena, &to, r);
             continue;
         }
-        while (next_piece(&rest, &team)) /* no template any more: it may come from a label */
+        /* Team names are not rendered again, because they may come from a label. */
+        while (next_piece(&rest, &team))
             add_responder(m->call->arena, &to,
                           (struct opsgenie_responder){.name = team, .type = STR("team")});
     }
@@ -89,7 +94,8 @@ static int compare_labels(const void *x, const void *y)
     return str_cmp(a->name, b->name);
 }
 
-/* All of them together have a limit: the long ones make room for the others. */
+/* Truncates the long values if the details together exceed Opsgenie's limit, so that the short ones
+ * still fit. */
 static void shorten(struct message *m, struct label *v, size_t n)
 {
     size_t all = 0, most = DETAILS_RUNES_MAX / (n + 1);
@@ -111,7 +117,8 @@ static bool is_among(const struct label *v, size_t n, struct str name)
     return false;
 }
 
-/* The common labels, those of the configuration over them, and a page's own below them, sorted. */
+/* Returns the alert's details, sorted by name. The configured details take precedence over the
+ * common labels, which take precedence over a page's incident fields. */
 static struct labels render_details(struct message *m, const struct opsgenie_config *c)
 {
     struct labels common = m->call->notice->common_labels;
@@ -135,7 +142,7 @@ static struct labels render_details(struct message *m, const struct opsgenie_con
     return (struct labels){.v = v, .n = n};
 }
 
-/* What is rendered before anything is written. */
+/* The rendered fields of an alert. They are all rendered before any JSON is written. */
 struct texts {
     struct labels details;
     struct str message, description, source, tags, note, priority, entity, actions;
@@ -178,7 +185,9 @@ static int render_key(struct message *m, const struct opsgenie_config *c, struct
     return 0;
 }
 
-/* The first entry of a receiver has others only where another route has the same key. */
+/* Returns true if the alert needs a distinct alias because another route or integration uses the
+ * same group key. For a receiver's first integration ("[0]"), notice.apart is set only if another
+ * route has the same key. */
 static bool is_apart(const struct integration_call *call)
 {
     const struct opsgenie_config *c = call->config;
@@ -208,7 +217,7 @@ static struct str alias(struct integration_call *call)
     return l->value;
 }
 
-/* ---- bodies ---- */
+/* ---- request bodies ---- */
 
 static void put_pieces(struct json_writer *w, struct message *m, const char *key, const char *one,
                        struct str list, size_t most)
@@ -263,17 +272,19 @@ static void put_creation(struct json_writer *w, struct message *m, const struct 
 
 /* ---- requests ---- */
 
-/* What is sent in one attempt, in order: at most a creation and two updates. */
+/* The requests of one attempt in sending order. There are at most three: one creation and two
+ * updates. */
 struct flow {
     struct engine_send sends[3];
     size_t n;
-    size_t at; /* the one that is under way */
+    size_t at; /* Index of the request in flight. */
 };
 
 struct request {
     const char *method;
-    const char *path; /* behind v2/alerts */
-    bool by_alias;    /* the path has it, and the query says so */
+    const char *path; /* Suffix after v2/alerts and the alias. */
+    /* If true, the path includes the alias and the query has identifierType=alias. */
+    bool by_alias;
 };
 
 static const struct request creation = {"POST", "", false};
@@ -302,7 +313,7 @@ static int add_request(struct integration_call *call, struct flow *f, const stru
     return r;
 }
 
-/* An object of one text; "" is none when it may be left out. */
+/* Writes an object with one string member. An empty value is omitted unless `always` is set. */
 static void put_only(struct json_writer *w, const char *key, struct str v, bool always)
 {
     json_open_object(w);
@@ -313,7 +324,8 @@ static void put_only(struct json_writer *w, const char *key, struct str v, bool 
     json_close_object(w);
 }
 
-/* Who has acknowledged or closed it, if a person has. */
+/* Writes the body of an acknowledge or close request, including the user and their comment if a
+ * person performed the action. */
 static void put_deed(struct json_writer *w, struct message *m, struct str source)
 {
     const struct notice_page *p = m->call->notice->page;
@@ -348,7 +360,7 @@ static int add_requests(struct message *m, struct flow *f, const struct texts *t
     json_writer_init(&w, &b);
     put_only(&w, "message", t->message, false);
     r = add_request(call, f, &new_message, key, &b, err);
-    if (r < 0 || t->description.n == 0) /* which is refused */
+    if (r < 0 || t->description.n == 0) /* Opsgenie rejects an empty description. */
         return r;
     json_writer_init(&w, &b);
     put_only(&w, "description", t->description, false);
@@ -374,8 +386,9 @@ int opsgenie_build(struct integration_call *call, struct engine_send *ret, struc
     return r;
 }
 
-/* The alert has been created, so there is something to be closed: its texts are not worth a
- * failure. Jira Service Management, which follows Opsgenie, has no requests for them. */
+/* Reports success although an update request was rejected. The alert has been created and must be
+ * closed later, so the notification must not count as failed. Jira Service Management, the
+ * successor of Opsgenie, does not support these updates. */
 static struct judgement without_update(const struct integration_call *call, struct judgement j)
 {
     return (struct judgement){

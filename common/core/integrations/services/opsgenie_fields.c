@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the Opsgenie integration. */
 #include "common/core/integrations/services/opsgenie_fields.h"
 
 #include "common/core/integrations/services/registry.h"
@@ -82,7 +83,9 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
         return err_set(err, -EINVAL, "no global OpsGenie URL set");
     if (c->api_key.n == 0 && c->api_key_file.n == 0)
         return err_set(err, -EINVAL, "no global OpsGenie API Key set either inline or in a file");
-    if (c->api_key.n > 0) /* each comes from global on its own; of two the value wins */
+    /* The key and the key file are inherited separately from `global`. If both are set, the inline
+     * key wins. */
+    if (c->api_key.n > 0)
         c->api_key_file = STR_EMPTY;
     c->api_url = url_with_slash(a, c->api_url);
     return 0;

@@ -1,4 +1,5 @@
-/* The configuration of Opsgenie, apart from how its requests are made. */
+/* The settings of the Opsgenie integration, shared by opsgenie.c (requests) and opsgenie_fields.c
+ * (configuration). */
 #pragma once
 
 #include "common/core/integrations/integration.h"
@@ -13,14 +14,16 @@ struct opsgenie_config {
     struct str api_key, api_key_file, api_url, message, description, source;
     struct labels details;
     struct str entity;
-    struct config_list responders; /* of struct opsgenie_responder */
+    struct config_list responders; /* Items are struct opsgenie_responder. */
     struct str actions, tags, note, priority;
     int64_t retrigger_ms;
     bool update_alerts;
-    bool shared; /* no key: an entry before it speaks to the same service, perhaps one account */
+    /* Not a setting. True if an earlier integration of the receiver has the same api_url, and so
+     * may use the same account. */
+    bool shared;
 };
 
-/* struct integration's. */
+/* Callbacks for struct integration. */
 int opsgenie_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct judgement opsgenie_judge(struct integration_call *c, const struct engine_delivery *d,
                                 struct engine_send *next);

@@ -5,8 +5,9 @@
 
 #include <errno.h>
 
-/* PagerDuty's events. With a service key it is API v1, which has the same struct in Alertmanager
- * and therefore fields of v2 that say nothing (event_action, payload). */
+/* The PagerDuty integration. It uses Events API v1 if a service key is set, and v2 otherwise.
+ * Alertmanager uses one struct for both versions, so v1 events also contain the empty v2 fields
+ * event_action and payload. */
 
 #define V1_URL "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 
@@ -15,23 +16,25 @@ static bool is_v1(const struct pagerduty_config *c)
     return c->service_key.n > 0 || c->service_key_file.n > 0;
 }
 
-/* ---- the event ---- */
+/* ---- building the event ---- */
 
-/* What is rendered before anything is written: the order decides which failure is told. */
+/* The rendered fields of an event. They are all rendered before any JSON is written, and the
+ * rendering order determines which error is reported. */
 struct event {
     const struct pagerduty_config *config;
     bool v1;
     bool resolved, acked;
     struct str summary, key, client, client_url;
-    struct str source, severity, class, component, group; /* v2 */
-    const struct pagerduty_image *images; /* v2; of those of the configuration … */
+    struct str source, severity, class, component, group; /* API v2 only. */
+    const struct pagerduty_image *images; /* Images and links exist only in API v2. */
     const struct pagerduty_link *links;
-    size_t images_n, links_n; /* … those that are left */
-    struct str details;       /* JSON */
+    size_t images_n, links_n; /* Numbers of images and links that have a valid URL. */
+    struct str details;       /* Encoded as JSON. */
     struct str dedup_key;
 };
 
-/* The usual details count the group's alerts, not those that have room. */
+/* Adjusts the details of a message that omits alerts. The default firing and resolved counts are
+ * rendered from all alerts, and a truncated_alerts detail is added. */
 static const struct yaml_node *whole_counts(struct message *m, const struct yaml_node *details)
 {
     static const struct str counts[] = {STR_INIT("{{ .Alerts.Firing | len }}"),
@@ -73,7 +76,7 @@ static void add_detail(struct arena *a, struct yaml_node *to, const char *name, 
     to->items[to->n++] = n;
 }
 
-/* Those of a page behind the others, unless the configuration has one of the name. */
+/* Appends a page's incident fields to the details, except for names that are already present. */
 static const struct yaml_node *with_page(const struct message *m, const struct yaml_node *details)
 {
     struct page_field said[PAGE_FIELDS_MAX];
@@ -288,8 +291,10 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
     if (r < 0)
         return r;
     put_event(&b, &e, e.details);
-    /* Of a single alert with short texts there is nothing else left to leave out. */
-    if (call->text_max > 0 && b.n + 1 > call->service->body_bytes_max) { /* with the newline */
+    /* If the event is still too large with one alert and truncated strings, replace the details
+     * with an error message. */
+    if (call->text_max > 0 && b.n + 1 > call->service->body_bytes_max) {
+        /* The extra byte is the trailing newline. */
         call->cut = true;
         buf_reset(&b);
         put_event(&b, &e, too_large);
@@ -300,7 +305,7 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
     return r;
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
 static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
 {
@@ -324,6 +329,6 @@ struct judgement pagerduty_judge(struct integration_call *call, const struct eng
     struct judgement j = message_judge(call, d, v1 ? retry_v1 : NULL, error_details(call, d));
 
     if (v1 && j.verdict != VERDICT_SENT)
-        j.reason = "other"; /* Alertmanager gives none for v1 */
+        j.reason = "other"; /* Alertmanager reports no failure reason for API v1. */
     return j;
 }

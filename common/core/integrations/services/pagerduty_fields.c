@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the PagerDuty integration. */
 #include "common/core/integrations/services/pagerduty_fields.h"
 
 #include "common/core/integrations/services/registry.h"
@@ -23,7 +24,8 @@ static const struct config_field link_fields[] = {
 
 static const struct config_section link_section = {"link", KEYS(link_fields)};
 
-/* These are always told; one of the same name replaces one. */
+/* The details that every event includes. A configured detail with the same name replaces the
+ * default. */
 static const struct {
     const char *key, *text;
 } usual_details[] = {

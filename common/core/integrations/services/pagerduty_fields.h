@@ -1,4 +1,5 @@
-/* The configuration of PagerDuty, apart from how its events are made. */
+/* The settings of the PagerDuty integration, shared by pagerduty.c (events) and pagerduty_fields.c
+ * (configuration). */
 #pragma once
 
 #include "common/core/integrations/integration.h"
@@ -17,13 +18,13 @@ struct pagerduty_config {
     struct str service_key, service_key_file, routing_key, routing_key_file, url;
     struct str client, client_url, description;
     const struct yaml_node *details;
-    struct config_list images; /* of struct pagerduty_image */
-    struct config_list links;  /* of struct pagerduty_link */
+    struct config_list images; /* Items are struct pagerduty_image. */
+    struct config_list links;  /* Items are struct pagerduty_link. */
     struct str source, severity, class, component, group;
     int64_t timeout_ms, retrigger_ms;
 };
 
-/* struct integration's. */
+/* Callbacks for struct integration. */
 int pagerduty_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct judgement pagerduty_judge(struct integration_call *c, const struct engine_delivery *d,
                                  struct engine_send *next);

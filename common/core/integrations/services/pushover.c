@@ -7,11 +7,11 @@
 
 #include <errno.h>
 
-/* Pushover's messages. All is in the query, as Alertmanager has it, and the body is empty, unless
- * the URL would be longer than what servers take.
+/* The Pushover integration. As in Alertmanager, all parameters go in the URL query and the body is
+ * empty. If the URL would be too long for servers to accept, they go in the body instead.
  *
- * At priority 2 it sounds again and again until its reader stops it there. So what follows a page
- * first calls that off, by a tag: https://pushover.net/api/receipts#cancel_by_tag */
+ * A priority 2 message repeats until the user acknowledges it in Pushover, so a follow-up first
+ * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
 
 #define PUSHOVER_URL "https://api.pushover.net/1/"
 #define QUERY_BYTES_MAX 6000
@@ -66,7 +66,8 @@ struct texts {
     struct str token, user, title, message, url, url_title, priority, device, sound;
 };
 
-/* Pushover refuses an empty message. */
+/* Renders the message text. An empty result is replaced with a placeholder, because Pushover
+ * rejects empty messages. */
 static struct str render_message(struct message *m, const struct pushover_config *c)
 {
     struct str text = c->html ? message_html(m, c->message) : message_text(m, c->message);
@@ -92,7 +93,8 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
     ret->url_title =
         service_text(m, "url_title", page_text(m, c->url_title, "", "Open the incident"));
     ret->priority = service_word(m->call, "priority", str_trim(message_headline(m, c->priority)));
-    /* Only a page may repeat until the user responds, because only a page is canceled later. */
+    /* Lower a "reopened" follow-up from priority 2, which repeats until the user responds, because
+     * only pages are canceled later. */
     if (m->call->notice->page != NULL && m->call->notice->page->event == NOTICE_REOPENED &&
         str_eq_c(ret->priority, "2"))
         ret->priority = STR("1");
@@ -107,7 +109,7 @@ static void add_seconds(struct buf *b, struct arena *a, const char *name, int64_
     query_add(b, name, arena_fmt(a, "%lld", (long long)(ms / MS_PER_S)));
 }
 
-/* All pages of an incident to one person. */
+/* Returns the Pushover tag that all pages for one incident and one target share. */
 static struct str tag_of(const struct integration_call *call)
 {
     const struct notice_page *p = call->notice->page;
@@ -121,7 +123,7 @@ static bool is_page(const struct notice *n)
     return n->page != NULL && n->page->event == NOTICE_PAGE;
 }
 
-/* Sorted by name; empty ones are told, too. */
+/* Appends the request parameters, sorted by name. Empty strings are sent too. */
 static void add_query(struct buf *b, const struct integration_call *call, const struct texts *t)
 {
     const struct pushover_config *c = call->config;
@@ -150,7 +152,7 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
 
 struct flow {
     struct engine_send message;
-    bool calling_off; /* under way; the message is next */
+    bool calling_off; /* True while the cancel request is in flight. `message` is sent next. */
 };
 
 static void call_off_first(struct integration_call *call, struct str token,
@@ -183,8 +185,10 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     r = render_texts(&m, c, &t, err);
     if (r < 0)
         return r;
+    /* Send nothing, because the emergency message is still repeating and Pushover does not
+     * deduplicate. */
     if (is_page(call->notice) && call->notice->page->repeats_open)
-        return 1; /* the emergency message is still repeating, and Pushover does not deduplicate */
+        return 1;
     if (str_eq_c(t.priority, "2"))
         call->escalates_ms = min_i64(c->expire_ms, EXPIRE_MS_MAX);
     add_query(&query, call, &t);
@@ -214,12 +218,14 @@ static struct judgement pushover_judge(struct integration_call *call,
     struct flow *f = call->flow;
     struct err err;
 
-    if (f != NULL && f->calling_off && j.verdict != VERDICT_RETRY) { /* or there is nothing to */
+    if (f != NULL && f->calling_off && j.verdict != VERDICT_RETRY) {
+        /* Continue even if the cancel request was rejected, because there may have been nothing to
+         * cancel. */
         f->calling_off = false;
         *next = f->message;
         return (struct judgement){.verdict = VERDICT_NEXT};
     }
-    /* A 200 may be a refusal, too. */
+    /* Pushover can report an error in the body of a 200 response. */
     if (j.verdict == VERDICT_SENT && message_read_answer(call, d->body, &member, 1, &err) == 0 &&
         status != 1)
         return message_refused(call->arena, VERDICT_GIVE_UP, "clientError",

@@ -1,10 +1,11 @@
-/* The list of all integrations. */
+/* Lists all integrations. */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
-/* Each integration, with its place in the configuration's text. A new one is a row at the end, a
- * file with what this page asks for, and a row of what its service takes (services.h). */
+/* One row per integration, with its position in the configuration when that is printed. To add an
+ * integration, append a row here, implement struct integration in a new file, and add the service's
+ * limits (see service_limits.h). */
 #define INTEGRATIONS(ROW) \
     ROW(webhook, 5) \
     ROW(email, 1) \
@@ -30,7 +31,7 @@
 #define INTEGRATION_DECLARE(name, place) extern const struct integration integration_##name;
 INTEGRATIONS(INTEGRATION_DECLARE)
 
-/* In Alertmanager's order of construction. */
+/* Returns all integrations in the order in which Alertmanager constructs them. */
 const struct integration *const *integrations_all(size_t *ret_n);
-/* In the order of the configuration's text. */
+/* Returns all integrations in the order in which the configuration is printed. */
 const struct integration *const *integrations_as_written(size_t *ret_n);

@@ -4,7 +4,8 @@
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
-/* A message of a user, by chat.postMessage of Rocket.Chat's REST API, with one attachment. */
+/* The Rocket.Chat integration. It posts a message with one attachment as a user, through
+ * chat.postMessage in the REST API. */
 
 #define KEYS_OF struct chat_field
 static const struct config_field rocketchat_field_fields[] = {
@@ -51,11 +52,11 @@ struct rocketchat_config {
     const struct http_config *http_config;
     struct str api_url, token_id, token_id_file, token, token_file, channel, color;
     struct str title, title_link, text, message_text;
-    struct config_list fields; /* of struct chat_field */
+    struct config_list fields; /* Items are struct chat_field. */
     bool short_fields;
     struct str emoji, icon_url, image_url, thumb_url;
     bool link_names;
-    struct config_list actions; /* of struct rocketchat_action */
+    struct config_list actions; /* Items are struct rocketchat_action. */
 };
 
 #undef KEYS_OF
@@ -99,21 +100,24 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
         return err_set(err, -EINVAL, "no global Rocketchat TokenID set either inline or in a file");
     if (c->token.n == 0 && c->token_file.n == 0)
         return err_set(err, -EINVAL, "no global Rocketchat Token set either inline or in a file");
-    if (c->token_id_file.n > 0) /* each comes from global on its own; of two the file wins */
+    /* Inline values and files are inherited separately from `global`. If both are set, the file
+     * wins. */
+    if (c->token_id_file.n > 0)
         c->token_id = STR_EMPTY;
     if (c->token_file.n > 0)
         c->token = STR_EMPTY;
     return 0;
 }
 
-/* ---- the request ---- */
+/* ---- request ---- */
 
 struct flow {
-    struct str channel; /* first, as chat_in_channel has it */
+    struct str channel; /* Must be the first member, because chat_in_channel reads it. */
     bool has_picture, refused_picture;
 };
 
-/* Into a copy, for the list is the configuration's. */
+/* Returns a rendered copy of the actions, because the original list belongs to the
+ * configuration. */
 static struct config_list render_actions(struct message *m, struct config_list actions)
 {
     static const size_t rendered[] = {offsetof(struct rocketchat_action, text),
@@ -129,8 +133,8 @@ static struct config_list render_actions(struct message *m, struct config_list a
     return (struct config_list){.v = v, .n = actions.n};
 }
 
-/* Rocket.Chat refuses a whole message for a field that lacks one of the two, and for a link that is
- * none. */
+/* Returns only the fields that have both a title and a value. Rocket.Chat rejects the whole message
+ * for an incomplete field, as it does for an invalid link. */
 static struct config_list with_both_texts(struct config_list all, struct arena *a)
 {
     const struct chat_field *from = all.v;
@@ -144,7 +148,8 @@ static struct config_list with_both_texts(struct config_list all, struct arena *
     return (struct config_list){.v = v, .n = n};
 }
 
-/* Of a picture a path on the server will do, too. */
+/* Returns `url` if it is a valid URL or a path on the Rocket.Chat server, and an empty string
+ * otherwise. */
 static struct str picture(struct str url)
 {
     return str_starts(url, STR("/")) ? url : required_url(url);
@@ -241,9 +246,10 @@ static int rocketchat_build(struct integration_call *call, struct engine_send *r
     r = message_check(&m, err);
     if (r < 0)
         return r;
+    /* Retry, because the file may be missing only briefly while it is replaced. */
     if (message_secret(call, c.token, c.token_file, &c.token, err) < 0 ||
         message_secret(call, c.token_id, c.token_id_file, &c.token_id, err) < 0)
-        return -EAGAIN; /* a file that is being replaced is there again soon */
+        return -EAGAIN;
     remember(call, &c);
     message_json_init(&body);
     put_message(&body.w, &c);
@@ -257,7 +263,7 @@ static int rocketchat_build(struct integration_call *call, struct engine_send *r
     return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
 static struct judgement read_answer(const struct integration_call *c,
                                     const struct engine_delivery *d)
@@ -277,7 +283,8 @@ static struct judgement read_answer(const struct integration_call *c,
     return j;
 }
 
-/* The message without the picture that its user may not choose. */
+/* Rebuilds the message without the avatar if the user lacks the permission to set one. Returns true
+ * if *next holds the new request. */
 static bool leave_out(struct integration_call *c, const struct engine_delivery *d,
                       struct engine_send *next)
 {

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* ---- pieces of the canonical request ---- */
+/* ---- canonical request ---- */
 
 struct pair {
     struct str name, value;
@@ -41,7 +41,8 @@ static struct str finish(struct arena *a, struct buf *b)
     return s;
 }
 
-/* The path is encoded once more than on the wire, which is so for all services but S3. */
+/* Appends the canonical path. It is escaped a second time, as all AWS services except S3
+ * require. */
 static void add_path(struct buf *b, struct str path)
 {
     if (path.n == 0)
@@ -67,7 +68,7 @@ static void add_query(struct buf *b, struct str query)
     VEC_CLEAR(&p);
 }
 
-/* Without white space at its ends, each run of it inside as one space. */
+/* Trims a header value and collapses each run of spaces into one space. */
 static struct str squeezed(struct arena *a, struct str value)
 {
     struct buf b = BUF_EMPTY;
@@ -107,7 +108,8 @@ static struct str names_of(struct arena *a, const struct pairs *p)
     return finish(a, &b);
 }
 
-/* Of the canonical request: what is signed beside time and scope. */
+/* Computes the hash of the canonical request, which is signed together with the time and the
+ * scope. */
 static void hash_request(const struct sigv4_request *r, const struct pairs *headers,
                          struct str names, char ret[2 * SHA256_BYTES + 1])
 {
@@ -127,7 +129,7 @@ static void hash_request(const struct sigv4_request *r, const struct pairs *head
     sha256_hex(b.p, b.n, ret);
 }
 
-/* ---- the signature ---- */
+/* ---- signature ---- */
 
 static struct str bytes(const uint8_t key[SHA256_BYTES])
 {

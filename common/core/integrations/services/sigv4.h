@@ -1,24 +1,24 @@
-/* AWS Signature Version 4 of one request, as its servers compute it. Pure: time and keys come in.
- */
+/* Signs a request with AWS Signature Version 4. The caller passes in the time and the keys. */
 #pragma once
 
 #include "common/base/arena.h"
 
 struct aws_keys {
     struct str access_key, secret_key;
-    struct str session_token; /* of temporary ones; empty: none */
+    struct str session_token; /* Set only for temporary credentials. */
 };
 
 struct sigv4_header {
-    const char *name; /* in any case */
+    const char *name; /* Case-insensitive. */
     struct str value;
 };
 
 struct sigv4_request {
     const char *method;
-    struct str path;  /* as it goes over the wire; "" is "/" */
-    struct str query; /* the same, without "?" */
-    /* What is signed: host, at least. x-amz-date and x-amz-security-token are added. */
+    struct str path;  /* Escaped as it is sent. An empty path means "/". */
+    struct str query; /* Escaped as it is sent, without the leading "?". */
+    /* The headers to sign, which must include Host. X-Amz-Date and X-Amz-Security-Token are
+     * included automatically. */
     const struct sigv4_header *headers;
     size_t headers_n;
     struct str body;
@@ -26,12 +26,13 @@ struct sigv4_request {
     int64_t wall_ms;
 };
 
-/* The values of headers that the request needs beside those given. */
+/* The header values that the caller must add to the request. */
 struct sigv4_signature {
-    struct str date;          /* X-Amz-Date */
-    struct str authorization; /* Authorization */
+    struct str date;          /* Value of X-Amz-Date. */
+    struct str authorization; /* Value of Authorization. */
 };
 
-/* Everything lies in the arena. X-Amz-Security-Token is the keys' own, when there is one. */
+/* Signs the request and allocates the result in the arena. If the keys have a session token, the
+ * caller must also send it as X-Amz-Security-Token. */
 struct sigv4_signature sigv4_sign(struct arena *a, const struct sigv4_request *r,
                                   const struct aws_keys *keys);

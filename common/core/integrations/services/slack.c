@@ -5,13 +5,13 @@
 
 #include <errno.h>
 
-/* A message with one attachment, to an incoming webhook or by a bot's chat.postMessage; with
- * update_message by chat.update once it has been posted. With post_updates_to_thread, later
- * notifications are replies to that message. */
+/* The Slack integration. It posts a message with one attachment, either to an incoming webhook or
+ * as a bot through chat.postMessage. With update_message, later notifications edit that message
+ * through chat.update. With post_updates_to_thread, they are posted as replies to it. */
 
 #define SLACK_UPDATE_URL "https://slack.com/api/chat.update"
 
-/* ---- rendering, into copies ---- */
+/* ---- rendering into a copy of the settings ---- */
 
 static struct config_list render_actions(struct message *m, struct config_list from)
 {
@@ -41,7 +41,8 @@ static struct config_list render_actions(struct message *m, struct config_list f
 
 #define USUAL_TEXT TEMPLATE_CALL("slack.default.text")
 
-/* A page without buttons has one, which is easier to hit than the title. */
+/* Returns the buttons for the message. A page with the default text and no configured buttons gets
+ * an "Open the incident" button, which is easier to tap than the title link. */
 static struct config_list page_actions(const struct message *m, const struct slack_config *c)
 {
     const struct notice_page *p = m->call->notice->page;
@@ -55,7 +56,8 @@ static struct config_list page_actions(const struct message *m, const struct sla
     return (struct config_list){.v = open, .n = 1};
 }
 
-/* Which Slack refuses, or shows as nothing. */
+/* Returns true if the message has no visible content. Slack rejects such a message or displays
+ * nothing. */
 static bool is_blank(const struct slack_config *c)
 {
     return c->fields.n == 0 && message_trim(c->title).n + message_trim(c->text).n +
@@ -64,9 +66,8 @@ static bool is_blank(const struct slack_config *c)
                                    0;
 }
 
-/* What fails stops nothing: as with Alertmanager the message goes out with what was made until
- * then.
- */
+/* Renders the settings in place. As in Alertmanager, a template error does not stop the message,
+ * which is sent with the output produced up to the error. */
 static void render(struct message *m, struct slack_config *c)
 {
     static const size_t attachment[] = {
@@ -93,7 +94,7 @@ static void render(struct message *m, struct slack_config *c)
         c->title = required_text(m, "title", c->title);
 }
 
-/* ---- the request ---- */
+/* ---- request ---- */
 
 static void put_actions(struct json_writer *w, struct config_list actions)
 {
@@ -172,7 +173,8 @@ static void put_message(struct json_writer *w, const struct slack_config *c, con
     json_close_object(w);
 }
 
-/* Where to, and with a token the header that it is allowed by. */
+/* Determines the URL to post to and, if a token is configured, the value of the Authorization
+ * header. */
 static int find_target(const struct integration_call *call, const struct slack_config *c,
                        struct str *ret_url, struct str *ret_bearer, struct err *err)
 {
@@ -180,23 +182,26 @@ static int find_target(const struct integration_call *call, const struct slack_c
     if (!slack_has_token(c))
         return message_secret(call, c->api_url, c->api_url_file, ret_url, err);
     *ret_url = c->url;
+    /* Retry like Alertmanager's HTTP client, because the file may be missing only briefly while it
+     * is replaced. */
     if (message_secret(call, c->app_token, c->app_token_file, ret_bearer, err) < 0)
-        return -EAGAIN; /* as Alertmanager's HTTP client: a file being replaced is there again */
+        return -EAGAIN;
     *ret_bearer = arena_fmt(call->arena, "Bearer " STR_FMT, STR_ARG(*ret_bearer));
     return 0;
 }
 
 #define KEPT_TS "threadTs"
 #define KEPT_CHANNEL "channelId"
-#define KEPT_BYTES_MAX 128 /* of either; Slack's have some 20 */
+/* Limit for a stored timestamp or channel ID. Slack's are about 20 bytes. */
+#define KEPT_BYTES_MAX 128
 
-/* The requests of one attempt. With both update_message and post_updates_to_thread, STEP_COPY
- * follows STEP_POST, so that the thread keeps the original text, and STEP_REPLY follows
- * STEP_UPDATE. */
+/* The requests that an attempt can make. If both update_message and post_updates_to_thread are set,
+ * STEP_POST is followed by STEP_COPY, so that the thread keeps the original text, and STEP_UPDATE
+ * is followed by STEP_REPLY. */
 enum step { STEP_POST, STEP_COPY, STEP_UPDATE, STEP_REPLY };
 
 struct flow {
-    struct str channel; /* must be first: chat_in_channel reads it */
+    struct str channel; /* Must be the first member, because chat_in_channel reads it. */
     enum step step;
 };
 
@@ -232,7 +237,8 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
 
     message_init(&m, call);
     render(&m, &c);
-    if (m.failed == -E2BIG && (call->notice->alerts_n > 1 || call->text_max == 0)) /* less may do */
+    /* A smaller message may fit, so let the caller rebuild it. */
+    if (m.failed == -E2BIG && (call->notice->alerts_n > 1 || call->text_max == 0))
         return message_check(&m, err);
     message_ignore(&m);
     r = find_target(call, &c, &url, &bearer, err);
@@ -256,9 +262,10 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
     return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
-/* What the next notification of the incident needs in order to change this message. */
+/* Stores the message's channel and timestamp, so that the next notification for the incident can
+ * update the message or reply to it. */
 static void keep(struct integration_call *c, struct str channel, struct str ts)
 {
     struct label *v = ARENA_ARRAY(c->arena, struct label, 2);
@@ -270,8 +277,9 @@ static void keep(struct integration_call *c, struct str channel, struct str ts)
     c->kept = (struct labels){.v = v, .n = 2};
 }
 
-/* A message that has been deleted, is too old to be changed, or stands in a channel that is gone,
- * in whose place there may be another of its name. */
+/* Returns true if the error means that the first message cannot be updated or replied to. For
+ * example, the message was deleted or is too old, or its channel is gone and may have been replaced
+ * by another with the same name. */
 static bool cannot_be_changed(struct str error)
 {
     static const char *const errors[] = {"message_not_found",
@@ -312,7 +320,8 @@ static struct judgement continue_with(struct integration_call *c, enum step step
     return (struct judgement){.verdict = VERDICT_NEXT};
 }
 
-/* Slack answers what it does not take by 200, too: a bot in JSON, a webhook in one word. */
+/* Interprets the body of a 2xx response, because Slack also reports errors with status 200. The bot
+ * API responds with JSON, and a webhook with a single word. */
 static struct judgement read_answer(struct integration_call *c, const struct engine_delivery *d,
                                     struct engine_send *next)
 {
@@ -334,7 +343,9 @@ static struct judgement read_answer(struct integration_call *c, const struct eng
     if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
         return chat_unreadable(c, d, &err);
     if (!ok && (step == STEP_UPDATE || step == STEP_REPLY) && cannot_be_changed(error)) {
-        c->kept = (struct labels){0}; /* Alertmanager would fail until the group resolves */
+        /* Forget the first message and post a new one. Alertmanager would keep failing until the
+         * group resolves. */
+        c->kept = (struct labels){0};
         return continue_with(c, STEP_POST, next);
     }
     if (!ok)
@@ -343,7 +354,7 @@ static struct judgement read_answer(struct integration_call *c, const struct eng
         keep(c, channel, ts);
     if (step == STEP_UPDATE && config->post_updates_to_thread)
         return continue_with(c, STEP_REPLY, next);
-    /* A page is never updated, so it needs no copy. */
+    /* A page is never updated, so it needs no copy in the thread. */
     if (step == STEP_POST && config->update_message && config->post_updates_to_thread &&
         has_first_message(c) && c->notice->page == NULL)
         return continue_with(c, STEP_COPY, next);
@@ -357,7 +368,8 @@ struct judgement slack_judge(struct integration_call *c, const struct engine_del
 
     if (j.verdict == VERDICT_SENT)
         j = read_answer(c, d, next);
-    /* The message is already in the channel, and a retry would post it again. */
+    /* If only the thread copy failed, report success. The message is already in the channel, and a
+     * retry would post it again. */
     if (flow_of(c)->step == STEP_COPY && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
         return (struct judgement){
             .verdict = VERDICT_SENT,

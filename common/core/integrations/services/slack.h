@@ -1,4 +1,5 @@
-/* Slack, in two files: its tables with their rules, and its requests and answers. */
+/* The settings of the Slack integration, shared by slack.c (requests and responses) and
+ * slack_fields.c (configuration). */
 #pragma once
 
 #include "common/core/integrations/services/chat.h"
@@ -16,16 +17,16 @@ struct slack_config {
     bool send_resolved;
     const struct http_config *http_config;
     struct str api_url, api_url_file, app_token, app_token_file;
-    struct str app_url; /* its own, or "" */
-    struct str url;     /* where messages go with a token */
+    struct str app_url; /* As configured for this integration, or empty. */
+    struct str url;     /* The effective app URL, used if a token is set. */
     struct str channel, username, color, title, title_link, pretext, text, message_text;
-    struct config_list fields; /* of struct chat_field */
+    struct config_list fields; /* Items are struct chat_field. */
     bool short_fields;
     struct str footer, fallback, callback_id, icon_emoji, icon_url, image_url;
     struct str thumb_url;
     bool link_names;
     struct str_list mrkdwn_in;
-    struct config_list actions; /* of struct slack_action */
+    struct config_list actions; /* Items are struct slack_action. */
     bool update_message, post_updates_to_thread;
     int64_t timeout_ms;
 };

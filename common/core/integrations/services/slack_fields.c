@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the Slack integration. */
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/slack.h"
 
@@ -124,7 +125,8 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
     return 0;
 }
 
-/* A dumped configuration shows <secret> instead of the URL. */
+/* Returns true if messages go to Slack's bot API. "<secret>" is accepted too, because a dumped
+ * configuration shows it instead of the URL. */
 static bool is_bot(const struct slack_config *c)
 {
     struct str url = slack_has_token(c) ? c->url : c->api_url;
@@ -132,8 +134,9 @@ static bool is_bot(const struct slack_config *c)
     return str_eq_c(url, SLACK_BOT_URL) || str_eq_c(url, "<secret>");
 }
 
-/* With a token the message goes to app_url, authorised by it: the sender sees to that, so that what
- * is written here can be read back. */
+/* Inherits the URL or token from `global` and validates the result. A token is not converted into
+ * an api_url and http_config here, so that a dumped configuration can be loaded again. Instead,
+ * slack_build sends the message to app_url with the token. */
 static int complete(void *config, const struct am_global *g, struct arena *a UNUSED,
                     struct err *err)
 {
@@ -145,7 +148,7 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
         c->app_token = g->slack_app_token;
         c->app_token_file = g->slack_app_token_file;
     }
-    if (slack_has_token(c)) /* which a token outweighs */
+    if (slack_has_token(c)) /* A token takes precedence over api_url_file. */
         c->api_url_file = STR_EMPTY;
     if (!has_url(c) && !slack_has_token(c)) {
         c->api_url = g->slack_api_url;

@@ -12,28 +12,32 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Publish of Amazon's SNS, signed. A role is assumed first, when there is one, and its keys are
- * remembered for as long as they are good. */
+/* The Amazon SNS integration. It sends a signed Publish request. If a role is configured, it first
+ * calls AssumeRole and caches the temporary credentials until shortly before they expire. */
 
-#define MESSAGE_BYTES 262144 /* of a message with its attributes */
+#define MESSAGE_BYTES 262144 /* Maximum size of a message, including its attributes. */
 #define SMS_RUNES 1600
 #define NAME_BYTES 256
-#define ATTRIBUTES 10 /* queues that get raw messages get none that has more */
-#define ROLE_S 900    /* what temporary keys are asked for */
+/* Queues with raw message delivery do not receive messages with more attributes. */
+#define ATTRIBUTES 10
+#define ROLE_S 900 /* Lifetime requested for temporary credentials, in seconds. */
 
 /* ---- requests ---- */
 
-/* Of an attempt, from the first request to the last. */
+/* The state shared by the requests of one attempt. */
 struct sns_flow {
-    struct str url, region, body; /* of Publish */
-    struct aws_keys keys;         /* our own */
-    struct aws_keys signed_by;    /* the last request */
-    int64_t behind_ms;            /* this clock, as the service says; 0: it has not */
-    bool assuming;                /* the request under way is AssumeRole */
-    bool remembered;              /* Publish has been signed with keys of an earlier attempt */
+    struct str url, region, body; /* For the Publish request. */
+    struct aws_keys keys;         /* The base credentials, before any role is assumed. */
+    struct aws_keys signed_by;    /* The credentials that signed the last request. */
+    /* How far the local clock is behind the AWS clock, or 0 if AWS has reported no skew. */
+    int64_t behind_ms;
+    bool assuming; /* True if the request in flight is AssumeRole. */
+    /* True if Publish was signed with role credentials cached by an earlier attempt. */
+    bool remembered;
 };
 
-/* What a signature is about: host (with a port that is not the scheme's own) and path. */
+/* Extracts the host and the path to sign. The host includes the port unless it is the scheme's
+ * default. */
 static void split_url(struct str url, struct str *ret_host, struct str *ret_path)
 {
     bool tls = str_starts(url, STR("https"));
@@ -113,7 +117,7 @@ static struct engine_send assume_role(struct integration_call *call)
     return signed_post(call, "sts", url, f->region, body, &f->keys);
 }
 
-/* ---- what is published ---- */
+/* ---- message content ---- */
 
 static int check_text(struct message *m, const char *name, struct err *err)
 {
@@ -128,13 +132,14 @@ static int cmp_name(const void *a, const void *b)
 }
 
 struct publication {
-    struct label *attributes; /* by name */
+    struct label *attributes; /* Sorted by name. */
     size_t attributes_n;
     struct str topic, phone, target, message, subject;
 };
 
-/* Of equal names the last counts, and without a name or a value there is none: the service refuses
- * a message that has one. There is room: see render. */
+/* Sets an attribute, replacing any earlier one with the same name. An attribute with an empty name
+ * or value is skipped, because SNS would reject the message. render() allocates enough room for all
+ * attributes. */
 static void set_attribute(struct publication *p, struct str name, struct str value)
 {
     size_t i = 0;
@@ -147,7 +152,8 @@ static void set_attribute(struct publication *p, struct str name, struct str val
     p->attributes_n += i == p->attributes_n;
 }
 
-/* At the ends of a name, beside another or behind the service's own prefixes. */
+/* Returns true if the dot at index `i` is not allowed in an attribute name. A dot cannot be first
+ * or last, follow another dot, or follow the reserved prefixes "aws" and "amazon". */
 static bool is_bad_dot(struct str s, size_t i)
 {
     struct str before = str_sub(s, 0, i);
@@ -156,14 +162,15 @@ static bool is_bad_dot(struct str s, size_t i)
            str_eq_nocase(before, STR("amazon"));
 }
 
-/* What the service itself reads, such as the type and the sender of a text message:
- * https://docs.aws.amazon.com/sns/latest/dg/sms_publish-to-phone.html */
+/* Returns true for an attribute that SNS itself interprets, such as the type or sender of an SMS.
+ * See https://docs.aws.amazon.com/sns/latest/dg/sms_publish-to-phone.html */
 static bool is_of_service(struct str name)
 {
     return str_starts(name, STR("AWS.SNS.")) || str_starts(name, STR("AWS.MM."));
 }
 
-/* Letters, digits, "_", "-" and "." are what a name may have. */
+/* Renders an attribute name and replaces invalid characters with "_". SNS allows only letters,
+ * digits, "_", "-" and ".". */
 static struct str attribute_name(struct message *m, struct str template)
 {
     struct str s = str_sub(message_headline(m, template), 0, NAME_BYTES);
@@ -201,7 +208,8 @@ static struct str repaired(struct arena *a, struct str s)
     return buf_take(&b, a);
 }
 
-/* The bytes of the message that have room with the attributes that there are. */
+/* Returns how many bytes of the message fit within the SMS limit, or within the SNS size limit
+ * together with the current attributes. */
 static size_t message_room(const struct sns_config *c, const struct publication *p)
 {
     size_t taken = attribute_bytes(p), ret = 0;
@@ -214,7 +222,8 @@ static size_t message_room(const struct sns_config *c, const struct publication 
     return ret;
 }
 
-/* One that is too long has fewer alerts, then less of what is left, and an attribute says so. */
+/* Renders the message text. If it is too long, it is rebuilt with fewer alerts and finally
+ * truncated, and the attribute "truncated" is set. */
 static int render_message(struct message *m, const struct sns_config *c, struct publication *p,
                           struct err *err)
 {
@@ -245,7 +254,8 @@ static int render(struct message *m, const struct sns_config *c, struct publicat
     struct arena *a = m->call->arena;
 
     p->attributes = ARENA_ARRAY(a, struct label, c->attributes.n + 2);
-    if (m->call->notice->page != NULL && c->phone_number.n > 0) /* others may come late, or not */
+    /* Send pages as transactional SMS, because other SMS types may be delayed or dropped. */
+    if (m->call->notice->page != NULL && c->phone_number.n > 0)
         set_attribute(p, STR("AWS.SNS.SMS.SMSType"), STR("Transactional"));
     LABELS_EACH (&c->attributes, it) {
         struct str name = attribute_name(m, it->name);
@@ -292,8 +302,9 @@ static void add_attributes(struct form_fields *f, const struct publication *p, s
     }
 }
 
-/* A FIFO topic takes one message of a kind in five minutes, and drops others without a word: a page
- * has its own kind, and so has each state of a group's alerts, whatever their order. */
+/* Returns the deduplication ID for a FIFO topic, which silently drops messages that repeat an ID
+ * within five minutes. Each page has a distinct ID, and so does each state of a group's alerts,
+ * regardless of their order. */
 static struct str deduplication_id(const struct integration_call *call)
 {
     const struct notice *n = call->whole;
@@ -343,7 +354,8 @@ static struct str form_of(const struct integration_call *call, const struct sns_
     return buf_take(&b, call->arena);
 }
 
-/* The rendered one, the environment's, the region's; with the path that Amazon's library makes. */
+/* Sets f->url from api_url, the environment or the region's default endpoint, in that order of
+ * preference. The path is normalized the same way as in the AWS SDK. */
 static int endpoint(struct message *m, const struct sns_config *c, struct sns_flow *f,
                     struct err *err)
 {
@@ -367,7 +379,7 @@ static int endpoint(struct message *m, const struct sns_config *c, struct sns_fl
     return 0;
 }
 
-/* ---- keys ---- */
+/* ---- credentials ---- */
 
 static int own_keys(const struct integration_call *call, const struct sns_config *c,
                     struct aws_keys *ret, struct err *err)
@@ -379,13 +391,13 @@ static int own_keys(const struct integration_call *call, const struct sns_config
     if (c->sigv4.access_key.n > 0)
         return 0;
     r = aws_find_keys(call->env->aws, c->sigv4.profile, ret, err);
-    if (r == 0) /* the environment may change before the attempt is over */
+    if (r == 0) /* Copy the keys, because the environment may change during the attempt. */
         *ret = (struct aws_keys){arena_str(a, ret->access_key), arena_str(a, ret->secret_key),
                                  arena_str(a, ret->session_token)};
     return r;
 }
 
-/* What an earlier attempt was given for the role. */
+/* Gets the role credentials cached by an earlier attempt. Returns false if there are none. */
 static bool remembered_keys(const struct integration_call *call, struct aws_keys *ret)
 {
     struct str rest = message_remembered(call);
@@ -426,7 +438,7 @@ int sns_build(struct integration_call *call, struct engine_send *ret, struct err
     return 0;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static bool is_throttled(struct str code)
 {
@@ -473,7 +485,8 @@ static struct judgement role_assumed(struct integration_call *call, const struct
     }
     if (keys.access_key.n == 0 || keys.secret_key.n == 0 || keys.session_token.n == 0)
         return message_refused(a, VERDICT_RETRY, "other", "assume role: no keys in the answer");
-    /* A minute less, for what is under way when they end. */
+    /* Cache the credentials for one minute less than their lifetime, so that they do not expire
+     * during a request. */
     message_remember(call,
                      arena_fmt(a, STR_FMT "\n" STR_FMT "\n" STR_FMT, STR_ARG(keys.access_key),
                                STR_ARG(keys.secret_key), STR_ARG(keys.session_token)),
@@ -483,7 +496,9 @@ static struct judgement role_assumed(struct integration_call *call, const struct
     return (struct judgement){.verdict = VERDICT_NEXT};
 }
 
-/* A signature is good for some minutes: with a clock that is wrong none would ever be. */
+/* Signs the request again with the server's time if AWS reported clock skew, and returns true in
+ * that case. A signature is valid for only a few minutes, so with a wrong local clock every request
+ * would otherwise fail. */
 static bool sign_by_their_clock(struct integration_call *call, const struct engine_delivery *d,
                                 struct engine_send *next)
 {
@@ -510,7 +525,7 @@ struct judgement sns_judge(struct integration_call *call, const struct engine_de
     if (f->assuming)
         return role_assumed(call, d, next);
     j = refused(call, d);
-    /* The role's keys may have been withdrawn before their time. */
+    /* The cached role credentials may have been revoked, so discard them and retry. */
     if (j.verdict == VERDICT_GIVE_UP && f->remembered && (d->status == 401 || d->status == 403)) {
         message_remember(call, STR_EMPTY, 0);
         j.verdict = VERDICT_RETRY;

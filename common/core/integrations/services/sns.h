@@ -1,4 +1,5 @@
-/* The entry of an SNS receiver, and the table that reads it. */
+/* The settings of the Amazon SNS integration, shared by sns.c (requests) and sns_fields.c
+ * (configuration). */
 #pragma once
 
 #include "common/core/integrations/integration.h"
@@ -24,7 +25,7 @@ struct sns_config {
     bool use_aws_http_client;
 };
 
-/* struct integration's. */
+/* Callbacks for struct integration. */
 int sns_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct judgement sns_judge(struct integration_call *c, const struct engine_delivery *d,
                            struct engine_send *next);

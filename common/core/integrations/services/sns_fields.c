@@ -1,3 +1,4 @@
+/* Defines and validates the settings of the Amazon SNS integration. */
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/sns.h"
 
@@ -50,7 +51,8 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 {
     const struct sns_config *c = config;
 
-    /* Exactly one, or all three: Alertmanager's odd count is taken over. */
+    /* Accept exactly one destination or all three, because Alertmanager's check accepts any odd
+     * number. */
     if ((c->topic_arn.n == 0) != ((c->phone_number.n == 0) != (c->target_arn.n == 0)))
         return err_set(
             err, -EINVAL,

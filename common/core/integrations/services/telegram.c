@@ -4,9 +4,11 @@
 
 #include <errno.h>
 
-/* A message of a bot: https://core.telegram.org/bots/api#sendmessage */
+/* The Telegram integration. It sends a message as a bot. See
+ * https://core.telegram.org/bots/api#sendmessage */
 
-/* Alertmanager leaves this to Go's HTTP client, and not to itself as elsewhere. */
+/* For Telegram, Alertmanager sends the default User-Agent of Go's HTTP client instead of its usual
+ * one. */
 #define USER_AGENT "Go-http-client/1.1"
 #define REMEMBERED_MS (365 * MS_PER_DAY)
 #define FOLLOWED_MAX 3
@@ -67,7 +69,7 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
     return 0;
 }
 
-/* ---- the request ---- */
+/* ---- request ---- */
 
 static int build_text(struct integration_call *call, const struct telegram_config *c,
                       struct str *ret, struct err *err)
@@ -85,14 +87,16 @@ static int build_text(struct integration_call *call, const struct telegram_confi
     return message_check(&m, err);
 }
 
-/* What has become of the settings within this attempt. A group that becomes a supergroup gets
- * another id: Telegram tells it to who uses the old one, and it is remembered from then on. */
+/* Adjustments to the settings during one attempt. For example, a group gets a new chat ID when it
+ * becomes a supergroup. Telegram returns the new ID in response to the old one, and it is then
+ * cached for later attempts. */
 struct flow {
-    int64_t chat_id;    /* of the request; 0: not known yet */
-    bool moved;         /* it is not that of the configuration */
-    int followed;       /* so many times */
-    struct str markup;  /* what is wrong with it, so that it is sent as plain text; "": nothing */
-    bool without_topic; /* the chat has it no more */
+    int64_t chat_id; /* Chat ID used in the request, or 0 if not yet known. */
+    bool moved;      /* True if chat_id differs from the configured one. */
+    int followed;    /* Number of chat migrations followed in this attempt. */
+    /* Telegram's markup error. If it is not empty, the message is sent as plain text. */
+    struct str markup;
+    bool without_topic; /* True if the configured topic is closed or does not exist. */
 };
 
 static int read_chat_id(const struct integration_call *call, const struct telegram_config *c,
@@ -111,7 +115,7 @@ static int read_chat_id(const struct integration_call *call, const struct telegr
     return 0;
 }
 
-/* All values are texts, and the keys are sorted. */
+/* Writes the request body. All values are JSON strings, and the keys are sorted. */
 static void put_message(struct json_writer *w, const struct telegram_config *c,
                         const struct integration_call *call, int64_t chat_id, struct str text)
 {
@@ -145,7 +149,7 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
     r = build_text(call, &c, &text, err);
     if (r < 0)
         return r;
-    /* A file that is being replaced is there again soon. */
+    /* Retry, because the file may be missing only briefly while it is replaced. */
     if (message_secret(call, c.bot_token, c.bot_token_file, &token, err) < 0)
         return -EAGAIN;
     if (flow->chat_id == 0) {
@@ -166,10 +170,10 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
     return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
-/* The refusals of a message that Alertmanager's library knows by their words. They count by their
- * own code, and are told without what stands before the colon. */
+/* The errors that Alertmanager's Telegram library recognizes by their description. They are
+ * reported with the code from this table, and without the prefix before the colon. */
 static const struct {
     int code;
     const char *words;
@@ -198,10 +202,11 @@ struct answer {
     bool ok;
     int64_t code;
     struct str description;
-    int64_t moved_to; /* 0: it has not */
+    int64_t moved_to; /* The chat's new ID, or 0 if the chat has not migrated. */
 };
 
-/* What is behind the one ": " there is; all of it when there is none, or there are several. */
+/* Removes a prefix such as "Bad Request: " from an error description. The string is returned
+ * unchanged unless it contains exactly one ": ". */
 static struct str without_class(struct str s)
 {
     size_t at = 0;
@@ -213,8 +218,10 @@ static struct str without_class(struct str s)
     return str_sub(s, at + 2, s.n);
 }
 
-/* A notification is tried again whatever it is, as Alertmanager does: an administrator may let the
- * bot in meanwhile. Whoever is paged has other ways, which need not wait for that. */
+/* Returns the result for an error response. As in Alertmanager, a notification is retried after any
+ * error, because an administrator may grant the bot access in the meantime. A page fails
+ * immediately after a 4xx other than 429, so that the user's other contact methods are not
+ * delayed. */
 static struct judgement refused(const struct integration_call *c, const struct answer *a)
 {
     struct judgement j = {.verdict = VERDICT_RETRY, .reason = "other"};
@@ -236,7 +243,8 @@ static struct judgement refused(const struct integration_call *c, const struct a
     return j;
 }
 
-/* The same message to the chat's new id. */
+/* Caches the chat's new ID and rebuilds the message for it. Returns true if *next holds the new
+ * request. */
 static bool follow(struct integration_call *c, int64_t chat_id, struct engine_send *next)
 {
     struct flow *flow = c->flow;
@@ -251,8 +259,8 @@ static bool follow(struct integration_call *c, int64_t chat_id, struct engine_se
     return integration_build(&integration_telegram, c, next, &err) == 0;
 }
 
-/* Markup that Telegram cannot read, and a topic that it does not find, are refused whatever the
- * number of attempts: the message goes out without them. */
+/* Rebuilds the message without its markup or its topic if Telegram rejected either, because a plain
+ * retry would fail again. Returns true if *next holds the new request. */
 static bool leave_out(struct integration_call *c, const struct answer *a, struct engine_send *next)
 {
     static const char *const no_topic[] = {"message thread not found", "TOPIC_CLOSED",

@@ -9,14 +9,15 @@
 
 #include <errno.h>
 
-/* Text messages and calls: https://www.twilio.com/docs/messaging/api/message-resource and
- * https://www.twilio.com/docs/voice/api/call-resource. A call speaks what it has to say twice, and
- * is only made for who is to see to something: the end and the rest are no reason to call. */
+/* The Twilio integration. It sends an SMS or makes a phone call. A call speaks its text twice, and
+ * is made only when the recipient has to act, so never for a resolution or an acknowledgement. See
+ * https://www.twilio.com/docs/messaging/api/message-resource and
+ * https://www.twilio.com/docs/voice/api/call-resource */
 
 #define TIMES_SPOKEN 2
-#define LAST_LINE_MAX 400 /* a link with its key */
-#define SERVICE_N 34      /* of the id of a messaging service */
-#define VALID_S "3600"    /* of a page, or what follows it, in Twilio's queue */
+#define LAST_LINE_MAX 400 /* Enough for a link with its access key. */
+#define SERVICE_N 34      /* Length of a messaging service SID. */
+#define VALID_S "3600"    /* Seconds that a page or follow-up may wait in Twilio's queue. */
 
 #define KEYS_OF struct twilio_config
 static const struct config_field fields[] = {
@@ -51,7 +52,8 @@ static const struct config_field fields[] = {
         .fallback = "true"),
 };
 
-/* Nobody is to be called for good news. */
+/* Validates the settings. For calls, it also turns off resolved and acknowledged notifications,
+ * because they do not justify a phone call. */
 static int check(void *config, struct arena *a UNUSED, struct err *err)
 {
     struct twilio_config *c = config;
@@ -75,7 +77,7 @@ static bool may_answer(const struct message *m, const struct twilio_config *c)
     return c->answer_url.n > 0 && p != NULL && p->event == NOTICE_PAGE;
 }
 
-/* Where the last line begins; all of it when that is too long, or the only one. */
+/* Returns the offset of the last line, or text.n if that line is too long or is the only line. */
 static size_t last_line(struct str text)
 {
     size_t at = text.n;
@@ -85,8 +87,9 @@ static size_t last_line(struct str text)
     return at == 0 || text.n - at > LAST_LINE_MAX ? text.n : at;
 }
 
-/* What is too long loses its middle: the last line says where to see more. What the reader can do
- * stands above it. */
+/* Assembles the SMS text and inserts the reply instructions `hint` above the last line. If the
+ * result is too long, only the part before the hint and the last line is truncated, because the
+ * last line has the link to the details. */
 static struct str whole_text(struct message *m, struct str text, struct str hint)
 {
     struct arena *a = m->call->arena;
@@ -104,7 +107,8 @@ static struct str whole_text(struct message *m, struct str text, struct str hint
     return arena_fmt(a, STR_FMT STR_FMT, STR_ARG(begin), STR_ARG(end));
 }
 
-/* "MG" and 32 digits: a sender's name may begin so, too. */
+/* Returns true if `from` is a messaging service SID, which is "MG" and 32 hex digits. The prefix
+ * alone is not enough, because a sender name may also start with "MG". */
 static bool is_service(struct str from)
 {
     bool ret = from.n == SERVICE_N && str_starts(from, STR("MG"));
@@ -124,7 +128,8 @@ static bool is_number(struct str from)
     return ret;
 }
 
-/* A sender's name does not, whatever letters and digits it has:
+/* Returns true if the sender can receive replies. Phone numbers and messaging services can, but
+ * alphanumeric sender names cannot. See
  * https://www.twilio.com/docs/glossary/what-alphanumeric-sender-id */
 static bool takes_replies(struct message *m, const struct twilio_config *c)
 {
@@ -142,11 +147,13 @@ static void add_message(struct buf *form, struct message *m, const struct twilio
     if (may_answer(m, c) && takes_replies(m, c))
         hint = message_headline(m, STR(TEMPLATE_CALL("twilio.default.answer")));
     query_add(form, "Body", whole_text(m, text, hint));
-    if (m->call->notice->page != NULL) /* else it may come ten hours late, and wake who is done */
+    /* Without this limit, the SMS could arrive ten hours late and wake the user for nothing. */
+    if (m->call->notice->page != NULL)
         query_add(form, "ValidityPeriod", STR(VALID_S));
 }
 
-/* Whoever is called hears all of it, or presses a key at any time. */
+/* Opens a <Gather> element, so that the user can press a key at any time while the text is
+ * spoken. */
 static void add_question(struct buf *b, struct message *m, const struct twilio_config *c)
 {
     const struct notice *n = m->call->notice;
@@ -163,7 +170,7 @@ static void add_call(struct buf *form, struct message *m, const struct twilio_co
     struct str speech = required_text(m, "speech", c->speech);
     struct buf b CLEARED = BUF_EMPTY;
 
-    /* The phone is still on its way to the ear. */
+    /* Pause first to give the user time to put the phone to their ear. */
     buf_add_str(&b, STR("<Response><Pause length=\"1\"/>"));
     if (may_answer(m, c)) {
         add_question(&b, m, c);
@@ -200,8 +207,8 @@ static struct str login(const struct twilio_config *c, struct str secret, struct
     return buf_take(&b, a);
 }
 
-/* A page is followed up by a report (twilio_report_url). Should Twilio refuse the address for it,
- * the page goes without. */
+/* State for a page that requests a delivery status callback (see twilio_report_url). If Twilio
+ * rejects the callback URL, the page is sent again without it. */
 struct flow {
     struct engine_send unfollowed;
     bool refused;
@@ -250,9 +257,10 @@ static int twilio_build(struct integration_call *call, struct engine_send *ret, 
     return message_check(&m, err);
 }
 
-/* ---- the answer ---- */
+/* ---- response ---- */
 
-#define REFUSES_CALLBACK 21609 /* https://www.twilio.com/docs/api/errors/21609 */
+/* Invalid StatusCallback URL. See https://www.twilio.com/docs/api/errors/21609 */
+#define REFUSES_CALLBACK 21609
 
 static struct judgement twilio_judge(struct integration_call *call, const struct engine_delivery *d,
                                      struct engine_send *next)

@@ -1,14 +1,15 @@
-/* Twilio's entry of a receiver, and the answers of those whom it reaches: a key that they press in
- * a call, or a text message that they send back. Twilio posts both to `answer_url`, and what has
- * become of a page that it took, signed with the account's token:
+/* The settings of the Twilio integration, and helpers for Twilio's callbacks. Twilio posts to
+ * `answer_url` when a user presses a key during a call or replies to an SMS, and to report the
+ * delivery status of a page. Each callback is signed with the account's auth token. See
  * https://www.twilio.com/docs/usage/security#validating-requests */
 #pragma once
 
 #include "common/core/integrations/integration.h"
 
 #define TWILIO_ANSWER_BYTES_MAX KIB(64)
-#define TWILIO_REPORT_OF "page"  /* in the URL of a report: the dedup_key of the page */
-#define TWILIO_OPTED_OUT "21610" /* the error code for a phone that has replied STOP */
+/* Query parameter of a status callback that holds the page's dedup_key. */
+#define TWILIO_REPORT_OF "page"
+#define TWILIO_OPTED_OUT "21610" /* Error code for a phone that has replied STOP. */
 
 enum twilio_way { TWILIO_SMS, TWILIO_CALL };
 
@@ -22,17 +23,18 @@ struct twilio_config {
 };
 
 struct twilio_posted {
-    struct str query; /* of the URL that was called, as it came */
+    struct str query; /* Query string of the callback URL, exactly as received. */
     struct str body;
-    struct str signature; /* X-Twilio-Signature */
+    struct str signature; /* Value of the X-Twilio-Signature header. */
 };
 
-/* Whether Twilio posted this to the entry's answer_url. */
+/* Returns true if the request has a valid Twilio signature for this integration's answer_url. */
 bool twilio_has_signed(const struct twilio_config *c, const struct secret_files *files,
                        const struct twilio_posted *p, struct arena *a);
-/* Where a key that is pressed goes to: the answer_url, with what the call is about. */
+/* Returns the callback URL for a key press during a call. It is answer_url with the incident and
+ * the user in the query. */
 struct str twilio_answer_url(const struct twilio_config *c, struct str incident, struct str user,
                              struct arena *a);
-/* Where it tells what has become of the page. */
+/* Returns the callback URL to which Twilio reports the delivery status of the page. */
 struct str twilio_report_url(const struct twilio_config *c, const struct notice_page *page,
                              struct arena *a);

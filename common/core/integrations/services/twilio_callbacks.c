@@ -1,3 +1,4 @@
+/* Builds the URLs for Twilio's callbacks and verifies their signatures (see twilio.h). */
 #include "common/core/integrations/services/twilio.h"
 
 #include "common/base/ascii.h"
@@ -7,7 +8,7 @@
 
 #include <stdlib.h>
 
-#define FIELDS_MAX 256 /* Twilio posts some twenty */
+#define FIELDS_MAX 256 /* Twilio posts about 20 fields. */
 
 struct field {
     struct str name, value;
@@ -29,8 +30,9 @@ static struct str decoded(struct str s, struct arena *a)
     return buf_take(&b, a);
 }
 
-/* Each field of the form and its value, by name, with nothing between; what is there twice counts
- * once. False: there are more than are looked at, and none may be left out. */
+/* Appends the form's names and values for the signature, sorted by name and without separators.
+ * Duplicate pairs are added once. Returns false if there are more than FIELDS_MAX fields, because
+ * every field must be verified. */
 static bool add_fields(struct buf *b, struct str form, struct arena *a)
 {
     struct field *v = ARENA_ARRAY(a, struct field, FIELDS_MAX);
@@ -53,8 +55,8 @@ static bool add_fields(struct buf *b, struct str form, struct arena *a)
     return form.n == 0;
 }
 
-/* The same address without its port, or with the usual one if it has none: what Twilio signs may
- * have it or not, whatever it was given.
+/* Returns the URL without its port, or with the default port if it has none. Twilio may sign either
+ * form, regardless of the URL that it was given. See
  * https://github.com/twilio/twilio-node/blob/main/src/webhooks/webhooks.ts */
 static struct str other_port(struct str url, struct arena *a)
 {
@@ -71,7 +73,8 @@ static struct str other_port(struct str url, struct arena *a)
                      STR_ARG(str_sub(url, end, url.n)));
 }
 
-/* Twilio reads options such as its retry count from the fragment, which must come last:
+/* Inserts the query before the URL's fragment. The fragment is kept because Twilio reads options
+ * such as the retry count from it. See
  * https://www.twilio.com/docs/usage/webhooks/webhooks-connection-overrides */
 static struct str with_query(struct str url, struct str query, struct arena *a)
 {

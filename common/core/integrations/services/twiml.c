@@ -2,7 +2,8 @@
 
 #include "common/base/utf8.h"
 
-/* https://www.w3.org/TR/xml/#charsets; invalid bytes have become U+FFFD. */
+/* Returns true if the character can be written to XML (https://www.w3.org/TR/xml/#charsets).
+ * Invalid UTF-8 has already been decoded as U+FFFD. */
 static bool is_taken(uint32_t rune)
 {
     return rune >= ' ' ? rune != 0xFFFE && rune != 0xFFFF : rune == '\t' || rune == '\n';

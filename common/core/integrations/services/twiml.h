@@ -1,14 +1,15 @@
-/* TwiML: what Twilio is to do in a call (https://www.twilio.com/docs/voice/twiml). Texts of users
- * stay texts: markup is escaped, and what XML cannot hold is a blank. */
+/* Writes TwiML, the XML instructions for a Twilio call (https://www.twilio.com/docs/voice/twiml).
+ * Markup in user-supplied text is escaped, and characters that XML does not allow are replaced with
+ * spaces. */
 #pragma once
 
 #include "common/base/buf.h"
 
 struct twiml_voice {
-    struct str language, name; /* "": Twilio's own */
+    struct str language, name; /* If empty, Twilio's default is used. */
 };
 
-/* Of texts and of values in quotation marks. */
+/* Appends `text`, escaped for use as element content or as a double-quoted attribute value. */
 void twiml_add_text(struct buf *b, struct str text);
-/* Speaks it so many times. */
+/* Appends a <Say> element that speaks `text` the given number of times. */
 void twiml_add_say(struct buf *b, const struct twiml_voice *v, unsigned times, struct str text);

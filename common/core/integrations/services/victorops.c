@@ -1,3 +1,4 @@
+/* The VictorOps (Splunk On-Call) integration. It posts alerts to the REST endpoint. */
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/integrations/service_limits.h"
@@ -67,13 +68,15 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
         return err_set(err, -EINVAL, "no global VictorOps URL set");
     if (c->api_key.n == 0 && c->api_key_file.n == 0)
         return err_set(err, -EINVAL, "no global VictorOps API Key set");
-    if (c->api_key.n > 0) /* each comes from global on its own; of two the value wins */
+    /* The key and the key file are inherited separately from `global`. If both are set, the inline
+     * key wins. */
+    if (c->api_key.n > 0)
         c->api_key_file = STR_EMPTY;
     c->api_url = url_with_slash(a, c->api_url);
     return 0;
 }
 
-/* The key and what follows it in the path of the URL. */
+/* Builds the request URL by appending the API key and the routing key to api_url. */
 static int build_url(struct integration_call *call, const struct victorops_config *c,
                      struct str *ret, struct err *err)
 {
@@ -112,7 +115,8 @@ static int compare(const void *x, const void *y)
     return str_cmp(a->name, b->name);
 }
 
-/* The fields, sorted by name: ours, then those of the configuration, which have other names. */
+/* Returns the built-in and custom fields, sorted by name. check() ensures that their names do not
+ * collide. */
 static struct labels render_fields(struct message *m, const struct victorops_config *c)
 {
     struct arena *a = m->call->arena;

@@ -2,7 +2,8 @@
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
-/* A markdown message to a room, authorised by the entry's http_config. */
+/* The Webex integration. It posts a Markdown message to a room, and authenticates with the
+ * credentials in http_config. */
 
 struct webex_config {
     bool send_resolved;
@@ -54,7 +55,8 @@ static int webex_build(struct integration_call *call, struct engine_send *ret, s
     if (r < 0)
         return r;
     room = message_text(&m, c->room_id);
-    message_ignore(&m); /* Webex says what it lacks */
+    /* Send even if room_id failed to render, because Webex reports a missing room. */
+    message_ignore(&m);
     message_json_init(&body);
     json_open_object(&body.w);
     json_put_str(&body.w, "markdown", markdown);

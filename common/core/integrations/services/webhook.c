@@ -5,15 +5,16 @@
 
 #include <errno.h>
 
-/* Alertmanager's webhook, version 4. docs/formats/webhook.md has the body. */
+/* The webhook integration, compatible with version 4 of Alertmanager's webhook. The payload is
+ * described in docs/formats/webhook.md. */
 
 struct webhook_config {
     bool send_resolved, send_acknowledged;
     const struct http_config *http_config;
-    struct str url; /* may be a template */
+    struct str url; /* May be a template. */
     struct str url_file;
-    int64_t max_alerts; /* 0: all */
-    int64_t timeout_ms; /* of one attempt; 0 or less: only the flush's deadline */
+    int64_t max_alerts; /* 0 means no limit. */
+    int64_t timeout_ms; /* Timeout of one attempt. If 0 or negative, the default timeout applies. */
     const struct yaml_node *payload;
 };
 
@@ -69,7 +70,7 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
     as_cut.notice = &cut;
     message_init(&m, &as_cut);
     r = build_url(&m, c, &url, err);
-    if (r < 0) /* whose template fails leads nowhere */
+    if (r < 0) /* There is no fallback for a URL whose template fails. */
         return r;
     if (c->payload != NULL) {
         r = message_deep(&m, c->payload, MESSAGE_KEYS_RENDERED, &w, err);
@@ -89,7 +90,8 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
     return r;
 }
 
-/* Builds the request for the same incident as if it were firing, or resolved. */
+/* Builds the request for the same incident as if it were firing or resolved, depending on
+ * `resolved`. */
 static int build_as(const struct integration_call *call, bool resolved, struct engine_send *ret)
 {
     struct integration_call copy = *call;
@@ -113,8 +115,8 @@ static int build_as(const struct integration_call *call, bool resolved, struct e
     return build_request(&copy, ret, &err);
 }
 
-/* If neither the URL nor the payload shows the state of the incident, the receiver would take a
- * resolved or reopened notification for another page. */
+/* Returns true if the receiver would mistake this resolved or reopened notification for a new page,
+ * because neither the URL nor the custom payload depends on the state of the incident. */
 static bool looks_like_a_page(const struct integration_call *call)
 {
     const struct webhook_config *c = call->config;

@@ -4,16 +4,16 @@
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/scalar.h"
 
-/* Messages of WeCom (WeChat Work). The first request asks for a token, which is remembered; the
- * second, or the only one while there is a token, sends. Everything is rendered before the first,
- * unlike Alertmanager, which asks for a token in vain when a template fails. */
+/* The WeCom (WeChat Work) integration. An attempt first requests an access token, unless one is
+ * cached, and then sends the message. All templates are rendered before the first request, unlike
+ * in Alertmanager, which requests a token even if a template then fails. */
 
-#define TOKEN_MS (2 * MS_PER_H) /* at most; the service says how long */
+#define TOKEN_MS (2 * MS_PER_H) /* Maximum time to cache a token. WeCom may specify less. */
 #define TOKEN_EXPIRED 42001
-#define TOKEN_INVALID 40014 /* withdrawn before its time */
+#define TOKEN_INVALID 40014 /* The token was revoked before it expired. */
 #define BUSY (-1)
 #define TOO_OFTEN 45009
-#define TOO_MANY 45033 /* at once */
+#define TOO_MANY 45033 /* Too many concurrent requests. */
 
 struct wechat_config {
     bool send_resolved;
@@ -74,11 +74,11 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 /* ---- requests ---- */
 
 struct wechat_flow {
-    struct str body; /* of the message */
-    bool asking;     /* the request under way asks for a token */
+    struct str body; /* Body of the request that sends the message. */
+    bool asking;     /* True if the request in flight is the token request. */
 };
 
-/* The API's URL with a path behind its own and a query; it may have one itself. */
+/* Appends `path` and `query` to the API URL, and keeps any query that the URL already has. */
 static struct str url_of(struct arena *a, struct str api, const char *path, struct str query)
 {
     struct str base = str_sub(api, 0, str_find_char(api, '#')), own;
@@ -138,8 +138,8 @@ static void put_content(struct json_writer *w, const char *key, struct str conte
     json_close_object(w);
 }
 
-/* The default message begins with the group's title, which counts all alerts, be the text of fewer.
- */
+/* Renders the message text. The default text starts with the group's title, which includes an alert
+ * count. If alerts are omitted, the title is rendered again so that it counts all alerts. */
 static struct str render_content(struct message *m, const struct wechat_config *c)
 {
     static const struct str title = STR_INIT("{{ template \"__subject\" . }}");
@@ -196,9 +196,9 @@ static int wechat_build(struct integration_call *call, struct engine_send *ret, 
     return r;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* An object, or null, which has no members. */
+/* Parses a response body that must be a JSON object or null. For null, *ret is NULL. */
 static int parse_answer(struct str body, bool ignore_trailing, struct json_object **ret,
                         struct err *err)
 {
@@ -212,7 +212,8 @@ static int parse_answer(struct str body, bool ignore_trailing, struct json_objec
     return r;
 }
 
-/* The status does not count, as in Alertmanager. */
+/* Extracts the access token and its lifetime from the response body. As in Alertmanager, the HTTP
+ * status is ignored. */
 static int read_token(struct str body, struct arena *a, struct str *ret, int64_t *ret_ms,
                       struct err *err)
 {
@@ -238,7 +239,7 @@ static bool passes(int64_t code)
     return code == BUSY || code == TOO_OFTEN || code == TOO_MANY;
 }
 
-/* Whether another request for a token may succeed. */
+/* Returns true if the token request failed temporarily, so that a retry may succeed. */
 static bool token_may_come(const struct integration_call *call, const struct engine_delivery *d)
 {
     int64_t code = 0;
@@ -290,7 +291,8 @@ static int read_result(struct str body, struct arena *a, int64_t *ret_code, stru
     return r;
 }
 
-/* Of several recipients those who are unknown are named in a success. */
+/* Returns the unknown or unlicensed recipients that a successful response lists, or an empty string
+ * if there are none. */
 static struct str not_told(const struct integration_call *call, const struct engine_delivery *d)
 {
     static const char *const keys[] = {"invaliduser", "invalidparty", "invalidtag",
