@@ -30,7 +30,8 @@ static int fail_quoting(struct parser *p, const char *why, struct str what)
 
 /* ---- characters ---- */
 
-static int peek(const struct parser *p) /* Returns -1 at the end of the input. */
+/* Returns -1 at the end of the input. */
+static int peek(const struct parser *p)
 {
     return p->rest.n > 0 ? (unsigned char)p->rest.p[0] : -1;
 }

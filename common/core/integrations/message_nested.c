@@ -17,7 +17,8 @@ struct deep {
     struct err *err;
 };
 
-struct entry { /* A map entry with its rendered key. */
+/* A map entry with its rendered key. */
+struct entry {
     struct str key;
     size_t place;
     const struct yaml_node *value;

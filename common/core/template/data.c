@@ -1,4 +1,4 @@
-/* Alertmanager's data model and its methods. */
+/* Builds Alertmanager's template data and implements its methods. */
 #include "common/core/template/data.h"
 
 #include "common/base/vec.h"
@@ -41,7 +41,7 @@ struct str data_status(const struct notice *n)
     return n->resolved ? STR("resolved") : STR("firing");
 }
 
-/* 0: never */
+/* Returns a timestamp in the page's time zone. If `wall_ms` is 0, returns Go's zero time. */
 static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t wall_ms)
 {
     struct go_time t = wall_ms != 0 ? go_time_from_ms(wall_ms) : go_time_zero();
@@ -53,7 +53,8 @@ static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t
     return tv_time(a, t);
 }
 
-/* p NULL: there is none. Steps and rounds count from 1, as people do. */
+/* Returns the value of .Incident, which is empty if `p` is NULL. Steps and rounds are numbered from
+ * 1 for display. */
 static struct tv incident_value(struct arena *a, const struct notice_page *p)
 {
     static const struct notice_page none;
@@ -156,7 +157,8 @@ static int data_user(struct tv_call *c)
     return 0;
 }
 
-/* How many alerts are missing where the first ones are listed, those that have no room included. */
+/* Implements .AlertsBeyond N, which returns how many alerts are not shown if a template lists the
+ * first N. The count includes alerts that did not fit in the message. */
 static int data_alerts_beyond(struct tv_call *c)
 {
     int64_t listed = (int64_t)c->self.fields[2].list.n, shown = max_i64(c->args[0].i, 0);
@@ -167,7 +169,8 @@ static int data_alerts_beyond(struct tv_call *c)
     return 0;
 }
 
-/* Whether the text is HTML: a mail's, or Telegram's by its parse_mode. */
+/* Implements .AsHTML, which is true if the template is rendered as HTML, as in an email or in
+ * Telegram's HTML parse_mode. */
 static int data_as_html(struct tv_call *c)
 {
     c->ret = tv_bool(c->x->t->root != c->x->t->trees);
@@ -197,7 +200,8 @@ static int alerts_resolved(struct tv_call *c)
     return alerts_with(c, "resolved");
 }
 
-/* In the order of SortedPairs: alertname first, the rest as the map has them. */
+/* Returns the index of the entry that SortedPairs lists first. That is alertname if it exists, and
+ * the other entries follow in key order. */
 static size_t first_entry(struct tv kv)
 {
     for (size_t i = 0; i < kv.map.n; i++) {

@@ -1,27 +1,30 @@
-/* Alertmanager's template data from a notice, and pieces of it. Everything lies in the arena; texts
- * of the notice are lent. */
+/* Converts a notice into the data that Alertmanager's templates expect. The values are allocated in
+ * the arena, and their strings are borrowed from the notice. */
 #pragma once
 
 #include "common/core/model/notice.h"
 #include "common/core/template/value.h"
 
-/* The dot of a notification: .Receiver (metacharacters of regular expressions escaped, as
- * Alertmanager shows it), .Status, .Alerts … */
+/* Returns the value of dot for a notification template, with .Receiver, .Status, .Alerts and so on.
+ * As in Alertmanager, regular expression metacharacters in .Receiver are escaped. */
 struct tv data_from_notice(struct arena *a, const struct notice *n, struct labels route_labels);
 
-/* .Status: firing or resolved; of what follows a page acknowledged or reassigned, too. */
+/* Returns .Status, which is "firing" or "resolved". For a follow-up to a page, it can also be
+ * "acknowledged", "replaced" or "reassigned". */
 struct str data_status(const struct notice *n);
 
 struct tv data_kv(struct arena *a, struct labels l);
 
-/* The fields of a template.Data and template.Alert in their order (value.c). */
+/* Field counts and indexes of template.Data and template.Alert. They must match the field lists in
+ * value.c. */
 #define DATA_FIELDS 9
 #define DATA_ROUTE_LABELS 7
 #define DATA_ALERT_FIELDS 7
 
-/* Behind the fields lies what only methods read, .Incident, .PossibleDuplicate, .User and how many
- * alerts have no room: whoever prints the whole data sees Alertmanager's. Zeroed places are no
- * page's. */
+/* Four hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User and
+ * the number of omitted alerts. Only methods read them, so printing the whole data gives the same
+ * output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
 #define DATA_PLACES (DATA_FIELDS + 4)
 
-void data_string(struct buf *b, struct tv v); /* String of a KV or Pairs: a=1, b=2 */
+/* Formats a KV or Pairs value like its String method, for example "a=1, b=2". */
+void data_string(struct buf *b, struct tv v);

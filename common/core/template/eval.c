@@ -1,14 +1,17 @@
+/* Evaluates template expressions: pipelines, function and method calls, fields, variables and
+ * literals. Control structures are executed in exec.c. */
 #include "common/core/template/exec.h"
 
 #include "common/base/vec.h"
 
 #include <errno.h>
 
-/* A command's arguments: those written, the first being what is called, and the piped one. */
+/* The arguments of a command. args[0] is the function or field being called, and a piped value
+ * becomes the last argument. */
 struct words {
-    struct node *const *args; /* NULL: none */
+    struct node *const *args; /* NULL if there are no arguments. */
     size_t n;
-    const struct tv *piped; /* NULL: none */
+    const struct tv *piped; /* Result of the previous command in the pipeline, or NULL. */
 };
 
 static const char *const param_names[] = {
@@ -81,7 +84,8 @@ static int number_value(struct exec *x, const struct node *n, struct tv *ret)
     return 0;
 }
 
-/* One argument for a parameter; literals are checked by what they are, values by their type. */
+/* Evaluates the argument `n` and checks that it suits the parameter. As in Go, a literal is checked
+ * by its syntax, and any other value by its type. */
 static int eval_param(struct exec *x, struct tv dot, enum tv_param param, const struct node *n,
                       struct tv *ret)
 {
@@ -132,7 +136,8 @@ static int check_count(struct exec *x, const struct node *at, struct str name,
     return 0;
 }
 
-/* and, or: the first that decides, the rest unevaluated. */
+/* Evaluates `and` or `or` with short-circuiting. The result is the first argument that decides the
+ * outcome, or else the last argument. */
 static int call_logic(struct exec *x, struct tv dot, bool is_or, const struct words *w,
                       struct tv *ret)
 {
@@ -208,7 +213,8 @@ static int struct_field(struct exec *x, const struct node *at, struct str name, 
                      tv_type_name(on));
 }
 
-/* .name on a value: method, field, map entry. */
+/* Evaluates .name on the value `on`. It looks for a method first, and then for a struct field or
+ * map entry. */
 static int eval_field(struct exec *x, struct tv dot, const struct node *at, struct str name,
                       struct tv on, const struct words *w, struct tv *ret)
 {
@@ -280,7 +286,8 @@ static int not_a_function(struct exec *x, const struct node *n, const struct wor
                      STR_ARG(node_text(x, n)));
 }
 
-/* The value of a word, called with the others of its command if it can be. */
+/* Evaluates the operand `n`. If it is a function or method, it is called with the arguments in
+ * `w`. */
 static int eval_word(struct exec *x, struct tv dot, const struct node *n, const struct words *w,
                      struct tv *ret)
 {
@@ -348,7 +355,7 @@ int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv 
         rc = exec_step(x, pipe);
         if (rc == 0)
             rc = eval_word(x, dot, c->args[0], &w, &v);
-        if (rc == 0 && tv_kind(v) == TV_NIL) /* one level of interface is looked through */
+        if (rc == 0 && tv_kind(v) == TV_NIL) /* Like Go, unwrap a nil interface to "no value". */
             v = (struct tv){0};
     }
     for (size_t i = 0; rc == 0 && i < pipe->decl_n; i++) {

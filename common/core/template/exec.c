@@ -1,3 +1,5 @@
+/* Executes a parsed template by walking its tree, and enforces the rendering limits. Expressions
+ * are evaluated in eval.c. */
 #include "common/core/template/exec.h"
 
 #include "common/base/vec.h"
@@ -5,10 +7,12 @@
 
 #include <assert.h>
 
-#define LONG_TEXT 1024  /* shorter ones are copied whenever they grow */
-#define FRAMES_MAX 6000 /* nested walks and pipelines of all template calls: our stack */
+#define LONG_TEXT 1024 /* Strings shorter than this are copied instead of extended in place. */
+/* Maximum nesting of node lists across all template calls, to protect the C stack. */
+#define FRAMES_MAX 6000
 
-enum { WALK_BREAK = 1, WALK_CONTINUE = 2 }; /* beside 0 and negative errnos */
+/* Results of the walk functions in addition to 0 and negative errno values. */
+enum { WALK_BREAK = 1, WALK_CONTINUE = 2 };
 
 static int walk_list(struct exec *x, struct tv dot, const struct node_list *l);
 
@@ -77,7 +81,8 @@ void *exec_grow(struct exec *x, struct exec_grown *g, const void *v, size_t n, c
     return p;
 }
 
-/* The text, behind the one that it goes on with. */
+/* Copies `s` into the arena. If `s` is long and starts with a recently created string, that string
+ * is extended in place instead. */
 static struct str keep_text(struct exec *x, struct str s)
 {
     struct str begin = STR_EMPTY;
@@ -126,7 +131,8 @@ static int walk_if(struct exec *x, struct tv dot, const struct node *n)
     return rc;
 }
 
-/* The variables of the range's pipeline are at the end of those at `mark`. */
+/* Runs one iteration of a range. `mark` is the number of variables in scope, and the last of them
+ * are the ones that the range declares. */
 static int iterate(struct exec *x, const struct node *n, size_t mark, struct tv key,
                    struct tv element)
 {
@@ -155,7 +161,8 @@ static int iterate(struct exec *x, const struct node *n, size_t mark, struct tv 
     return rc == WALK_CONTINUE ? 0 : rc;
 }
 
-static int64_t range_count(struct tv v) /* -1: cannot be iterated */
+/* Returns the number of iterations, or -1 if `v` cannot be iterated. */
+static int64_t range_count(struct tv v)
 {
     switch (tv_kind(v)) {
     case TV_NONE:
@@ -306,7 +313,8 @@ static int walk_list(struct exec *x, struct tv dot, const struct node_list *l)
     return rc;
 }
 
-/* Runs t with x's bounds and memo; the text goes to *ret even when it fails. */
+/* Executes `t` with the limits and the route label cache of `x`. On failure, *ret holds the output
+ * produced so far. */
 static int run(struct exec *x, const struct template *t, struct str *ret)
 {
     const struct template *outer = x->t;
@@ -385,7 +393,8 @@ int exec_include(struct tv_call *c)
 
     if (tree == NULL)
         return tv_fail(c, "template \"" STR_FMT "\" not defined", STR_ARG(c->args[0].s));
-    if (x->depth >= 100) /* each level needs much more stack than a template action */
+    /* An include needs much more stack than {{template}}, so the limit is lower. */
+    if (x->depth >= 100)
         return tv_fail(c, "templates are nested too deeply");
     x->out = &out;
     x->err = &err;
@@ -439,7 +448,8 @@ int exec_route_label(struct tv_call *c, struct str name, struct str *ret)
     }
     slot = x->memo.n;
     *VEC_PUSH(&x->memo) = (struct route_memo){.name = name};
-    if (x->depth >= 100) /* far above any real nesting, and each is a stack of its own */
+    /* Each level needs a lot of stack, and real configurations nest far less. */
+    if (x->depth >= 100)
         return tv_fail(c, "route labels are nested too deep");
     x->err = &err;
     rc = template_parse(&t, x->t->set, raw->s, &err);

@@ -1,4 +1,5 @@
-/* A running template, as its functions see it. */
+/* Internal structures of the template engine: template sets, parsed templates, and the execution
+ * state that template functions use. Each call of template_render has a separate struct exec. */
 #pragma once
 
 #include "common/core/template/template.h"
@@ -10,7 +11,7 @@ struct template_set {
         const struct tree **v;
         size_t n, cap;
     } trees;
-    uint64_t hash; /* of what was added */
+    uint64_t hash; /* Hash of the names and contents of all added files. */
     struct {
         struct template_doubt *v;
         size_t n, cap;
@@ -21,28 +22,32 @@ struct template
 {
     const struct template_set *set;
     struct arena *arena;
-    struct tree *trees;      /* the text itself comes first */
-    const struct tree *root; /* what is run: the text, or a copy of it that escapes for HTML */
+    /* List of trees. The top-level text comes first, followed by its defines. */
+    struct tree *trees;
+    /* The tree to execute, which is the top-level text or its HTML-escaping copy. */
+    const struct tree *root;
 };
 
-/* By name: the template's own or the set's; NULL. */
+/* Looks up a named template, first in the defines of `t` and then in its set. Returns NULL if there
+ * is none. */
 const struct tree *template_find_tree(const struct template *t, struct str name);
 
-/* One route label under way or done; see exec_route_label. */
+/* A route label that is being rendered or has been rendered (see exec_route_label). */
 struct route_memo {
     struct str name, text;
     bool done;
 };
 
-/* The newest texts and lists that functions have made. Who gathers something of all alerts in a
- * variable makes each of them out of the one before, and all stay until the end: so what goes on
- * with one of these is written behind it, where nobody looks yet. */
+/* Tracks the most recent strings or lists that functions have created, so that they can be extended
+ * in place. A template that accumulates data from all alerts in a variable builds each value from
+ * the previous one, and the arena keeps every copy until rendering ends. Appending in place avoids
+ * those copies, and is safe because existing values never read past their own length. */
 struct exec_grown {
     struct {
         void *p;
-        size_t n, room; /* elements */
+        size_t n, room; /* Length and capacity in elements. */
     } v[4];
-    unsigned next; /* to be forgotten */
+    unsigned next; /* Selects the slot to evict next. */
 };
 
 struct exec {
@@ -50,13 +55,13 @@ struct exec {
     const struct template_env *env;
     struct arena *arena;
     size_t arena_start;
-    struct tv data; /* of the outermost rendering */
+    struct tv data; /* The data passed to template_render. */
     struct buf *out;
     struct template_limits limits;
     uint64_t steps;
-    bool exhausted; /* one of the limits is reached: it fails by -E2BIG */
+    bool exhausted; /* True if a limit was exceeded, so rendering fails with -E2BIG. */
     unsigned depth, frames;
-    const struct tree *tree; /* the body being run */
+    const struct tree *tree; /* The tree being executed. */
     struct {
         struct exec_var {
             struct str name;
@@ -67,31 +72,34 @@ struct exec {
     struct {
         struct route_memo *v;
         size_t n, cap;
-    } memo; /* shared by nested renderings */
+    } memo; /* Cache of rendered route labels, shared by nested renderings. */
     struct exec_grown texts, lists;
-    char failure[900]; /* tv_fail's text */
+    char failure[900]; /* Error message set by tv_fail. */
     struct err *err;
 };
 
-/* Gives the bytes as a string value in the arena, and clears the buffer. Fails when it overflowed.
- */
+/* Copies the content of `b` into the arena as the call's result, a string of the given type, and
+ * clears `b`. Fails if the buffer overflowed. */
 MUST_CHECK int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type);
 
-/* v (of n elements) with more behind it, in the arena. */
+/* Returns an array in the arena with the `n` elements of `v` followed by the `more_n` elements of
+ * `more`. It extends `v` in place if `g` has room for that. */
 void *exec_grow(struct exec *x, struct exec_grown *g, const void *v, size_t n, const void *more,
                 size_t more_n, size_t size);
 
-/* Puts the time into a location of the tz database: its offset and abbreviation at that instant. */
+/* Converts *t to a location of the tz database by setting the offset and abbreviation that apply at
+ * that instant. */
 MUST_CHECK int exec_locate(struct tv_call *c, struct str location, struct go_time *t);
 
-/* The value of a route label, rendered first where values are templates; cycles are errors. */
+/* Gets the value of a route label. If the labels are still templates, the value is rendered first.
+ * A cyclic reference between labels is an error. */
 MUST_CHECK int exec_route_label(struct tv_call *c, struct str name, struct str *ret);
 
-/* __tocsin_include NAME DATA returns the output of a template as a string, so that the default
- * templates can escape a text that the user may have redefined. */
+/* Implements `__tocsin_include NAME DATA`, which returns the output of a template as a string. The
+ * default templates use it to escape the output of templates that the user may have redefined. */
 MUST_CHECK int exec_include(struct tv_call *c);
 
-/* The pieces of exec.c that eval.c shares. */
+/* Internal functions shared by exec.c and eval.c. */
 int exec_fail(struct exec *x, const struct node *at, const char *fmt, ...) PRINTF_LIKE(3, 4);
 MUST_CHECK int exec_step(struct exec *x, const struct node *at);
 MUST_CHECK int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv *ret);

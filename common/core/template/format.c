@@ -8,13 +8,13 @@
 
 #include <math.h>
 
-#define NUMBER_MAX 1000000 /* Go's limit for width and precision */
+#define NUMBER_MAX 1000000 /* Go's limit for width and precision. */
 #define JSON_NESTING_MAX 50
 #define VALUE_DEPTH_MAX 200
 
 struct verb {
     bool minus, plus, sharp, space, zero;
-    int64_t width, precision; /* -1: none */
+    int64_t width, precision; /* -1 if not specified. */
     uint32_t rune;
 };
 
@@ -40,7 +40,8 @@ static bool add_special(struct buf *b, double v, bool plus)
     return true;
 }
 
-/* Go's 'g' with the fewest digits: with an exponent below 1e-4 and from 1e6 on. */
+/* Appends `v` in Go's %g format with the fewest digits that represent it exactly. An exponent is
+ * used for magnitudes below 1e-4 and from 1e6 upward. */
 static void add_shortest(struct buf *b, double v, char letter)
 {
     char digits[32];
@@ -71,7 +72,8 @@ void format_float(struct buf *b, double v)
 
 /* --- padding --- */
 
-/* How many runes s lacks to be that wide. A text may be long, and most verbs have no width. */
+/* Returns how many runes of padding `s` needs to reach `width`. It examines at most `width` runes,
+ * because strings can be long and most verbs have no width. */
 static int64_t runes_missing(struct str s, int64_t width)
 {
     uint32_t rune;
@@ -93,7 +95,7 @@ static void add_padded(struct buf *b, const struct verb *f, struct str s)
         buf_add_str(b, s);
 }
 
-/* A number: zeros go behind the sign. */
+/* Appends a formatted number with padding. Zero padding goes after the sign. */
 static void add_number(struct buf *b, const struct verb *f, struct str s, bool zero)
 {
     struct verb inner = *f;
@@ -218,7 +220,7 @@ static void add_float_text(struct buf *b, const struct verb *f, double v)
         add_shortest(b, v, f->rune == 'G' ? 'E' : 'e');
         return;
     }
-    /* C's conversions with a precision are Go's, down to two digits of the exponent. */
+    /* With an explicit precision, C's output matches Go's, including the two-digit exponent. */
     (void)snprintf(format, sizeof(format), "%%.*%c",
                    f->rune == 'v'   ? 'g'
                    : f->rune == 'F' ? 'f'
@@ -342,7 +344,8 @@ static void add_string(struct buf *b, const struct verb *f, struct tv v, struct 
 
 /* --- composites --- */
 
-/* Types with a String method of their own. */
+/* Appends the result of the value's Go String method. Returns false if its type has no such
+ * method. */
 static bool stringer(struct buf *b, struct tv v)
 {
     switch (v.type) {
@@ -410,7 +413,8 @@ static void add_composite(struct buf *b, const struct verb *f, struct tv v, unsi
                 buf_add_fmt(b, "%s:", fields[i]);
             add_verb(b, f, v.fields[i], depth + 1);
         }
-        if (v.type == TVT_DATA) /* Alertmanager's internal flag, true in notifications */
+        /* Go also prints this private field, which is true in notifications. */
+        if (v.type == TVT_DATA)
             buf_add_fmt(b, names ? " limitLabels:true" : " true");
         buf_add_char(b, '}');
         break;
@@ -493,7 +497,7 @@ void format_printed(struct buf *b, struct tv v)
         format_value(b, v);
         return;
     }
-    buf_init(&text, b->max); /* the pointer is looked through */
+    buf_init(&text, b->max); /* An action dereferences the pointer, so drop the leading "&". */
     format_value(&text, v);
     buf_add_str(b, str_sub(buf_str(&text), 1, text.n));
     buf_clear(&text);
@@ -545,7 +549,7 @@ static bool take_number(struct str *s, int64_t *ret)
     return true;
 }
 
-/* [n]: which argument comes next. */
+/* Parses an optional argument index "[n]", which selects the next argument. */
 static void take_index(struct printing *p)
 {
     struct str inside;
@@ -569,7 +573,8 @@ static void take_index(struct printing *p)
         p->at = (size_t)index - 1;
 }
 
-/* A width or precision: digits, or * for an argument. False when the argument is unfit. */
+/* Parses a width or precision, which is either digits or "*" to use the next argument. Returns
+ * false if that argument is missing, not an integer or out of range. */
 static bool take_measure(struct printing *p, int64_t *ret, bool *ret_star)
 {
     take_index(p);

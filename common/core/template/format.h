@@ -1,19 +1,23 @@
-/* Go's fmt, for the values of templates. */
+/* Formats template values the way Go's fmt and encoding/json packages do. */
 #pragma once
 
 #include "common/core/template/value.h"
 
-/* An action's output: "<no value>" for nothing, else %v. */
+/* Appends the output of an action, which is "<no value>" for a missing or nil value and the %v
+ * format otherwise. */
 void format_printed(struct buf *b, struct tv v);
 
-void format_value(struct buf *b, struct tv v); /* %v; <nil> for nothing */
+/* Appends `v` in the %v format. A missing or nil value prints as "<nil>". */
+void format_value(struct buf *b, struct tv v);
 
-/* fmt.Sprint: a space between two operands when neither is a string. */
+/* Appends the values like fmt.Sprint, which puts a space between two operands if neither is a
+ * string. */
 void format_print(struct buf *b, const struct tv *v, size_t n);
 void format_println(struct buf *b, const struct tv *v, size_t n);
 void format_printf(struct buf *b, struct str format, const struct tv *v, size_t n);
 
-void format_float(struct buf *b, double v); /* %v */
+void format_float(struct buf *b, double v); /* Appends `v` in the %v format. */
 
-/* encoding/json's way: false when a value has no JSON (NaN, infinities, too deep). */
+/* Appends `v` as JSON, like Go's encoding/json. Returns false if it contains NaN or an infinity, or
+ * is nested too deeply. */
 MUST_CHECK bool format_json(struct buf *b, struct tv v);

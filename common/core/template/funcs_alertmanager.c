@@ -1,4 +1,4 @@
-/* Alertmanager's own template functions. */
+/* Implements the template functions that Alertmanager adds to Go's. */
 #include "common/base/ascii.h"
 #include "common/base/text/float_text.h"
 #include "common/base/text/regex.h"
@@ -46,7 +46,7 @@ static int fn_to_lower(struct tv_call *c)
 static int fn_title(struct tv_call *c)
 {
     struct str s = c->args[0].s;
-    bool begun = false; /* the word has its capital */
+    bool begun = false; /* True once the current word's first letter has been capitalized. */
     struct buf b;
 
     call_buf(c, &b);
@@ -216,7 +216,8 @@ static int fn_since(struct tv_call *c)
     return 0;
 }
 
-/* Returns Unix milliseconds. The time and the duration can be in either order. */
+/* Implements addDuration, which returns the sum in Unix milliseconds. The time and the duration can
+ * be passed in either order. */
 static int fn_add_duration(struct tv_call *c)
 {
     bool time_first = tv_kind(c->args[0]) == TV_TIME;
@@ -276,7 +277,7 @@ static int to_float(struct tv_call *c, struct tv v, double *ret)
     return tv_fail(c, "can't convert %s to float", tv_type_name(v));
 }
 
-/* C's %.4g is Go's. */
+/* Appends `v` with four significant digits and a unit. %.4g gives the same output in C as in Go. */
 static void add_short(struct buf *b, double v, const char *unit)
 {
     buf_add_fmt(b, "%.4g%s", v, unit);
@@ -397,7 +398,8 @@ static int fn_dict(struct tv_call *c)
     return 0;
 }
 
-/* For the default templates (defaults.h); users have .Incident. */
+/* Implements __tocsin_page, which is true if its argument is the data of a page or follow-up. It is
+ * meant for the default templates (defaults/defaults.h). User templates test .Incident instead. */
 static int fn_page(struct tv_call *c)
 {
     const struct tv v = c->args[0];

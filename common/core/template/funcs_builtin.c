@@ -1,4 +1,4 @@
-/* The built-in functions of Go's templates. */
+/* Implements the built-in functions of Go's templates. */
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"
 #include "common/core/template/exec.h"
@@ -41,7 +41,7 @@ static bool same_struct(struct tv a, struct tv b)
     case TVT_TIME:
         return go_time_cmp(*a.time, *b.time) == 0 && a.time->offset_s == b.time->offset_s &&
                str_eq(a.time->zone, b.time->zone);
-    default: /* a pointer */
+    default: /* *template.Data is compared by pointer. */
         return a.fields == b.fields;
     }
 }
@@ -111,7 +111,8 @@ static int fn_ne(struct tv_call *c)
     return rc;
 }
 
-/* less: a < b; same: a == b. */
+/* Compares the call's two arguments. Sets *less if the first is smaller, and *same if they are
+ * equal. */
 static int order(struct tv_call *c, bool *less, bool *same)
 {
     struct tv a = c->args[0], b = c->args[1];
@@ -294,7 +295,8 @@ static int fn_printf(struct tv_call *c)
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
-/* The text of an escaper's arguments: as print, but nothing is "<no value>". */
+/* Formats the arguments of html, js or urlquery into `b`. The format is that of `print`, except
+ * that a missing value becomes "<no value>". */
 static void escaper_text(struct tv_call *c, struct buf *b)
 {
     call_buf(c, b);
@@ -389,7 +391,8 @@ static int fn_call(struct tv_call *c)
 #define ANY PARAM_ANY
 
 const struct tv_func funcs_builtin[] = {
-    {"and", {ANY, ANY}, 2, true, NULL}, /* not called: eval.c stops at the one that decides */
+    /* `and` and `or` have no function here, because eval.c short-circuits them. */
+    {"and", {ANY, ANY}, 2, true, NULL},
     {"or", {ANY, ANY}, 2, true, NULL},
     {"not", {ANY}, 1, false, fn_not},
     {"eq", {ANY, ANY}, 2, true, fn_eq},

@@ -42,8 +42,8 @@ struct go_time go_time_from_ms(int64_t wall_ms)
         .sec = sec, .nsec = (int32_t)((wall_ms - sec * MS_PER_S) * 1000000), .zone = STR("UTC")};
 }
 
-/* Days since 1970-01-01 of a proleptic Gregorian date, month 1 to 12; eras of 400 years from 1
- * March. */
+/* Returns the number of days from 1970-01-01 to a date in the proleptic Gregorian calendar. `month`
+ * must be 1 to 12. The algorithm uses 400-year eras that start on March 1. */
 static int64_t days_from_civil(int64_t year, int64_t month, int64_t day)
 {
     int64_t y = year - (month <= 2);
@@ -116,17 +116,18 @@ enum element {
 
 struct item {
     enum element e;
-    size_t n;          /* bytes of the layout */
-    bool z;            /* E_OFFSET: Z for UTC */
-    bool colon, secs;  /* E_OFFSET */
-    bool short_offset; /* E_OFFSET: hours only */
+    size_t n;          /* Length of the element in the layout string. */
+    bool z;            /* For E_OFFSET, UTC is written as "Z". */
+    bool colon, secs;  /* For E_OFFSET, whether it has colons and seconds. */
+    bool short_offset; /* For E_OFFSET, only the hours are included. */
 };
 
-/* The first that fits wins: longer ones stand first. Offsets follow in code. */
+/* The layout elements other than zone offsets and fractions, which next_item handles separately.
+ * The first match wins, so longer elements come first. */
 static const struct {
     const char *text;
     enum element e;
-    bool not_lower; /* not when a lower-case letter follows */
+    bool not_lower; /* If true, the element does not match before a lowercase letter. */
 } elements[] = {
     {"January", E_LONG_MONTH, false},
     {"Jan", E_MONTH, true},
@@ -154,7 +155,7 @@ static const struct {
 };
 
 static const struct {
-    const char *text; /* behind - or Z */
+    const char *text; /* The part after the leading "-" or "Z". */
     bool colon, secs, short_offset;
 } offsets[] = {
     {"070000", false, true, false}, {"07:00:00", true, true, false}, {"0700", false, false, false},
@@ -180,13 +181,13 @@ static bool fraction_item(struct str s, struct item *ret)
     return true;
 }
 
-/* The element at the start of s; one literal byte when there is none. */
+/* Returns the layout element at the start of `s`, or a one-byte literal if there is none. */
 static struct item next_item(struct str s)
 {
     struct item item = {.e = E_LITERAL, .n = 1};
 
     if (str_starts(s, STR("_2006")))
-        return item; /* a literal underscore and the year */
+        return item; /* This is a literal "_" followed by the year, not "_2". */
     for (size_t i = 0; i < ARRAY_SIZE(elements); i++) {
         struct str text = str_from(elements[i].text);
 
@@ -380,7 +381,8 @@ int go_zone(struct str name, int32_t *ret_offset_s, struct str *ret_abbreviation
         return 0;
     }
     rest = str_sub(name, 8, name.n);
-    west = str_starts(name, STR("Etc/GMT+")); /* POSIX: + is west of Greenwich */
+    /* By POSIX convention, "+" means west of Greenwich. */
+    west = str_starts(name, STR("Etc/GMT+"));
     if ((west || str_starts(name, STR("Etc/GMT-"))) && rest.n <= 2 && str_to_i64(rest, &hours) &&
         hours >= 0 && hours <= 14) {
         *ret_offset_s = (int32_t)(west ? -hours : hours) * 3600;
@@ -416,7 +418,9 @@ struct go_time go_time_add(struct go_time t, int64_t ns)
         rest -= NS_PER_S;
         sec++;
     }
-    t.sec += sec; /* |ns| is at most 292 years, and times are of years that fit layouts */
+    /* This cannot overflow, because `ns` is at most 292 years and the year of `t` is limited to
+     * what layouts can represent. */
+    t.sec += sec;
     t.nsec = (int32_t)rest;
     return t;
 }
@@ -450,7 +454,8 @@ int64_t go_duration_round(int64_t ns, int64_t unit)
     return __builtin_add_overflow(ns - rest, unit, &rounded) ? INT64_MAX : rounded;
 }
 
-static void add_scaled(struct buf *b, uint64_t n, unsigned digits) /* n / 10^digits, trimmed */
+/* Appends n / 10^digits as a decimal without trailing zeros. */
+static void add_scaled(struct buf *b, uint64_t n, unsigned digits)
 {
     uint64_t unit = 1;
     char text[24];
@@ -500,13 +505,13 @@ void go_duration_string(struct buf *b, int64_t ns)
 /* --- parsing --- */
 
 struct parsing {
-    struct str rest; /* of the text */
+    struct str rest; /* The input that has not been parsed yet. */
     int64_t year, month, day, yearday, hour, minute, second, nsec;
     bool pm_set, pm;
     bool zone_set;
     int32_t offset_s;
     struct str zone;
-    const char *range; /* what is out of range; NULL when all is well */
+    const char *range; /* Name of the field that is out of range, or NULL. */
 };
 
 static bool take_digits(struct str *s, size_t min, size_t max, int64_t *ret)
@@ -619,7 +624,7 @@ static bool take_seconds(struct parsing *p, size_t min, struct str layout_rest)
     if (!take_digits(&p->rest, min, 2, &p->second))
         return false;
     bounded(p, p->second, 0, 59, "second");
-    /* a fraction that the layout does not name is taken, too */
+    /* Like Go, accept fractional seconds even if the layout has none. */
     if (p->rest.n >= 2 && (p->rest.p[0] == '.' || p->rest.p[0] == ',') && digit_at(p->rest, 1) &&
         !fraction_item(layout_rest, &next))
         (void)take_fraction(p, 1, SIZE_MAX);
@@ -691,7 +696,8 @@ static bool take_item(struct parsing *p, const struct item *item, struct str tex
 {
     switch (item->e) {
     case E_LITERAL:
-        if (text.p[0] == ' ') { /* runs of spaces match runs of spaces */
+        if (text.p[0] == ' ') {
+            /* A run of spaces in the layout matches a run of spaces in the input. */
             if (p->rest.n > 0 && p->rest.p[0] != ' ')
                 return false;
             p->rest = str_sub(p->rest, 1, p->rest.n);

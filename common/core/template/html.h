@@ -1,51 +1,54 @@
-/* HTML's contexts: where in a page a piece of template stands, and what a value must become to be
- * nothing but a value there. The rules are those of Go's html/template.
+/* Implements context-aware HTML escaping with the rules of Go's html/template. A context describes
+ * a position in an HTML document, such as a quoted URL attribute, and determines how a value must
+ * be escaped there so that it cannot be interpreted as markup or code.
  *
- * A page is read as text by html_scan, which moves a context along and rewrites what may not stay
- * as it is (comments, a lone "<"). html_plan does so for a whole template before it is ever
- * rendered: it copies the trees, each once for every context it is called in, and appends to each
- * action's pipeline the escapers of its place. What it cannot be sure of, it refuses. */
+ * html_scan reads literal template text, advances the context, and rewrites unsafe constructs (it
+ * removes comments and escapes a lone "<"). html_plan does this for a whole template before it is
+ * rendered. It copies each tree once for every context in which the tree is called, and appends the
+ * required escapers to each action's pipeline. A template is rejected if a context is ambiguous. */
 #pragma once
 
 #include "common/core/template/tree.h"
 
 enum html_state {
     HTML_TEXT,
-    HTML_TAG_NAME, /* right behind it: it may go on */
+    HTML_TAG_NAME, /* Directly after a tag name that may still continue. */
     HTML_TAG,
     HTML_ATTR_NAME,
     HTML_AFTER_NAME,
     HTML_BEFORE_VALUE,
     HTML_COMMENT,
-    HTML_RCDATA, /* of a title or textarea: entities, but no tags */
-    HTML_ATTR,   /* a value without a language of its own */
+    HTML_RCDATA, /* Inside a title or textarea, where entities are decoded but tags are not. */
+    HTML_ATTR,   /* In a plain attribute value (not a URL, CSS or JavaScript). */
     HTML_URL,
     HTML_SRCSET,
-    HTML_META, /* content of a meta */
+    HTML_META, /* In the content attribute of a meta element. */
     HTML_META_URL,
     HTML_JS,
-    HTML_JS_DQ, /* in "…" */
+    HTML_JS_DQ, /* In a double-quoted JavaScript string. */
     HTML_JS_SQ,
-    HTML_JS_TMPL, /* in `…` */
+    HTML_JS_TMPL, /* In a JavaScript template literal (`…`). */
     HTML_JS_REGEXP,
-    HTML_JS_LINE, /* comments */
+    HTML_JS_LINE, /* In a JavaScript line comment. */
     HTML_JS_BLOCK,
     HTML_CSS,
     HTML_CSS_DQ,
     HTML_CSS_SQ,
-    HTML_CSS_DQ_URL, /* in url("…") */
+    HTML_CSS_DQ_URL, /* In a CSS url("…"). */
     HTML_CSS_SQ_URL,
     HTML_CSS_URL,
     HTML_CSS_LINE,
     HTML_CSS_BLOCK,
-    HTML_DEAD, /* behind {{break}} or {{continue}} */
+    HTML_DEAD, /* Unreachable code after {{break}} or {{continue}}. */
 };
 
-enum html_delim { DELIM_NONE, DELIM_DOUBLE, DELIM_SINGLE, DELIM_SPACE }; /* of the attribute */
+/* The delimiter that ends the current attribute value. */
+enum html_delim { DELIM_NONE, DELIM_DOUBLE, DELIM_SINGLE, DELIM_SPACE };
 
-enum html_part { PART_NONE, PART_PATH, PART_QUERY, PART_UNKNOWN }; /* of a URL */
+enum html_part { PART_NONE, PART_PATH, PART_QUERY, PART_UNKNOWN }; /* The current part of a URL. */
 
-enum html_slash { SLASH_REGEXP, SLASH_DIVISION, SLASH_UNKNOWN }; /* what "/" would begin */
+/* What a "/" would start at this point in JavaScript. */
+enum html_slash { SLASH_REGEXP, SLASH_DIVISION, SLASH_UNKNOWN };
 
 enum html_attr {
     ATTR_PLAIN,
@@ -53,11 +56,11 @@ enum html_attr {
     ATTR_SRCSET,
     ATTR_CSS,
     ATTR_JS,
-    ATTR_META,        /* content of a meta */
-    ATTR_SCRIPT_TYPE, /* type of a script */
-    ATTR_INERT,       /* data-… and aria-…, whatever follows */
-    ATTR_MIXED,       /* text and values make up its name: it may be any of these */
-    ATTR_UNSAFE,      /* plain, but no name for a value to choose */
+    ATTR_META,        /* The content attribute of a meta element. */
+    ATTR_SCRIPT_TYPE, /* The type attribute of a script element. */
+    ATTR_INERT,       /* A name that starts with data- or aria-, however it continues. */
+    ATTR_MIXED,       /* The name is partly computed by the template, so its kind is unknown. */
+    ATTR_UNSAFE,      /* Has a plain value, but a template value must not produce this name. */
 };
 
 enum html_element {
@@ -67,10 +70,10 @@ enum html_element {
     ELEMENT_TEXTAREA,
     ELEMENT_TITLE,
     ELEMENT_META,
-    ELEMENT_UNSURE, /* its name might become one of the above */
+    ELEMENT_UNSURE, /* An incomplete name that could still become one of the special elements. */
 };
 
-#define HTML_TMPL_NESTING_MAX 8 /* JavaScript's `${ … }` within another */
+#define HTML_TMPL_NESTING_MAX 8 /* Maximum nesting of ${…} in JavaScript template literals. */
 
 struct html_ctx {
     enum html_state state;
@@ -79,41 +82,45 @@ struct html_ctx {
     enum html_slash slash;
     enum html_attr attr;
     enum html_element element;
-    unsigned tmpls;                         /* how many ${ are open */
-    unsigned braces[HTML_TMPL_NESTING_MAX]; /* and how many { in each */
+    unsigned tmpls;                         /* Number of open ${ in JavaScript template literals. */
+    unsigned braces[HTML_TMPL_NESTING_MAX]; /* Number of open braces inside each open ${. */
 };
 
 struct html_fault {
-    size_t at; /* byte of the text scanned */
+    size_t at; /* Byte offset of the error in the scanned text. */
     char what[200];
 };
 
 #define HTML_CUT_NAME "it would be part of a tag's name"
 
-/* Reads text from where c stands. out gets it as it is to be sent; NULL: nobody does. */
+/* Scans literal template text, starting in the context *c, and updates *c. Appends the rewritten
+ * text to `out`, unless that is NULL. */
 MUST_CHECK int html_scan(struct html_ctx *c, struct str text, struct buf *out,
                          struct html_fault *fault);
 
-/* Only what is text in a page: neither tags nor comments. */
+/* Appends the text content of `html`, without tags and comments. */
 void html_strip_tags(struct buf *b, struct str html);
 
 /* --- contexts --- */
 
 bool html_ctx_eq(const struct html_ctx *a, const struct html_ctx *b);
-struct html_ctx html_ctx_nudge(struct html_ctx c); /* where an action in c stands */
-/* Where two branches meet; false when they do not. */
+/* Returns the context that an action has if it appears at `c`. For example, an action after "="
+ * starts an unquoted attribute value. */
+struct html_ctx html_ctx_nudge(struct html_ctx c);
+/* Merges the contexts at the ends of two branches. Returns false if they are incompatible. */
 MUST_CHECK bool html_ctx_join(struct html_ctx a, struct html_ctx b, struct html_ctx *ret);
 void html_ctx_describe(struct buf *b, const struct html_ctx *c);
 
-enum html_attr html_attr_kind(struct str name); /* of any element; any case */
+/* Classifies an attribute by its name alone, ignoring case. */
+enum html_attr html_attr_kind(struct str name);
 
-/* --- escapers, called as functions are --- */
+/* --- escapers, which are called like template functions --- */
 
 enum html_escaper {
     ESCAPE_HTML,
     ESCAPE_RCDATA,
     ESCAPE_ATTR,
-    ESCAPE_NOSPACE, /* unquoted attributes */
+    ESCAPE_NOSPACE, /* For unquoted attribute values. */
     ESCAPE_NAME,
     ESCAPE_URL_FILTER,
     ESCAPE_URL_NORMALIZE,
@@ -125,16 +132,17 @@ enum html_escaper {
     ESCAPE_JS_STRING,
     ESCAPE_JS_TMPL,
     ESCAPE_JS_REGEXP,
-    ESCAPE_DROP,  /* in comments */
-    ESCAPE_PRINT, /* the arguments of {{ html … }} as one text */
+    ESCAPE_DROP,  /* Discards values inside comments. */
+    ESCAPE_PRINT, /* Joins the arguments of {{ html … }} into one string. */
     ESCAPERS
 };
 
 const struct tv_func *html_escaper(enum html_escaper e);
 
-/* What languages share. */
-void html_css_decode(struct buf *b, struct str s); /* without CSS' escapes */
-/* The marks of strings are their types: TVT_HTML, TVT_URL, else TVT_STRING. */
+/* Functions shared by the HTML, JavaScript and CSS escapers. */
+void html_css_decode(struct buf *b, struct str s); /* Appends `s` with its CSS escapes decoded. */
+/* Returns the arguments of an escaper call as one string, using `scratch` as storage if necessary.
+ * *ret_mark is TVT_HTML or TVT_URL if the argument is marked as safe, and TVT_STRING otherwise. */
 struct str html_call_text(struct tv_call *c, struct buf *scratch, enum tv_type *ret_mark);
 int html_escape_js_value(struct tv_call *c);
 int html_escape_js_string(struct tv_call *c);
@@ -147,7 +155,7 @@ int html_escape_css_value(struct tv_call *c);
 
 struct template;
 
-/* A copy of t's own text that prints nothing unescaped, in the arena. The error reads
- * "html/template:NAME:LINE:COLUMN: what". */
+/* Creates a copy of the top-level tree of `t` in the arena, with escapers added to every action
+ * that prints a value. Errors have the form "html/template:NAME:LINE:COLUMN: message". */
 MUST_CHECK int html_plan(const struct tree **ret, const struct template *t, struct arena *a,
                          struct err *err);

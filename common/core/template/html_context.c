@@ -1,3 +1,4 @@
+/* Compares, merges and describes HTML contexts, and classifies attribute names (see html.h). */
 #include "common/core/template/html.h"
 
 #include "common/base/ascii.h"
@@ -47,7 +48,8 @@ struct html_ctx html_ctx_nudge(struct html_ctx c)
     return c;
 }
 
-/* One branch says something in the tag, the other leaves off at its name. */
+/* Returns true if one branch ends directly after a tag name and the other ends at an attribute name
+ * in the tag. */
 static bool may_be_name(const struct html_ctx *a, const struct html_ctx *b)
 {
     return (a->state == HTML_TAG_NAME && b->state == HTML_ATTR_NAME) ||
@@ -148,7 +150,7 @@ static enum html_attr kind_of_lower(struct str name)
                                        "codebase", "data",    "href",       "formaction", "icon",
                                        "src",      "usemap",  "longdesc",   "manifest",   "poster",
                                        "profile",  "xmlns",   NULL};
-    /* These decide how something else is understood or what is sent where. */
+    /* These attributes change how other content is interpreted, or what data is sent where. */
     static const char *const unsafe[] = {
         "accept-charset", "async",      "challenge", "charset",  "content",
         "crossorigin",    "defer",      "enctype",   "form",     "formenctype",

@@ -5,7 +5,7 @@
 
 static const struct {
     const char *name;
-    bool bare; /* known without the semicolon, too */
+    bool bare; /* True if the entity is also recognized without a semicolon. */
     uint32_t rune;
 } entities[] = {
     {"AMP", true, '&'},
@@ -56,14 +56,16 @@ static const struct {
     {"DiacriticalGrave", false, '`'},
 };
 
-/* &#38; or &#x26; with or without the semicolon; the bytes taken, 0 for none. */
+/* Parses a numeric entity such as &#38; or &#x26;, with an optional semicolon. Returns its length
+ * in bytes, or 0 if there is none. */
 static size_t take_number(struct str s, uint32_t *ret)
 {
     bool hex = s.n > 2 && (s.p[2] | 0x20) == 'x';
     uint32_t base = hex ? 16 : 10, v = 0;
     size_t start = hex ? 3 : 2, i = start;
 
-    for (; i < s.n && (uint32_t)hex_digit(s.p[i]) < base; i++) /* -1 is beyond any base */
+    /* For a non-digit, hex_digit returns -1, which the cast makes larger than any base. */
+    for (; i < s.n && (uint32_t)hex_digit(s.p[i]) < base; i++)
         v = v > 0x10ffff ? v : v * base + (uint32_t)hex_digit(s.p[i]);
     if (i == start)
         return 0;
@@ -73,7 +75,7 @@ static size_t take_number(struct str s, uint32_t *ret)
     return i + (i < s.n && s.p[i] == ';');
 }
 
-/* The bytes taken, 0 when the name is not known. */
+/* Parses a named entity. Returns its length in bytes, or 0 if the name is unknown. */
 static size_t take_name(struct str s, size_t name_end, uint32_t *ret)
 {
     bool semicolon = name_end < s.n && s.p[name_end] == ';';

@@ -1,9 +1,9 @@
-/* Entities of HTML, as far as they can matter to a language inside an attribute: those that stand
- * for ASCII characters and the space that does not break, by name, and all by number. */
+/* Decodes the HTML entities that can affect JavaScript, CSS or a URL inside an attribute. These are
+ * all numeric entities, the named entities for ASCII characters, and &nbsp;. */
 #pragma once
 
 #include "common/base/buf.h"
 
-/* Appends s with its entities resolved. False: there was a name that isn't known here, which was
- * left as it stands. */
+/* Appends `s` with its entities decoded. Returns false if `s` contains an unknown named entity,
+ * which is copied unchanged. */
 MUST_CHECK bool html_unescape(struct buf *b, struct str s);

@@ -1,4 +1,4 @@
-/* The escapers of HTML itself and of URLs. */
+/* Implements the escapers for HTML text, attributes and URLs (see html.h). */
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
 #include "common/core/template/html.h"
@@ -6,9 +6,9 @@
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"
 
-#define REFUSED "ZgotmplZ" /* stands for what may not stand there; Go's word for it */
+#define REFUSED "ZgotmplZ" /* The placeholder that Go uses for an unsafe value. */
 
-/* What stands for a byte; NULL: it does itself. */
+/* Maps each ASCII byte to its replacement, or to NULL if it needs no escaping. */
 typedef const char *const substitutes[128];
 
 #define HTML_SUBSTITUTES \
@@ -20,13 +20,13 @@ typedef const char *const substitutes[128];
     ['<'] = "&lt;", ['='] = "&#61;", ['>'] = "&gt;", ['`'] = "&#96;"
 
 static substitutes for_text = {HTML_SUBSTITUTES, ['&'] = "&amp;"};
-static substitutes for_html = {HTML_SUBSTITUTES}; /* its entities stay */
+static substitutes for_html = {HTML_SUBSTITUTES}; /* For safe HTML, whose entities are kept. */
 static substitutes for_nospace = {NOSPACE_SUBSTITUTES, ['&'] = "&amp;"};
 static substitutes for_nospace_html = {NOSPACE_SUBSTITUTES};
 
 static void substitute(struct buf *b, struct str s, substitutes table)
 {
-    size_t plain = 0; /* from here on nothing was written */
+    size_t plain = 0; /* Start of the bytes that have not been appended yet. */
 
     for (size_t i = 0; i < s.n; i++) {
         unsigned char ch = (unsigned char)s.p[i];
@@ -40,7 +40,8 @@ static void substitute(struct buf *b, struct str s, substitutes table)
     buf_add_str(b, str_sub(s, plain, s.n));
 }
 
-/* Unquoted, what is no character is written as a number, too. */
+/* Escapes a string for an unquoted attribute value. Unicode noncharacters and specials are also
+ * written as numeric entities. */
 static void substitute_nospace(struct buf *b, struct str s, substitutes table)
 {
     while (s.n > 0) {
@@ -77,7 +78,8 @@ struct str html_call_text(struct tv_call *c, struct buf *scratch, enum tv_type *
     return buf_str(scratch);
 }
 
-/* An escaper is a way to append a text, given what it is marked as. */
+/* Appends `s` in escaped form. `mark` indicates whether `s` is marked as safe HTML or a safe
+ * URL. */
 typedef void (*append_fn)(struct buf *b, struct str s, enum tv_type mark);
 
 static int escape(struct tv_call *c, append_fn append)
@@ -136,7 +138,8 @@ static void add_nospace(struct buf *b, struct str s, enum tv_type mark)
         add_stripped(b, s, for_nospace_html, true);
     else
         substitute_nospace(b, s, for_nospace);
-    if (b->n == before) /* nothing at all would make the next attribute the value */
+    /* With an empty value, the browser would take the next attribute as the value. */
+    if (b->n == before)
         buf_add_str(b, STR(REFUSED));
 }
 
@@ -198,7 +201,8 @@ static void add_url(struct buf *b, struct str s, enum tv_type mark)
     add_percent(b, s, mark == TVT_URL);
 }
 
-/* One image: its URL, and behind it words such as 2x. */
+/* Appends one srcset candidate, which is a URL followed by descriptors such as "2x". An unsafe
+ * candidate is replaced with a placeholder. */
 static void add_candidate(struct buf *b, struct str s)
 {
     size_t start = 0, end;
@@ -223,7 +227,7 @@ static void add_srcset(struct buf *b, struct str s, enum tv_type mark)
 {
     bool first = true;
 
-    if (mark == TVT_URL) { /* one URL, whose commas would end it */
+    if (mark == TVT_URL) { /* A safe URL is a single candidate, so its commas must be escaped. */
         for (size_t i = 0; i < s.n; i++) {
             if (s.p[i] == ',')
                 buf_add_str(b, STR("%2c"));
@@ -245,7 +249,7 @@ static void add_srcset(struct buf *b, struct str s, enum tv_type mark)
     }
 }
 
-/* --- as functions --- */
+/* --- escapers as template functions --- */
 
 #define ESCAPER(name, append) \
     static int name(struct tv_call *c) \

@@ -1,4 +1,4 @@
-/* The escapers of JavaScript and CSS. */
+/* Implements the escapers for JavaScript and CSS (see html.h). */
 #include "common/core/template/data.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
@@ -18,7 +18,8 @@ static bool is_ident(char ch)
     return ascii_is_alnum(ch) || ch == '_' || ch == '$' || (unsigned char)ch >= 0x80;
 }
 
-/* What has a String method in Go, and no JSON of its own, is its text in JavaScript. */
+/* Returns true for types that have a String method in Go but no custom JSON encoding. Their values
+ * appear in JavaScript as strings. */
 static bool speaks_for_itself(enum tv_type type)
 {
     return type == TVT_KV || type == TVT_PAIRS || type == TVT_DURATION || type == TVT_MONTH ||
@@ -43,7 +44,7 @@ int html_escape_js_value(struct tv_call *c)
         v = tv_str(buf_str(&text));
     good = format_json(&json, v) && json.n > 0;
     pad = good && (is_ident(json.p[0]) || is_ident(json.p[json.n - 1]));
-    if (!good) /* no comment may be made by a slash in front of it */
+    if (!good) /* The leading space stops a preceding "/" from forming a line comment. */
         buf_add_str(&b, STR(" /* error */null "));
     else
         buf_add_fmt(&b, "%s" STR_FMT "%s", pad ? " " : "", STR_ARG(buf_str(&json)), pad ? " " : "");
@@ -54,7 +55,9 @@ int html_escape_js_value(struct tv_call *c)
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
-/* As \uXXXX what would end the string, or the script around it; control characters, too. */
+/* Escapes a value for a JavaScript literal. Control characters and the characters in `as_code`,
+ * which could end the literal or the script, are written as escape sequences such as \u003c.
+ * Characters in `backslashed` get a backslash. */
 static int escape_js(struct tv_call *c, const char *as_code, const char *backslashed)
 {
     enum tv_type mark;
@@ -100,7 +103,8 @@ int html_escape_js_regexp(struct tv_call *c)
 {
     int rc = escape_js(c, "\"'`&+<>", "/\\$()*-.?[]^{|}");
 
-    if (rc == 0 && c->ret.s.n == 0) /* two slashes would be a comment */
+    /* An empty regular expression would read "//", which starts a comment. */
+    if (rc == 0 && c->ret.s.n == 0)
         c->ret = tv_str(STR("(?:)"));
     return rc;
 }
@@ -112,7 +116,9 @@ static bool is_css_name(char ch)
     return ascii_is_alnum(ch) || ch == '-' || ch == '_' || (unsigned char)ch >= 0x80;
 }
 
-/* What follows a backslash: up to six hexadecimal digits and one blank, or any one character. */
+/* Decodes the CSS escape that starts at index `i`, after the backslash, and returns the index of
+ * its end. An escape is either up to six hex digits and an optional white space character, or any
+ * single character. */
 static size_t css_escape_end(struct buf *b, struct str s, size_t i)
 {
     uint32_t rune = 0;
@@ -126,7 +132,8 @@ static size_t css_escape_end(struct buf *b, struct str s, size_t i)
         buf_add(b, s.p + i, n);
         return i + n;
     }
-    if (rune > 0x10ffff) { /* then the last digit stands for itself */
+    if (rune > 0x10ffff) {
+        /* The value is not a valid code point, so treat the last digit as a literal. */
         rune /= 16;
         i--;
     }
@@ -164,7 +171,8 @@ int html_escape_css_string(struct tv_call *c)
             buf_add_char(&b, ch);
         } else if (ch == '\\') {
             buf_add_str(&b, STR("\\\\"));
-        } else { /* the blank ends the number where the next could continue it */
+        } else { /* Write a hex escape, ending it with a space if the next character could be read
+                    as part of it. */
             buf_add_fmt(&b, "\\%x", (unsigned char)ch);
             if (i + 1 == s.n || hex_digit(s.p[i + 1]) >= 0 || ascii_is_space(s.p[i + 1]))
                 buf_add_char(&b, ' ');
@@ -175,10 +183,11 @@ int html_escape_css_string(struct tv_call *c)
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
-/* Words and numbers; nothing that ends the value, begins another, or runs. */
+/* Returns true if `s` contains only CSS words and numbers, and nothing that could end the value,
+ * start another one or execute code. */
 static bool is_safe_css(struct str s)
 {
-    struct buf word; /* what is left when all that is no letter is taken out */
+    struct buf word; /* The letters, digits and underscores of `s`, in lowercase. */
     bool good = true;
 
     buf_init(&word, 0);

@@ -1,3 +1,5 @@
+/* Implements html_plan (see html.h), which determines the context of every action in an HTML
+ * template and adds the escapers that the context requires. */
 #include "common/core/template/exec.h"
 #include "common/core/template/html.h"
 
@@ -6,12 +8,15 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define FRAMES_MAX 1500  /* nested lists and calls: our stack */
-#define STEPS_MAX 400000 /* nodes, and 64 bytes of text each; a mail has some hundreds */
-#define PLANS_MAX 20000  /* a tree in one context each */
-#define ESCAPERS_MAX 4   /* of one action */
+#define FRAMES_MAX 1500 /* Maximum nesting of lists and calls, to protect the C stack. */
+/* Work limit. Each node and each 64 bytes of text cost one step, and an email template needs a few
+ * hundred. */
+#define STEPS_MAX 400000
+#define PLANS_MAX 20000 /* Maximum number of (tree, context) pairs. */
+#define ESCAPERS_MAX 4  /* Maximum number of escapers for one action. */
 
-/* One tree as called in one context. While it is being read its end is an assumption. */
+/* The escaping copy of one tree for one starting context. While the tree is being analyzed, `end`
+ * is only an assumption, which recursive calls use. */
 struct plan {
     const struct tree *source;
     struct html_ctx start, end;
@@ -20,7 +25,8 @@ struct plan {
 };
 
 struct loop {
-    struct html_ctx jumps; /* where breaks and continues meet */
+    /* Merged context of all {{break}} and {{continue}} actions in the loop. */
+    struct html_ctx jumps;
 };
 
 struct planner {
@@ -125,7 +131,8 @@ static int url_escapers(struct planner *p, const struct node *n, const struct ht
     }
 }
 
-/* What an action in c needs by the language it stands in; c moves behind it. */
+/* Selects the escapers that an action needs for the language at context *c (HTML, URL, JavaScript
+ * or CSS), and advances *c past the action. */
 static int language_escapers(struct planner *p, const struct node *n, struct html_ctx *c,
                              struct escapers *e)
 {
@@ -166,7 +173,8 @@ static int language_escapers(struct planner *p, const struct node *n, struct htm
             return fail(p, n->pos, "the type of a script must be known beforehand");
         if (c->attr == ATTR_MIXED)
             return fail(p, n->pos, "the name of the attribute must be known beforehand");
-        assert(c->delim != DELIM_NONE); /* the delimiter's escaper does it all */
+        /* The attribute escaper that plan_action adds is sufficient. */
+        assert(c->delim != DELIM_NONE);
         return 0;
     case HTML_TAG_NAME:
         if (c->element != ELEMENT_OTHER)
@@ -188,7 +196,8 @@ static bool is_function(const struct node_command *c, const char *name)
     return c->args[0]->kind == NODE_IDENT && str_eq_c(c->args[0]->text, name);
 }
 
-/* What the user's own html or urlquery at the end does as well. */
+/* Returns true if an explicit `html` (if is_html is set) or `urlquery` at the end of a pipeline is
+ * equivalent to the escaper `e`. */
 static bool same_as(enum html_escaper e, bool is_html)
 {
     if (is_html)
@@ -196,7 +205,8 @@ static bool same_as(enum html_escaper e, bool is_html)
     return e == ESCAPE_URL || e == ESCAPE_URL_NORMALIZE;
 }
 
-/* What leaves nothing for the next to do. */
+/* Returns true if the output of the escaper `e` contains nothing that `next` would need to
+ * escape. */
 static bool makes_redundant(enum html_escaper e, enum html_escaper next)
 {
     if (next == ESCAPE_ATTR || next == ESCAPE_HTML)
@@ -220,7 +230,8 @@ static void add_command(struct planner *p, struct node *pipe, const struct node 
     c->args[0] = word;
 }
 
-/* {{ html a b }} alone becomes {{ printArguments a b | html }}, so that html is behind the text. */
+/* Rewrites {{ html a b }} as {{ printArguments a b | html }}, so that `html` becomes a separate
+ * last stage of the pipeline. */
 static void split_call(struct planner *p, struct node *pipe)
 {
     struct node_command *c = &pipe->commands[0];
@@ -237,8 +248,8 @@ static void split_call(struct planner *p, struct node *pipe)
     add_command(p, pipe, own, own->func);
 }
 
-/* The pipeline with the escapers behind it. The user's html or urlquery takes the place of the one
- * that is like it, so that nothing is escaped twice. */
+/* Returns a copy of the pipeline with the escapers appended. An explicit `html` or `urlquery`
+ * replaces the equivalent escaper, so that nothing is escaped twice. */
 static struct node *escaped_pipe(struct planner *p, const struct node *pipe,
                                  const struct escapers *e)
 {
@@ -312,7 +323,7 @@ static int plan_action(struct planner *p, const struct node *n, struct html_ctx 
     return 0;
 }
 
-/* --- control --- */
+/* --- control structures --- */
 
 static const char *control_name(enum node_kind kind)
 {
@@ -330,7 +341,8 @@ static int join(struct planner *p, const struct node *n, struct html_ctx *c, str
     return fail_contexts(p, n->pos, what, c, &other);
 }
 
-/* The body of a range, and once more from its own end, for it may run more than once. */
+/* Analyzes the body of a range. Because the body can repeat, it is analyzed again starting from its
+ * own end context if that differs from the start. */
 static int plan_body(struct planner *p, const struct node *n, struct html_ctx *c,
                      struct node_list **ret)
 {
@@ -377,7 +389,7 @@ static int plan_jump(struct planner *p, const struct node *n, struct html_ctx *c
     return 0;
 }
 
-/* --- calls --- */
+/* --- template calls --- */
 
 static struct plan *find_plan(struct planner *p, const struct tree *source,
                               const struct html_ctx *start)
@@ -389,8 +401,9 @@ static struct plan *find_plan(struct planner *p, const struct tree *source,
     return NULL;
 }
 
-/* Reads a tree whose plan stands at `at`, assuming where it ends; what was made meanwhile for
- * others under a wrong assumption goes. */
+/* Analyzes the tree of the plan at index `at`, assuming that recursive calls end in the context
+ * `assumption`. Later plans are discarded first, because they may depend on an earlier, wrong
+ * assumption. */
 static int read_tree(struct planner *p, size_t at, struct html_ctx assumption,
                      struct html_ctx *ret_end)
 {
@@ -456,7 +469,7 @@ static int plan_call(struct planner *p, const struct node *n, struct html_ctx *c
     return plan_tree(p, n, callee, c, &copy->callee);
 }
 
-/* --- all --- */
+/* --- nodes and lists --- */
 
 static int plan_node(struct planner *p, const struct node *n, struct html_ctx *c, struct node *copy)
 {
@@ -480,7 +493,8 @@ static int plan_node(struct planner *p, const struct node *n, struct html_ctx *c
     }
 }
 
-/* A copy of the list up to where nothing is reached any more. */
+/* Creates an escaping copy of a node list, omitting unreachable nodes after {{break}} or
+ * {{continue}}. */
 static int plan_list(struct planner *p, const struct node_list *l, struct html_ctx *c,
                      struct node_list **ret)
 {

@@ -59,7 +59,7 @@ static void put_lone_lt(struct scanner *s)
     put_text(s, s->text_only ? STR("<") : STR("&lt;"));
 }
 
-/* The end of a tag's name that begins at i; i when none does. */
+/* Returns the end of the tag name that starts at index `i`, or `i` if no tag name starts there. */
 static size_t tag_name_end(struct str text, size_t i)
 {
     if (i >= text.n || !ascii_is_alnum(text.p[i]) || ascii_is_digit(text.p[i]))
@@ -76,7 +76,8 @@ static size_t tag_name_end(struct str text, size_t i)
 }
 
 static const struct {
-    struct str name, end; /* its end tag, for those whose content is not text */
+    /* `end` is the start of the end tag, for elements whose content is not HTML. */
+    struct str name, end;
 } elements[] = {
     [ELEMENT_OTHER] = {STR_INIT(""), STR_INIT("")},
     [ELEMENT_SCRIPT] = {STR_INIT("script"), STR_INIT("</script")},
@@ -95,7 +96,9 @@ static enum html_element element_of(struct str name)
     return ELEMENT_OTHER;
 }
 
-/* Of a name that a text ends in: what follows might make it one whose content is not HTML. */
+/* Returns true if `name` is the beginning of a special element name, such as "scr" for "script". If
+ * literal text ends in such a name, later output could complete it and change how the content is
+ * parsed. */
 static bool could_become_special(struct str name)
 {
     static const struct str others[] = {STR_INIT("iframe"),    STR_INIT("noembed"),
@@ -178,8 +181,8 @@ static size_t attr_name_end(struct scanner *s, struct str text, size_t i)
     return end;
 }
 
-/* Behind a name that a text ended in. What follows must show that the name has ended, too, for
- * browsers would take all else for more of it. */
+/* Continues after literal text that ended in a tag name. The next text must start by ending the
+ * name, because a browser would read anything else as part of it. */
 static size_t step_tag_name(struct scanner *s, struct str text)
 {
     if (!scan_is_space(text.p[0]) && text.p[0] != '/' && text.p[0] != '>') {
@@ -274,7 +277,7 @@ static size_t step_before_value(struct scanner *s, struct str text)
     return i;
 }
 
-/* --- values --- */
+/* --- attribute values --- */
 
 void scan_url_part(struct html_ctx *c, struct str text)
 {
@@ -354,7 +357,8 @@ static scan_step *const steps[] = {
     [HTML_CSS_BLOCK] = scan_css_block,
 };
 
-/* One step after the other; each takes bytes or moves the context. */
+/* Runs the state functions until `text` is consumed. Each step must consume input or change the
+ * state. */
 static void run_steps(struct scanner *s, struct str text)
 {
     while (text.n > 0 && !s->failed) {
@@ -367,7 +371,8 @@ static void run_steps(struct scanner *s, struct str text)
     }
 }
 
-/* Whether a script of that type is run or read as data: then what stands in it is JavaScript. */
+/* Returns true if a script element of this type contains JavaScript or JSON, so that its content is
+ * scanned as JavaScript. */
 static bool is_js_type(struct str type)
 {
     static const char *const known[] = {"",
@@ -401,8 +406,9 @@ static bool is_js_type(struct str type)
     return false;
 }
 
-/* The piece of an attribute's value up to the end of the text goes through the value's own states,
- * its entities resolved, so that they see what a browser's interpreter will. */
+/* Scans the part of an attribute value that extends to the end of the literal text. Entities are
+ * decoded first, so that the URL, CSS and JavaScript states see the same text as the browser's
+ * interpreter. */
 static void scan_open_value(struct scanner *s, struct str text)
 {
     struct scanner inner = {.c = s->c, .fault = s->fault};
@@ -443,13 +449,13 @@ static size_t scan_value(struct scanner *s, struct str text)
     if (s->c->attr == ATTR_SCRIPT_TYPE && !is_js_type(value))
         element = ELEMENT_OTHER;
     if (s->c->delim != DELIM_SPACE)
-        end++; /* the quote */
+        end++; /* Include the closing quote. */
     scan_put(s, str_sub(text, 0, end));
     *s->c = (struct html_ctx){.state = HTML_TAG, .element = element};
     return end;
 }
 
-/* --- the page --- */
+/* --- main loop --- */
 
 static size_t look_for_end_tag(struct str text, struct str tag)
 {
@@ -462,7 +468,8 @@ static size_t look_for_end_tag(struct str text, struct str tag)
     return text.n;
 }
 
-/* Where the end tag of an element begins whose content is not text; text.n when it does not. */
+/* Returns the offset of the end tag of the current script, style, title or textarea element, or
+ * text.n if `text` does not contain it. */
 static size_t find_end_tag(struct scanner *s, struct str text)
 {
     enum html_element e = s->c->element;
@@ -474,7 +481,8 @@ static size_t find_end_tag(struct scanner *s, struct str text)
     return (size_t)(s->end_tag - text.p);
 }
 
-/* "</scri" at the end of a text: a value behind it could make it whole. */
+/* Returns true if `text` ends in part of the element's end tag, such as "</scri", which a following
+ * value could complete. */
 static bool ends_in_part_of(struct str text, enum html_element e)
 {
     struct str tag = elements[e].end;

@@ -1,25 +1,28 @@
-/* The reading of a page, state by state; html_scan.c drives, html_scan_code.c knows JavaScript and
- * CSS. */
+/* Internal interface of the HTML scanner, which is a state machine. html_scan.c has the main loop
+ * and the HTML states, and html_scan_js_css.c has the JavaScript and CSS states. */
 #pragma once
 
 #include "common/core/template/html.h"
 
 struct scanner {
     struct html_ctx *c;
-    struct buf *out; /* NULL: nothing is kept, as of attributes' decoded values */
-    bool text_only;  /* out gets text, but no tags */
+    /* Output buffer, or NULL to discard the output, as when scanning a decoded attribute value. */
+    struct buf *out;
+    bool text_only; /* If true, only text content is written to `out`, without markup. */
     bool failed;
     struct html_fault *fault;
-    /* Where the element's end tag begins, as long as text before it is read; its end when there is
-     * none. Looked for once, not at every step. */
+    /* Cached position of the current element's end tag, or the end of the input if there is no such
+     * tag. This avoids searching for it at every step. */
     const char *end_tag;
     enum html_element end_tag_of;
 };
 
-void scan_put(struct scanner *s, struct str text); /* copies, but not for text_only */
+/* Appends markup to the output, unless text_only is set. */
+void scan_put(struct scanner *s, struct str text);
 int scan_fail(struct scanner *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/* Each reads from the start of text, moves the context and says how many bytes it took. */
+/* A state function. It scans from the start of `text`, updates the context and returns the number
+ * of bytes consumed. */
 typedef size_t scan_step(struct scanner *s, struct str text);
 
 scan_step scan_js, scan_js_literal, scan_js_line, scan_js_block, scan_css, scan_css_string,
@@ -27,6 +30,8 @@ scan_step scan_js, scan_js_literal, scan_js_line, scan_js_block, scan_css, scan_
 
 void scan_url_part(struct html_ctx *c, struct str text);
 
-bool scan_is_space(char ch);                                           /* HTML's */
-size_t scan_find_any(struct str text, size_t from, const char *chars); /* text.n when absent */
+bool scan_is_space(char ch); /* Returns true for white space as HTML defines it. */
+/* Returns the index of the first byte from `from` onward that is in `chars`, or text.n if there is
+ * none. */
+size_t scan_find_any(struct str text, size_t from, const char *chars);
 bool scan_starts_nocase(struct str text, struct str prefix);

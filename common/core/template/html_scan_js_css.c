@@ -1,11 +1,13 @@
-/* JavaScript and CSS: just enough to know strings, comments and regular expressions from code. */
+/* The JavaScript and CSS states of the HTML scanner. They parse just enough to distinguish code
+ * from strings, comments and regular expressions. */
 #include "common/core/template/html_scan.h"
 
 #include "common/base/ascii.h"
 
 /* --- JavaScript --- */
 
-static bool is_ident(char ch) /* bytes beyond ASCII are letters here */
+/* Non-ASCII bytes count as letters. */
+static bool is_ident(char ch)
 {
     return ascii_is_alnum(ch) || ch == '_' || ch == '$' || (unsigned char)ch >= 0x80;
 }
@@ -41,7 +43,8 @@ static bool is_keyword_before_operand(struct str word)
     return false;
 }
 
-/* What a slash means behind code that holds neither strings nor comments. */
+/* Returns whether a "/" after `code` starts a regular expression or is a division. `code` contains
+ * no strings or comments. If it is blank, the previous result `before` still applies. */
 static enum html_slash slash_after(struct str code, enum html_slash before)
 {
     struct str s = trim_js_space(code);
@@ -51,7 +54,9 @@ static enum html_slash slash_after(struct str code, enum html_slash before)
     if (s.n == 0)
         return before;
     last = s.p[s.n - 1];
-    if (last == '+' || last == '-') { /* a ++ is behind its operand, so +++ ends in a lone one */
+    if (last == '+' || last == '-') {
+        /* An even run is a postfix ++ or --, and an odd run ends in an operator that needs an
+         * operand. */
         while (i > 0 && s.p[i - 1] == last)
             i--;
         return (s.n - i) % 2 == 1 ? SLASH_REGEXP : SLASH_DIVISION;
@@ -79,7 +84,7 @@ static size_t js_slash(struct scanner *s, struct str text)
 
     if (next == '/' || next == '*') {
         s->c->state = next == '/' ? HTML_JS_LINE : HTML_JS_BLOCK;
-        return 2; /* a comment isn't sent */
+        return 2; /* Comments are removed from the output. */
     }
     if (s->c->slash == SLASH_UNKNOWN) {
         (void)scan_fail(s, "'/' could start a division or regexp: \"" STR_FMT "\"",
@@ -94,7 +99,8 @@ static size_t js_slash(struct scanner *s, struct str text)
     return 1;
 }
 
-/* Braces count inside ${ … } only, whose end takes us back into the literal. */
+/* Handles a brace. Braces are counted only inside ${…}, to find the one that returns to the
+ * template literal. */
 static size_t js_brace(struct scanner *s, char brace)
 {
     struct html_ctx *c = s->c;
@@ -156,8 +162,8 @@ size_t scan_js(struct scanner *s, struct str text)
     return i + run;
 }
 
-/* Whether s begins, or ends while it could still begin, something that an HTML parser looks for in
- * the middle of a script. */
+/* Returns true if `s` starts with "<script", "</script" or "<!--", or ends partway through one of
+ * them. HTML parsers react to these even inside a JavaScript string. */
 static bool is_script_mark(struct str s)
 {
     static const struct str marks[] = {STR_INIT("<script"), STR_INIT("</script"), STR_INIT("<!--")};
@@ -261,7 +267,8 @@ static size_t find_block_end(struct str text)
     return 0;
 }
 
-/* A comment that holds the end of a line ends a statement as a line's end does. */
+/* Removes a block comment. A comment that contains a line break is replaced with a newline, because
+ * it can end a JavaScript statement. */
 size_t scan_js_block(struct scanner *s, struct str text)
 {
     size_t end = find_block_end(text), n = end > 0 ? end : text.n;

@@ -5,7 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/template/unicode.h"
 
-#define TRIM_MARK 2 /* the minus and one white space */
+#define TRIM_MARK 2 /* Length of a trim marker, which is "-" and one white space character. */
 
 struct lexer {
     struct str in;
@@ -31,7 +31,8 @@ static bool is_space(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-static int at(const struct lexer *l, size_t i) /* -1 at the end */
+/* Returns the byte at offset `i`, or -1 past the end. */
+static int at(const struct lexer *l, size_t i)
 {
     return i < l->in.n ? (unsigned char)l->in.p[i] : -1;
 }
@@ -83,7 +84,8 @@ static bool right_trim_at(const struct lexer *l, size_t i)
     return at(l, i) >= 0 && is_space(l->in.p[i]) && looking_at(l, i + 1, "-}}");
 }
 
-static struct str rune_text(struct lexer *l, size_t i) /* as Go's %#U: U+0040 '@' */
+/* Formats the character at offset `i` like Go's %#U, for example U+0040 '@'. */
+static struct str rune_text(struct lexer *l, size_t i)
 {
     size_t n;
     uint32_t rune = rune_at(l, i, &n);
@@ -126,7 +128,8 @@ static bool lex_word(struct lexer *l)
     return true;
 }
 
-static bool lex_dotted(struct lexer *l, enum tok_kind kind) /* at its . or $ */
+/* Scans a field or variable, starting at its "." or "$". */
+static bool lex_dotted(struct lexer *l, enum tok_kind kind)
 {
     size_t from = l->pos++;
 
@@ -197,7 +200,8 @@ static bool lex_number(struct lexer *l)
     size_t from = l->pos;
     bool good = scan_number(l);
 
-    if (good && (at(l, l->pos) == '+' || at(l, l->pos) == '-')) /* complex: 1+2i */
+    /* A complex number, such as 1+2i. */
+    if (good && (at(l, l->pos) == '+' || at(l, l->pos) == '-'))
         good = scan_number(l) && at(l, l->pos - 1) == 'i';
     if (!good)
         return fail(l, from,
@@ -275,7 +279,7 @@ static bool lex_punctuation(struct lexer *l, int c)
     }
 }
 
-/* One token inside an action. */
+/* Scans one token inside an action. Returns false on an error. */
 static bool lex_token(struct lexer *l)
 {
     int c = at(l, l->pos), next = at(l, l->pos + 1);
@@ -311,7 +315,7 @@ static void skip_space(struct lexer *l)
         l->pos++;
 }
 
-/* Up to behind the action's end; false on a mistake. */
+/* Scans the rest of an action, including its closing delimiter. Returns false on an error. */
 static bool lex_action(struct lexer *l)
 {
     l->parens = 0;
@@ -335,7 +339,8 @@ static bool lex_action(struct lexer *l)
     }
 }
 
-static bool lex_comment(struct lexer *l) /* at its slash */
+/* Skips a template comment, starting at its opening slash. */
+static bool lex_comment(struct lexer *l)
 {
     size_t from = l->pos;
     bool trim;

@@ -1,18 +1,18 @@
-/* The words of a template. A text becomes an array of tokens, the last of which is TOK_EOF or
- * TOK_ERROR. Token texts are lent by the source, but for errors. */
+/* The template lexer. It turns a template into an array of tokens that ends with TOK_EOF or
+ * TOK_ERROR. The text of a token points into the source, except for error messages. */
 #pragma once
 
 #include "common/base/arena.h"
 
 enum tok_kind {
-    TOK_ERROR, /* text: what is wrong */
+    TOK_ERROR, /* The token's text is the error message. */
     TOK_EOF,
     TOK_TEXT,
-    TOK_LEFT, /* {{ */
+    TOK_LEFT, /* The opening delimiter "{{". */
     TOK_RIGHT,
     TOK_SPACE,
     TOK_IDENT,
-    TOK_FIELD, /* with its dot */
+    TOK_FIELD, /* A field name, including the leading dot. */
     TOK_VARIABLE,
     TOK_DOT,
     TOK_BOOL,
@@ -25,9 +25,9 @@ enum tok_kind {
     TOK_PIPE,
     TOK_LPAREN,
     TOK_RPAREN,
-    TOK_PUNCT, /* any other printable ASCII character */
+    TOK_PUNCT, /* Any other printable ASCII character. */
     TOK_NIL,
-    TOK_KEYWORD, /* from here on: keywords */
+    TOK_KEYWORD, /* Marker only. All later kinds are keywords. */
     TOK_BLOCK,
     TOK_BREAK,
     TOK_CONTINUE,
@@ -42,13 +42,14 @@ enum tok_kind {
 
 struct tok {
     enum tok_kind kind;
-    size_t pos; /* byte offset in the source */
+    size_t pos; /* Byte offset in the source. */
     struct str text;
 };
 
 struct toks {
-    struct tok *v; /* on the heap */
+    struct tok *v; /* Allocated on the heap. */
     size_t n, cap;
 };
 
-void lex(struct str source, struct toks *ret, struct arena *a); /* free ret->v by VEC_CLEAR */
+/* Tokenizes `source`. The caller frees *ret with VEC_CLEAR. */
+void lex(struct str source, struct toks *ret, struct arena *a);

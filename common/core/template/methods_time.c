@@ -1,4 +1,4 @@
-/* The methods of Go's Time, Duration, Month and Weekday that templates can use. */
+/* Implements the methods of Go's Time, Duration, Month and Weekday that templates can use. */
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
 
@@ -72,7 +72,8 @@ static int time_local(struct tv_call *c)
         return 0; \
     }
 
-/* Wrapping, as Go's does beyond the years 1678 to 2262. */
+/* Returns sec * unit + rest. It wraps on overflow, as Go's UnixNano does outside the years 1678 to
+ * 2262. */
 static int64_t scaled(int64_t sec, int64_t unit, int64_t rest)
 {
     return (int64_t)((uint64_t)sec * (uint64_t)unit + (uint64_t)rest);
@@ -98,14 +99,16 @@ static int time_is_zero(struct tv_call *c)
     return 0;
 }
 
-/* Beyond these years neither layouts nor our arithmetic go. */
+/* Times are limited to about 200,000 years from 1970, so that formatting and arithmetic cannot
+ * overflow. */
 #define YEARS_MAX_SEC (INT64_C(200000) * 366 * 86400)
 
 static int give_time(struct tv_call *c, struct go_time t)
 {
     if (t.sec > YEARS_MAX_SEC || t.sec < -YEARS_MAX_SEC)
         return tv_fail(c, "time out of range");
-    if (t.location.n > 0) { /* it may have moved into summer, or out of it */
+    if (t.location.n > 0) {
+        /* Look up the offset again, because the time may have crossed a daylight saving change. */
         int rc = exec_locate(c, t.location, &t);
 
         if (rc < 0)
@@ -134,8 +137,9 @@ static int time_add_date(struct tv_call *c)
     local = go_civil_seconds(v.year + c->args[0].i, v.month + c->args[1].i, v.day + c->args[2].i,
                              v.hour, v.minute, v.second);
     for (size_t i = 0; rc == 0 && t.location.n > 0 && i < 2; i++) {
-        t.sec =
-            i == 0 ? local : local - t.offset_s; /* a guess, and by it nearly always the truth */
+        /* The first pass estimates the UTC offset, and the second almost always finds the right
+         * one. */
+        t.sec = i == 0 ? local : local - t.offset_s;
         rc = exec_locate(c, t.location, &t);
     }
     t.sec = local - t.offset_s;
@@ -172,7 +176,7 @@ static int time_compare(struct tv_call *c)
     return 0;
 }
 
-/* How far t is past a multiple of unit since Go's zero time. */
+/* Returns the nanoseconds since the last multiple of `unit`, counting from Go's zero time. */
 static int64_t past_multiple(struct go_time t, int64_t unit)
 {
     __int128 ns = ((__int128)t.sec - GO_TIME_ZERO_SEC) * 1000000000 + t.nsec;

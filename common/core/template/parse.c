@@ -1,3 +1,5 @@
+/* A recursive descent parser for Go's template syntax. It turns the tokens from lex.h into the
+ * trees described in tree.h. */
 #include "common/core/template/tree.h"
 
 #include "common/base/ascii.h"
@@ -7,7 +9,8 @@
 #include "common/core/template/funcs.h"
 #include "common/core/template/lex.h"
 
-#define NESTING_MAX 200 /* parentheses and blocks; our stack does not grow as Go's does */
+/* Maximum nesting of parentheses and blocks, because the C stack does not grow as Go's does. */
+#define NESTING_MAX 200
 
 struct parser {
     struct arena *arena;
@@ -59,7 +62,8 @@ static int fail(struct parser *p, size_t pos, const char *fmt, ...)
                    column, text);
 }
 
-/* An array in the arena: it doubles, and leaves the old one behind. */
+/* Makes room for one more element in an arena array. A full array is copied to one of twice the
+ * size, and the old copy stays in the arena. */
 static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
 {
     void *bigger;
@@ -80,7 +84,8 @@ static const struct tok *peek(const struct parser *p)
     return &p->toks.v[p->at];
 }
 
-static const struct tok *take(struct parser *p) /* the last token stays */
+/* Returns the current token and advances, but never past the last token. */
+static const struct tok *take(struct parser *p)
 {
     const struct tok *t = &p->toks.v[p->at];
 
@@ -159,7 +164,8 @@ static int nest(struct parser *p, size_t pos)
 
 /* --- literals --- */
 
-/* One character of a quoted literal off *s: a byte (\x, octal) or a rune. */
+/* Decodes one character of a quoted literal and advances *s. Sets *ret_byte if the result is a raw
+ * byte (from a \x or octal escape) rather than a code point. Returns false on invalid syntax. */
 static bool unquote_one(struct str *s, char quote, bool *ret_byte, uint32_t *ret)
 {
     static const char names[] = "abfnrtv\\", values[] = "\a\b\f\n\r\t\v\\";
@@ -240,7 +246,8 @@ static int unquote(struct parser *p, const struct tok *t, struct str *ret)
     return rc;
 }
 
-/* Go's rule: an underscore stands between digits, or between the base's prefix and one. */
+/* Checks the underscores in a number. As in Go, an underscore must be between two digits, or
+ * between the base prefix and a digit. */
 static bool underscores_good(struct str s, bool prefixed)
 {
     char last = prefixed ? '0' : ' ';
@@ -387,7 +394,8 @@ static int parse_paren(struct parser *p, const struct tok *t, struct node **ret)
     return rc;
 }
 
-/* *ret is NULL, and nothing taken, when no term stands here. */
+/* Parses a term. If the next token does not start one, sets *ret to NULL without consuming the
+ * token. */
 static int parse_term(struct parser *p, struct node **ret)
 {
     const struct tok *t = peek_solid(p);
@@ -599,7 +607,8 @@ static int add_tree(struct parser *p, struct str name, struct node_list *root, s
     return 0;
 }
 
-/* The body of a define or block up to its end: outer variables and ranges are out of sight. */
+/* Parses the body of a define or block up to its {{end}}. Variables and ranges outside the body are
+ * not visible in it. */
 static int parse_body(struct parser *p, struct str name, const char *context, size_t pos)
 {
     unsigned range_depth = p->range_depth;
@@ -659,7 +668,9 @@ static int parse_control(struct parser *p, const struct tok *t, enum node_kind k
         bool chained = (kind == NODE_IF && next->kind == TOK_IF) ||
                        (kind == NODE_WITH && next->kind == TOK_WITH);
 
-        if (chained) { /* {{else if}}: a nested one that shares our end */
+        if (chained) {
+            /* Parse {{else if}} or {{else with}} as a nested block that shares this block's
+             * {{end}}. */
             struct node *nested = NULL;
 
             (void)take(p);
@@ -679,8 +690,8 @@ static int parse_control(struct parser *p, const struct tok *t, enum node_kind k
     return rc;
 }
 
-static int parse_call(struct parser *p, const struct tok *t,
-                      struct node **ret) /* template, block */
+/* Parses a {{template}} or {{block}} action. */
+static int parse_call(struct parser *p, const struct tok *t, struct node **ret)
 {
     const char *context = t->kind == TOK_BLOCK ? "block clause" : "template clause";
     struct node *n = new_node(p, NODE_TEMPLATE, t);
@@ -763,7 +774,7 @@ static int parse_node(struct parser *p, struct node **ret)
     return rc;
 }
 
-/* Up to an {{end}} or {{else}}. */
+/* Parses nodes up to an {{end}} or {{else}}, which is returned in *ret_end. */
 static int parse_list(struct parser *p, struct node_list **ret, struct node **ret_end)
 {
     struct node_list *l = ARENA_NEW(p->arena, struct node_list);
@@ -828,7 +839,8 @@ static int parse_top(struct parser *p)
                            .source = p->source,
                            .root = root,
                            .empty = list_empty(root)};
-    /* A define of the file's own name: the rule of all names. */
+    /* A define may have the same name as the file. As with any duplicate name, at most one of the
+     * two bodies may be non-empty, and that one is used. */
     for (struct tree **t = &p->trees; *t != NULL; t = &(*t)->next) {
         if (!str_eq((*t)->name, p->file))
             continue;

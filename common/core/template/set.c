@@ -1,4 +1,4 @@
-/* Sets of templates, and texts parsed against them. */
+/* Manages template sets, and parses individual templates against a set (see template.h). */
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/template/defaults/defaults.h"

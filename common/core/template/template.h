@@ -1,12 +1,13 @@
-/* Go's text/template with Alertmanager's functions, in pure C: parse once, render often.
+/* Implements Go's text/template with Alertmanager's functions in C. A template is parsed once and
+ * can be rendered many times.
  *
- * A set holds what the configuration's template files define; a template is one text of the
- * configuration, parsed against a set. Both are immutable to renderings. Rendering is bounded in
- * output, memory, steps and depth, so that no template can hang or exhaust the process.
+ * A set owns the templates defined in the configuration's template files. A template is one string
+ * from the configuration, parsed against a set. Rendering modifies neither. It is limited in output
+ * size, memory, steps and depth, so that no template can hang the process or exhaust its memory.
  *
- * Differences from Go that are meant: no complex numbers, a time from
- * `now` has no monotonic reading ("m=+…" is not printed), nesting of parentheses and blocks ends at
- * 200. */
+ * There are three intentional differences from Go. Complex numbers are not supported, a time from
+ * `now` has no monotonic clock reading (so "m=+…" is not printed), and parentheses and blocks can
+ * be nested at most 200 deep. */
 #pragma once
 
 #include "common/base/now.h"
@@ -15,18 +16,19 @@
 struct template_set;
 struct template;
 
-#define TEMPLATE_TEXT_BYTES_MAX MIB(1) /* of one file or text */
+#define TEMPLATE_TEXT_BYTES_MAX MIB(1) /* Maximum size of one template file or string. */
 
-struct template_limits { /* 0: the default */
-    size_t output_bytes; /* 16 MiB */
-    size_t memory_bytes; /* of values made while rendering: 64 MiB */
-    uint64_t steps;      /* nodes visited: 5,000,000 */
-    unsigned depth;      /* of {{template}} calls: 1000 */
+/* A member that is 0 gets its default. */
+struct template_limits {
+    size_t output_bytes; /* Default: 16 MiB. */
+    size_t memory_bytes; /* Memory for values created while rendering. Default: 64 MiB. */
+    uint64_t steps;      /* Number of nodes visited. Default: 5,000,000. */
+    unsigned depth;      /* Nesting of {{template}} calls. Default: 1,000. */
 };
 
-/* The tz database, which is somebody else's: how far a location is from UTC at an instant and what
- * its time is called then; false when nobody knows it. Not asked about "" and "UTC". Without it,
- * only Etc/GMT±n are known, and "Local" is UTC. */
+/* The caller's interface to the tz database. `at` gets the UTC offset and the zone abbreviation of
+ * a location at an instant, and returns false for an unknown location. It is never called for "" or
+ * "UTC". If `at` is NULL, only UTC and Etc/GMT±n are known, and "Local" means UTC. */
 struct template_zones {
     bool (*at)(struct str location, int64_t epoch_s, int *ret_offset_s,
                struct str *ret_abbreviation, void *arg);
@@ -36,82 +38,92 @@ struct template_zones {
 struct template_env {
     struct now now;
     struct template_zones zones;
-    struct tv route_labels; /* a KV, or no value: what routeLabels looks into */
-    bool raw_route_labels;  /* their values are templates, to be rendered on demand */
-    struct str absent;      /* what labels and annotations say that are not there; usually "" */
-    bool *counted;          /* set by .AlertsBeyond: who calls it says how many are left out */
+    struct tv route_labels; /* The KV that the routeLabels function reads. May be unset. */
+    bool raw_route_labels;  /* True if the route label values are templates to render on demand. */
+    struct str absent;      /* Value of a missing label or annotation, usually empty. */
+    /* If not NULL, set to true when the template calls .AlertsBeyond, which means that it reports
+     * omitted alerts itself. */
+    bool *counted;
     struct template_limits limits;
 };
 
 struct template_file {
-    struct str name; /* its path; {{ template }} knows it by what is behind the last slash */
+    struct str name; /* File path. {{ template }} refers to the file by its base name. */
     struct str text;
 };
 
 #define TEMPLATE_FILES_MAX 1000
 
-/* The defaults, and these files in their order. Each file that can't be parsed is a mistake that
- * says where; then there is no set (NULL). */
+/* Creates a set from the default templates and the given files, in order. If any file cannot be
+ * parsed, adds each error with its position to `m` and returns NULL. */
 struct template_set *template_set_load(const struct template_file *files, size_t n,
                                        struct mistakes *m);
 
-/* What about its files is hardly meant, though the set can be used. */
+/* A warning about a set's files. It indicates a likely configuration error, but the set is still
+ * usable. */
 struct template_doubt {
     enum {
-        TEMPLATE_FILE_ODD,      /* it is empty, or in an old code page */
-        TEMPLATE_PATTERN_WRONG, /* there can't be a file for it */
-        TEMPLATE_PATTERN_IDLE   /* there is none yet; to be said when a template is missing */
+        TEMPLATE_FILE_ODD,      /* The file is empty or uses a legacy encoding. */
+        TEMPLATE_PATTERN_WRONG, /* The pattern can never match a file. */
+        /* The pattern matches no file yet. This is reported when a template is missing. */
+        TEMPLATE_PATTERN_IDLE
     } kind;
-    size_t pattern; /* its place in the configuration's list */
+    size_t pattern; /* Index of the pattern in the configuration's `templates` list. */
     struct str text;
 };
 
-/* Copied. */
+/* Adds a copy of the warning to the set. */
 void template_set_add_doubt(struct template_set *s, const struct template_doubt *d);
 const struct template_doubt *template_set_doubts(const struct template_set *s, size_t *ret_n);
 
-/* Step by step: */
+/* The following functions build a set one file at a time, as an alternative to
+ * template_set_load. */
 struct template_set *template_set_new(void);
 void template_set_free(struct template_set *s);
 
-/* Adds a file: its defines, and its remaining text under the name given (the file's base name).
- * What is empty (white space and comments) replaces nothing. On failure the set is as before; the
- * error reads "template: NAME:LINE:COLUMN: what". */
+/* Adds the defines of a file to the set, and the file's remaining text as a template called `name`
+ * (the file's base name). A template with only white space and comments does not replace an
+ * existing one. On failure, the set is unchanged and the error has the form "template:
+ * NAME:LINE:COLUMN: message". */
 MUST_CHECK int template_set_add(struct template_set *s, struct str name, struct str text,
                                 struct err *err);
 
-/* Sets to which the same was added in the same order have the same. */
+/* Returns a hash of the set's content. Sets built from the same files in the same order have the
+ * same hash. */
 uint64_t template_set_hash(const struct template_set *s);
 
-/* The templates that configurations may count on: slack.default.title, email.default.html … To be
- * added first, so that files can override them. */
+/* Adds the default templates that configurations rely on, such as slack.default.title and
+ * email.default.html. Call this before adding files, so that the files can override them. */
 void template_set_add_defaults(struct template_set *s);
 
-/* A text of the configuration; its defines are seen by it alone. The set must outlive it and not
- * change meanwhile. */
+/* Parses a template string from the configuration. Its defines are visible only to itself. The set
+ * must outlive the template and must not change while the template exists. */
 MUST_CHECK int template_parse(struct template **ret, const struct template_set *s, struct str text,
                               struct err *err);
-/* The same for a text of HTML: values are escaped by where they stand, as Go's html/template does.
- * Fails as well when a place cannot be told, or is none for values: then the error reads
- * "html/template:NAME:LINE:COLUMN: what". */
+/* Works like template_parse for an HTML template, in which each value is escaped for its context as
+ * in Go's html/template. It also fails if a context is ambiguous or does not allow a value. Such
+ * errors have the form "html/template:NAME:LINE:COLUMN: message". */
 MUST_CHECK int template_parse_html(struct template **ret, const struct template_set *s,
                                    struct str text, struct err *err);
-/* Whether a text can be parsed, for configuration: some of Alertmanager's texts know Go's functions
- * only. */
+/* template_check validates the syntax of a template in the configuration. TEMPLATE_BUILTINS allows
+ * only Go's built-in functions, as Alertmanager does for some settings. */
 enum template_functions { TEMPLATE_ALL, TEMPLATE_BUILTINS };
 MUST_CHECK int template_check(struct str text, enum template_functions functions, struct err *err);
 void template_free(struct template *t);
 
-/* The result lies in the arena. On failure, too, *ret is set: to what was written so far, for some
- * services are sent that. The error reads "template: NAME:LINE:COLUMN: executing "TEMPLATE" at
- * <what>: why"; lines count from 1, columns (bytes) from 0. -E2BIG: by one of the limits, but for
- * that of the depth. -EDOM: a function or method did not take the values that it was given. */
+/* Renders a template into the arena. On failure, *ret holds the output produced so far, because
+ * some integrations send it anyway.
+ *
+ * Errors have the form `template: NAME:LINE:COLUMN: executing "TEMPLATE" at <expression>: reason`.
+ * Lines are counted from 1, and columns in bytes from 0. Returns -E2BIG if a limit other than the
+ * depth is exceeded, -EDOM if a function or method rejects its arguments, and -ENXIO if the
+ * template uses a contact that the user does not have. */
 MUST_CHECK int template_render(const struct template *t, struct tv data,
                                const struct template_env *env, struct arena *a, struct str *ret,
                                struct err *err);
 
-/* A text parsed and rendered in one go; the empty one is itself. When it can't be parsed *ret is
- * empty. */
+/* template_execute parses and renders a template in one call, as text or as HTML. *ret is empty if
+ * the template is empty or cannot be parsed. */
 enum template_mode { TEMPLATE_TEXT, TEMPLATE_HTML };
 MUST_CHECK int template_execute(const struct template_set *s, enum template_mode mode,
                                 struct str text, struct tv data, const struct template_env *env,

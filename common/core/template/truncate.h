@@ -1,12 +1,14 @@
-/* Texts made to fit the limits of services, with the ellipsis that Alertmanager's users know. */
+/* Truncates strings to fit the limits of services, and adds an ellipsis as Alertmanager does. */
 #pragma once
 
 #include "common/base/arena.h"
 
-/* At most n code points: the first n - 1 and "…" when there are more, the first n when n is 3 or
- * less. An invalid byte counts as one, and is U+FFFD in what was cut; what fits is lent as it is.
- * ret_cut (may be NULL) says whether something is missing. */
+/* Truncates `s` to at most `n` code points. A longer string becomes its first n - 1 code points and
+ * "…", or its first `n` code points if `n` is 3 or less. An invalid byte counts as one code point,
+ * and is replaced with U+FFFD in a truncated result. A string that fits is returned without
+ * copying. If `ret_cut` is not NULL, it is set to whether `s` was truncated. */
 struct str cut_runes(struct str s, size_t n, struct arena *a, bool *ret_cut);
 
-/* At most n bytes, whole code points and "…" (three bytes); as many dots when n is 2 or less. */
+/* Truncates `s` to at most `n` bytes, including the three-byte "…", without splitting a code point.
+ * If `n` is 2 or less, a truncated result consists of `n` dots. */
 struct str cut_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut);

@@ -123,7 +123,7 @@ bool tv_truth(struct tv v)
     case TV_LIST:
     case TV_MAP:
         return tv_len(v) > 0;
-    case TV_STRUCT: /* there is none, and yet its fields can be asked for */
+    case TV_STRUCT: /* Without a page, .Incident is false, but its fields can still be read. */
         return v.type != TVT_INCIDENT || v.fields[0].s.n > 0;
     case TV_TIME:
         break;
@@ -149,7 +149,8 @@ const struct tv *tv_map_find(struct tv map, struct str key)
     return NULL;
 }
 
-/* Stable, so that the last of equal keys can win; maps of templates are small. */
+/* An insertion sort lets later duplicates win, and is fast enough because template maps are
+ * small. */
 size_t tv_map_sort(struct tv_entry *v, size_t n)
 {
     size_t kept = 0;

@@ -1,21 +1,23 @@
-/* Values of templates: Go's types as far as Alertmanager's data and functions make them. The set of
- * types is closed; a row of tv_type_rows says how each is named in errors, what fields it has and
- * what methods. A value is small, copied freely, and owns nothing: what it points to lies in the
- * arena of the rendering (or of whoever made the data) and never changes. */
+/* Represents template values, covering the Go types that Alertmanager's data and functions can
+ * produce. The set of types is fixed, and tv_row returns each type's name for error messages, its
+ * fields and its methods.
+ *
+ * A value is small and can be copied freely. The memory that it points to is immutable, and belongs
+ * to the arena of the rendering or of the caller that created the data. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/core/template/gotime.h"
 
 enum tv_kind {
-    TV_NONE, /* no value: Go's invalid reflect.Value, prints "<no value>" */
-    TV_NIL,  /* a nil of type interface {}: a missing entry of a dict */
+    TV_NONE, /* No value, like Go's invalid reflect.Value. Prints as "<no value>". */
+    TV_NIL,  /* A nil interface {}, such as a missing entry of a dict. */
     TV_BOOL,
     TV_INT,
     TV_FLOAT,
     TV_STRING,
     TV_LIST,
-    TV_MAP, /* keys are strings, sorted by bytes */
+    TV_MAP, /* Keys are strings, sorted bytewise. */
     TV_STRUCT,
     TV_TIME,
 };
@@ -27,25 +29,25 @@ enum tv_type {
     TVT_INT,
     TVT_INT64,
     TVT_UINT8,
-    TVT_DURATION, /* i: nanoseconds */
+    TVT_DURATION, /* Stored in `i` as nanoseconds. */
     TVT_MONTH,
     TVT_WEEKDAY,
     TVT_FLOAT,
     TVT_STRING,
     TVT_HTML,
     TVT_URL,
-    TVT_STRING_LIST, /* []string */
-    TVT_STRINGS,     /* template.Strings */
-    TVT_LIST,        /* []interface {} */
-    TVT_DICT,        /* map[string]interface {} */
+    TVT_STRING_LIST, /* Go's []string. */
+    TVT_STRINGS,     /* Alertmanager's template.Strings. */
+    TVT_LIST,        /* Go's []interface {}. */
+    TVT_DICT,        /* Go's map[string]interface {}. */
     TVT_KV,
     TVT_PAIR,
     TVT_PAIRS,
     TVT_ALERT,
     TVT_ALERTS,
-    TVT_ALERT_LIST, /* []template.Alert: without methods */
-    TVT_DATA,       /* *template.Data */
-    TVT_INCIDENT,   /* tocsin's own, as is the next */
+    TVT_ALERT_LIST, /* []template.Alert, which unlike TVT_ALERTS has no methods. */
+    TVT_DATA,       /* Alertmanager's *template.Data. */
+    TVT_INCIDENT,   /* TVT_INCIDENT and TVT_USER are tocsin extensions. */
     TVT_USER,
     TVT_TIME,
     TVT_COUNT,
@@ -66,7 +68,7 @@ struct tv {
             const struct tv_entry *v;
             size_t n;
         } map;
-        const struct tv *fields; /* as many as the type's row names */
+        const struct tv *fields; /* One value for each name in tv_type_row.fields. */
         const struct go_time *time;
     };
 };
@@ -76,8 +78,8 @@ struct tv_entry {
     struct tv value;
 };
 
-/* What a parameter takes; PARAM_ANY takes nil too, PARAM_LIST ([]interface {}) and PARAM_STRINGS
- * take the literal nil. */
+/* The type of a function parameter. PARAM_ANY, PARAM_LIST ([]interface {}) and PARAM_STRINGS also
+ * accept nil. */
 enum tv_param {
     PARAM_ANY,
     PARAM_STRING,
@@ -88,14 +90,14 @@ enum tv_param {
     PARAM_LIST,
 };
 
-struct exec; /* the running template; exec.h */
+struct exec; /* Execution state, defined in exec.h. */
 
-/* One call of a function or method. Its arguments fit the parameters. A failure is reported through
- * tv_fail and its code returned. */
+/* One call of a function or method. The arguments have already been checked against the parameter
+ * types. On failure, the function calls tv_fail and returns its result. */
 struct tv_call {
     struct exec *x;
     struct arena *arena;
-    struct tv self; /* methods only */
+    struct tv self; /* The receiver of a method call. */
     const struct tv *args;
     size_t n;
     struct tv ret;
@@ -105,16 +107,17 @@ struct tv_func {
     const char *name;
     enum tv_param params[4];
     size_t params_n;
-    bool variadic; /* the last parameter repeats, zero times or more */
+    bool variadic; /* If true, the last parameter accepts zero or more arguments. */
     int (*fn)(struct tv_call *c);
 };
 
 struct tv_type_row {
     enum tv_kind kind;
     const char *name;
-    const char *const *fields;     /* NULL-terminated; NULL for none */
-    const char *const *json;       /* the fields' names in JSON */
-    const struct tv_func *methods; /* ends with a row without a name; NULL for none */
+    const char *const *fields; /* NULL-terminated field names, or NULL if the type has no fields. */
+    const char *const *json;   /* The names of the fields in JSON. */
+    /* Terminated by an entry without a name. NULL if the type has no methods. */
+    const struct tv_func *methods;
 };
 
 const struct tv_type_row *tv_row(enum tv_type type);
@@ -163,19 +166,22 @@ struct tv tv_time(struct arena *a, struct go_time t);
 struct tv tv_list(enum tv_type type, const struct tv *v, size_t n);
 
 bool tv_truth(struct tv v);
-size_t tv_len(struct tv v); /* of strings (bytes), lists and maps; 0 of others */
+/* Returns the length of a string (in bytes), list or map, and 0 for other values. */
+size_t tv_len(struct tv v);
 
-/* The entry of a map, NULL when there is none. */
+/* Returns the value for `key`, or NULL if the map does not contain it. */
 const struct tv *tv_map_find(struct tv map, struct str key);
 
-/* What a map says of a key that it has not; text: what labels say then. */
+/* Returns the value of a missing key, which is nil for a dict and `text` for label maps. */
 static inline struct tv tv_absent(enum tv_type map, struct str text)
 {
     return map == TVT_DICT ? (struct tv){.type = TVT_NIL} : tv_str(text);
 }
 
-/* Sorts in place by key; of equal keys the last stays. Returns the new count. */
+/* Sorts map entries in place by key and keeps only the last entry for each key. Returns the new
+ * count. */
 size_t tv_map_sort(struct tv_entry *v, size_t n);
 
-/* For functions: fills the error of the running template and returns its negative code. */
+/* Records the error message of a failed template function, and returns a negative error code for
+ * the function to return. */
 int tv_fail(const struct tv_call *c, const char *fmt, ...) PRINTF_LIKE(2, 3);

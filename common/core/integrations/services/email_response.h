@@ -10,7 +10,8 @@ struct email_refusal {
     struct str text;
 };
 
-struct email_answer { /* The strings are allocated in the arena. */
+/* The strings are allocated in the arena. */
+struct email_answer {
     struct str text;
     const struct email_refusal *refused;
     size_t refused_n;

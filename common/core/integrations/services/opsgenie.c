@@ -27,7 +27,8 @@
 
 /* ---- rendering ---- */
 
-struct names { /* A list of rendered responders. */
+/* A list of rendered responders. */
+struct names {
     struct opsgenie_responder *v;
     size_t n, cap;
 };

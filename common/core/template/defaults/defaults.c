@@ -4,7 +4,7 @@
 #define PRODUCT CALL("__alertmanager")
 #define PRODUCT_URL CALL("__alertmanagerURL")
 
-/* A list of alerts under a heading, when there are any. */
+/* Lists the firing or resolved alerts under a heading, if there are any. */
 #define LISTED(alerts, prefix, heading, list) \
     "{{ with .Alerts." alerts " }}\n" prefix heading ":\n{{ template \"" list "\" . }}\n{{ end " \
     "}}\n"
@@ -12,7 +12,8 @@
     LISTED("Firing", prefix, "Alerts Firing", list) \
     LISTED("Resolved", prefix, "Alerts Resolved", list)
 
-/* One alert after the other; `before` stands before each part, `indent` before each dash. */
+/* PAIRS lists an alert's labels or annotations, and ALERTS lists all alerts in full. `before`
+ * precedes each section, and `indent` precedes each list item. */
 #define PAIRS(kv, before, indent) \
     before "" kv ":\n{{ range ." kv ".SortedPairs }}" indent \
            "- {{ .Name }} = {{ .Value }}\n{{ end }}"
@@ -20,14 +21,16 @@
     "{{ range . }}" PAIRS("Labels", before, indent) PAIRS("Annotations", before, indent) before \
         "Source: {{ .GeneratorURL }}\n{{ end }}"
 
-/* What somebody sees to is not over. */
+/* Statuses such as "acknowledged" get the warning color, because the incident is not resolved
+ * yet. */
 #define COLOR \
     "{{ if eq .Status \"firing\" }}danger{{ else if eq .Status \"resolved\" }}good{{ else }}" \
     "warning{{ end }}"
 
 #define ANNOTATIONS "{{ join \" \" .CommonAnnotations.Values }}\n"
 
-/* The severity that jira knows by another name: 3 critical, 2 warning, 1 info. */
+/* Maps the highest alert severity to a Jira priority: critical to High, warning to Medium and info
+ * to Low. Resolved alerts count only if no firing alert has a known severity. */
 #define PRIORITY \
     "{{ $best := 0 }}{{ range list .Alerts.Firing .Alerts.Resolved }}{{ if eq $best 0 }}" \
     "{{ range . }}{{ $rank := 0 }}" \
@@ -39,7 +42,8 @@
 
 static const struct defaults_row rows[] = {
     {"__alertmanager", IF_PAGE "tocsin{{ else }}Alertmanager{{ end }}"},
-    /* Two actions and not one: in a link the first is a whole URL, the second a value in it. */
+    /* The URL is built from two actions, because HTML escaping must treat the first as a whole URL
+     * and the second as a query value. */
     {"__alertmanagerURL",
      IF_PAGE "{{ .Incident.URL }}{{ else }}"
              "{{ .ExternalURL }}/#/alerts?receiver={{ urlquery .Receiver }}{{ end }}"},

@@ -1,27 +1,33 @@
-/* The templates that every set starts with. Their names and what they render to are Alertmanager's,
- * which configurations rely on and override; how they get there is our own. */
+/* The default templates that every template set starts with. They have the same names and output as
+ * Alertmanager's, because configurations rely on them and override them, but their source differs.
+ * Pages use tocsin's own wording instead. */
 #pragma once
 
 #include "common/base/buf.h"
 
-#define DEFAULTS_NAME "defaults" /* the file that messages blame */
+#define DEFAULTS_NAME "defaults" /* File name shown in error messages. */
 #define CALL(name) "{{ template \"" name "\" . }}"
-/* .Incident would fail where a template is called with an alert, which Alertmanager's take. */
+/* Starts a branch for pages. It does not test .Incident, which would fail if the template is called
+ * with a single alert, as Alertmanager's templates allow. */
 #define IF_PAGE "{{ if __tocsin_page . }}"
-/* Alertmanager's words, unless it is a page (defaults_page.c). */
+/* Calls the template `page` (see page.c) for a page or follow-up, and otherwise renders
+ * Alertmanager's text `other`. */
 #define PAGE_OR(page, other) IF_PAGE CALL(page) "{{ else }}" other "{{ end }}"
 
 struct defaults_row {
-    const char *name, *body;    /* body NULL: add writes it */
-    void (*add)(struct buf *b); /* NULL: body */
+    const char *name, *body;    /* `body` is NULL if `add` generates the body. */
+    void (*add)(struct buf *b); /* Appends a generated body. NULL if `body` is set. */
 };
 
-/* Each ends without a name. */
-extern const struct defaults_row defaults_page[];  /* what pages say */
-extern const struct defaults_row defaults_phone[]; /* … by SMS and by voice */
-void defaults_add_styles(struct buf *b);           /* … as each service reads it */
+/* Each table is terminated by an entry without a name. */
+extern const struct defaults_row defaults_page[];  /* Templates for pages and follow-ups. */
+extern const struct defaults_row defaults_phone[]; /* Templates for SMS and voice calls. */
+/* Appends the alert summary template in each service's markup. */
+void defaults_add_styles(struct buf *b);
 
-void defaults_add_source(struct buf *b); /* all of them, as one text of defines */
+/* Appends the source of all default templates as a series of defines. */
+void defaults_add_source(struct buf *b);
 
-void defaults_add_email(struct buf *b);       /* the body of email.default.html */
-void defaults_add_email_alert(struct buf *b); /* of the rows of one alert in it */
+void defaults_add_email(struct buf *b); /* Appends the body of email.default.html. */
+/* Appends the template for one alert's table row in the default email. */
+void defaults_add_email_alert(struct buf *b);

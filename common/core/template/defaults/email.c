@@ -1,6 +1,6 @@
-/* The default mail: a page of nested tables with all style on the elements, for that is what mail
- * programs show. Its bytes are Alertmanager's to the last space, and so white space counts: what a
- * control action leaves behind is part of the page. */
+/* The default HTML email. It uses nested tables and inline styles, because email clients support
+ * those best. The output must match Alertmanager's byte for byte, so all white space matters,
+ * including the white space around control actions. */
 #include "common/core/template/defaults/defaults.h"
 
 struct line {
@@ -29,7 +29,8 @@ struct line {
         16, "</tr>" \
     }
 
-/* Whole lines for each alert; what the range's end is indented by is part of every round. */
+/* Renders the rows of each alert. The indentation before {{ end }} is intentional and is output in
+ * every iteration. */
 #define EACH(alerts) \
     { \
         16, "{{ range .Alerts." alerts " }}\n{{ template \"__tocsin_email_alert\" . }}" \

@@ -1,20 +1,23 @@
-/* What a page says by default, and the messages that follow it. Its reader has been woken by a
- * phone: the title says whose it is, what is wrong and where within 80 characters; then come the
- * summaries, why it comes again, how bad it is, since when and which step this is, and one link.
- * All of it is ASCII but for what alerts say, as a single other letter halves the room of an SMS.
+/* The default templates for pages and their follow-ups, written for a reader who has just been
+ * woken up. The title gives the team, the problem and the sites within 80 characters. It is
+ * followed by the alert summaries, the reason for a repeated page, the severity, the start time,
+ * the escalation step and one link. The fixed text is all ASCII, because a single other character
+ * can halve the capacity of an SMS.
  *
- * Every service has the same words, in what it reads as a text (styles). Look at them by
- * tests/system/page_screens. */
+ * All services get the same wording, each in its own markup (see `styles`). Use
+ * tests/system/page_screens to preview the results. */
 #include "common/core/template/defaults/defaults.h"
 
-/* Lines end where thoughts do. */
+/* Formatting is disabled so that line breaks can follow the structure of the templates. */
 /* clang-format off */
 
-/* A name that would push what follows it off the screen: so much of it. */
+/* Truncates the value `of` to `n` characters and adds "..", so that a long name does not push the
+ * rest of the title off the screen. */
 #define SHORT(of, n) \
     "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
 
-/* Why somebody is paged, unless it is the first step: for the title, and in a sentence. */
+/* Explains why the user is paged, unless this is the first step. Sets $again to a short phrase for
+ * the title, and $sentence to a full sentence for the body. */
 #define AGAIN \
     "{{ $why := reReplaceAll \":.*\" \"\" .Incident.Reason }}" \
     "{{ $again := \"\" }}{{ $sentence := \"\" }}" \
@@ -106,7 +109,8 @@
     alert ".Annotations.summary " alert ".Annotations.description " alert ".Annotations.message"
 #define LABELS(alert) "(join \" \" " alert ".Labels.Values)"
 
-/* What tells an alert from the others. */
+/* Sets $at to the text that distinguishes this alert from the others: its instance, or else the
+ * values of its labels that are not common to all alerts. */
 #define AT(alert) \
     "{{ $at := " alert ".Labels.instance }}" \
     "{{ if not $at }}" \
@@ -115,7 +119,8 @@
         "{{ $at = printf \"%s at %s\" $at . }}" \
     "{{ end }}{{ end }}"
 
-/* "@l" begins another line, "@e" makes a text of what others have written. */
+/* The alert summaries of a page. add_in_style replaces "@l" with the style's line separator, and
+ * "@e" with the pipeline that escapes user-supplied text. */
 static const char summaries[] =
     AGAIN "{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
@@ -139,11 +144,12 @@ static const char summaries[] =
     "{{ end }}"
     "{{ with $sentence }}@l{{ . }}{{ end }}";
 
-/* How a service reads a text. Slack: https://docs.slack.dev/messaging/formatting-message-text
- * Markdown: https://spec.commonmark.org/0.31.2/#backslash-escapes */
+/* Pipelines that escape text for Slack (https://docs.slack.dev/messaging/formatting-message-text)
+ * and for Markdown (https://spec.commonmark.org/0.31.2/#backslash-escapes). */
 #define SLACK " | reReplaceAll `&` `&amp;` | reReplaceAll `<` `&lt;` | reReplaceAll `>` `&gt;`"
 #define MARKDOWN " | reReplaceAll `([\\\\\\x60*_~|<>\\[\\]#])` `\\$1`"
-/* Teams does not read backslashes everywhere, so a space keeps brackets from becoming a link. */
+/* Teams does not always honor backslash escapes, so a space is inserted to stop "](" from forming a
+ * link. */
 #define TEAMS " | reReplaceAll `\\]\\(` `] (`"
 #define ESCAPED(name, escape) "{{ __tocsin_include \"" name "\" ." escape " }}"
 static const struct style {
@@ -153,17 +159,19 @@ static const struct style {
     {"__tocsin_slack", "\n", SLACK},
     {"__tocsin_escaped", "\n", MARKDOWN},
     {"__tocsin_paragraphs", "\n\n", MARKDOWN},
-    {"__tocsin_cards", "\n\n", ""}, /* Teams does not read backslashes everywhere */
+    /* Not escaped, because Teams does not always honor backslashes. */
+    {"__tocsin_cards", "\n\n", ""},
     {"__tocsin_html", "<br>", ""},
     {"__tocsin_preview", " - ", ""},
 };
 
-/* Of the first alert. */
+/* Appends the summary of the first alert, or its label values if it has no summary, description or
+ * message. */
 #define FIRST \
     "{{ range $i, $alert := .Alerts }}{{ if eq $i 0 }} - " \
     "{{ or " SAID("$alert") " " LABELS("$alert") " }}{{ end }}{{ end }}"
 
-/* ---- mail ---- */
+/* ---- email ---- */
 
 #define FONT "font-family: Helvetica, Arial, sans-serif; "
 #define HIDDEN "display: none; max-height: 0; overflow: hidden;"
@@ -171,8 +179,8 @@ static const struct style {
     "<tr><td style=\"padding: 0 12px 0 0; vertical-align: top;\">" name "</td>" \
     "<td style=\"word-break: break-word;\">" value "</td></tr>\n"
 
-/* Colours stand where there is a background of ours only, for the rest may be dark. What is hidden
- * is what a phone shows below the subject. */
+/* The HTML email for a page. Text colors are set only where the background is also set, because the
+ * client may use a dark theme. The hidden div is the preview that phones show below the subject. */
 static const char mail[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width\">\n"
@@ -196,7 +204,8 @@ static const char mail[] =
     "{{ end }}{{ end }}"
     "</table>\n</body>\n</html>\n";
 
-/* Somebody else has changed a person's shifts: the subject says all that counts. */
+/* The HTML email that notifies a user that another user has changed their on-call shifts. The
+ * subject contains the essential information. */
 static const char news[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width\">\n"
@@ -206,7 +215,7 @@ static const char news[] =
     "<p><strong>" CALL("__subject") "</strong></p>\n<p>{{ .CommonAnnotations.summary }}</p>\n"
     "</body>\n</html>\n";
 
-/* ---- the whole ---- */
+/* ---- template table ---- */
 
 #define LINK(before, open, close) "{{ with .Incident.URL }}" before open "{{ . }}" close "{{ end }}"
 #define OPEN_LINK(before) LINK(before, "[Open the incident](", ")")

@@ -1,4 +1,4 @@
-/* What a phone gets of a page, or of what follows it: an SMS, or a voice that reads it aloud. */
+/* The default templates for SMS and voice calls, for pages and their follow-ups. */
 #include "common/core/template/defaults/defaults.h"
 
 #define SUMMARY "{{ .CommonAnnotations.summary }}"
