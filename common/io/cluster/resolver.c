@@ -10,25 +10,25 @@
 
 #define LOG_COMPONENT "cluster"
 
-/* What thread and loop share; the last of the two frees it. */
+/* State shared by the lookup thread and the event loop. The side that finishes last frees it. */
 struct lookup {
     pthread_mutex_t lock;
-    struct loop *loop;  /* under lock; NULL: nobody wants to know */
-    struct resolver *r; /* the same */
-    char **names;       /* the thread's own */
+    struct loop *loop;  /* Protected by `lock`. NULL once the resolver has been freed. */
+    struct resolver *r; /* Protected by `lock`. NULL once the resolver has been freed. */
+    char **names;       /* The thread's private copy of the names. */
     size_t names_n;
-    struct gossip_address *v; /* what was found */
+    struct gossip_address *v; /* Addresses found. */
     size_t n;
     size_t failed;
-    char error[256]; /* of the last name that was not found */
+    char error[256]; /* Error for the last name that failed to resolve. */
 };
 
 struct resolver {
     struct loop *loop;
-    struct resolver_options o; /* names are copies */
+    struct resolver_options o; /* The names in it are copies owned by the resolver. */
     struct lookup *under_way;
     struct loop_timer retry;
-    int64_t first_mono_ms; /* TIME_NEVER: not yet */
+    int64_t first_mono_ms; /* Time of the first lookup, or TIME_NEVER before it. */
     bool failed_logged;
     struct resolver_stats stats;
 };
@@ -57,7 +57,7 @@ static void lookup_free(struct lookup *l)
     free(l);
 }
 
-/* ---- on the thread ---- */
+/* ---- Lookup thread ---- */
 
 static void found(struct lookup *l, const struct gossip_address *a)
 {
@@ -76,7 +76,7 @@ static void look_up_one(struct lookup *l, const char *name)
     int rc;
 
     if (address_split(name, &t, &err) < 0)
-        return; /* the flags were checked */
+        return; /* Cannot happen because the flags were validated at startup. */
     rc = getaddrinfo(t.host, t.port, &hints, &all);
     if (rc != 0) {
         l->failed++;
@@ -111,7 +111,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ---- on the loop ---- */
+/* ---- Event loop thread ---- */
 
 static void tell_failures(struct resolver *r, const struct lookup *l)
 {
@@ -126,9 +126,9 @@ static void on_done(void *arg)
     struct lookup *l = arg;
     struct resolver *r = l->r;
 
-    (void)pthread_mutex_lock(&l->lock); /* the thread has let go of it */
+    (void)pthread_mutex_lock(&l->lock); /* Wait until the lookup thread has released the lock. */
     (void)pthread_mutex_unlock(&l->lock);
-    if (r == NULL) { /* freed between the post and this */
+    if (r == NULL) { /* The resolver was freed after this callback was posted. */
         lookup_free(l);
         return;
     }

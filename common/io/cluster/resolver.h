@@ -1,6 +1,6 @@
-/* Names of the cluster's configured peers into addresses, off the loop: a thread of its own for
- * each look-up, so that a name server that hangs holds up nothing, not even the end of the
- * process. */
+/* Resolves the host names of the configured cluster peers without blocking the event loop. Each
+ * lookup runs on a detached thread, so a hanging name server delays nothing, not even process
+ * exit. */
 #pragma once
 
 #include "common/core/gossip/gossip.h"
@@ -12,22 +12,24 @@ struct loop;
 struct resolver;
 
 struct resolver_options {
-    const char *const *names; /* host:port; copied */
+    const char *const *names; /* Peers as host:port. The strings are copied. */
     size_t names_n;
-    /* For so long from the first look-up one that found nothing is repeated after
+    /* For this long after the first lookup, a lookup that finds no address is retried after
      * RESOLVER_RETRY_MS. */
     int64_t patience_ms;
-    /* All addresses of all names, without doubles; none when nothing was found. On the loop. */
+    /* Called on the event loop with the deduplicated addresses of all names. `n` is 0 if no address
+     * was found. */
     void (*on_resolved)(const struct gossip_address *v, size_t n, void *arg);
     void *arg;
 };
 
 struct resolver *resolver_new(struct loop *loop, const struct resolver_options *options);
-void resolver_free(struct resolver *r);    /* a look-up under way ends unheard */
-void resolver_look_up(struct resolver *r); /* no-op while one is under way */
+/* Frees the resolver. The result of a running lookup is discarded. */
+void resolver_free(struct resolver *r);
+void resolver_look_up(struct resolver *r); /* Starts a lookup, unless one is already running. */
 
 struct resolver_stats {
     uint64_t lookups;
-    uint64_t failures; /* names that were not found */
+    uint64_t failures; /* Number of times that a name failed to resolve. */
 };
 struct resolver_stats resolver_stats(const struct resolver *r);

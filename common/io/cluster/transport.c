@@ -21,39 +21,46 @@
 #define LOG_COMPONENT "cluster"
 
 #define PACKET_BYTES_MAX 65536
-#define PACKETS_PER_WAKE 128 /* then others have their turn */
-#define ACCEPTS_PER_WAKE 32  /* the same */
-#define ACCEPT_PAUSE_MS 100  /* when there are no descriptors left */
-#define CHUNK_BYTES KIB(64)  /* of a stream, given at once */
+#define PACKETS_PER_WAKE 128 /* Datagrams read per wakeup before yielding to other events. */
+#define ACCEPTS_PER_WAKE 32  /* Connections accepted per wakeup before yielding to other events. */
+/* Pause in accepting connections after running out of file descriptors. */
+#define ACCEPT_PAUSE_MS 100
+#define CHUNK_BYTES KIB(64) /* Maximum stream data passed to the engine in one event. */
 #define LOG_EVERY_MS (10 * MS_PER_S)
 
 enum conn_kind {
-    CONN_STREAM,     /* one of gossip's */
-    CONN_NEW,        /* TLS, accepted: its first frame says what it becomes */
-    CONN_PACKETS_IN, /* TLS, accepted: datagrams, for ever */
-    CONN_PACKETS_OUT /* TLS: kept for an address */
+    CONN_STREAM,     /* A gossip stream. */
+    CONN_NEW,        /* An incoming TLS connection whose first frame will determine its kind. */
+    CONN_PACKETS_IN, /* An incoming TLS connection that carries only datagrams. */
+    CONN_PACKETS_OUT /* A persistent outgoing TLS connection for the datagrams to one address. */
 };
 
-/* A connection. A stream has its id from the moment it is dialled, or when the engine has taken an
- * accepted one; an accepted one is known by its number until then, and is not read. */
+/* A TCP connection. An outgoing stream has its conn_id from the start. An incoming stream gets one
+ * when the engine accepts it. Until then it is identified by `number` and is not read. */
 struct conn {
     TAILQ_ENTRY(conn) link;
     UT_hash_handle by_conn, by_number, by_address;
     struct transport *t;
     struct bufferevent *bev;
-    struct tls_peer *client; /* TLS, accepted: the peer's certificate, or NULL */
+    struct tls_peer *client; /* Certificate of the peer of an incoming TLS connection, or NULL. */
     enum conn_kind kind;
     uint64_t conn_id, number;
-    struct gossip_address address; /* accepted: whose; CONN_PACKETS_OUT: the key, zeroed behind n */
+    /* Remote address of an incoming connection. For CONN_PACKETS_OUT it is the destination and hash
+     * key, with unused bytes zeroed. */
+    struct gossip_address address;
     bool incoming;
-    bool opened;                /* outgoing: it has been connected */
-    bool closing;               /* nothing is read or told any more; it ends when all is written */
-    bool reset;                 /* the other side is to hear that it did not end in order */
-    struct loop_timer deadline; /* for its first frame, or for the last bytes to be read: however
-                                   busy it is, a byte at a time */
+    bool opened; /* Whether an outgoing connection has been established. */
+    /* If set, nothing more is read or reported, and the connection closes once its output is
+     * written. */
+    bool closing;
+    bool reset; /* Whether to close with a TCP reset, so that the peer sees an abnormal end. */
+    /* Deadline for the first frame, or for draining the output when closing. It is absolute, so a
+     * peer cannot extend it by transferring one byte at a time. */
+    struct loop_timer deadline;
 };
 
-/* A dial that failed before there was anything to wait for: told from the loop. */
+/* A connection failure that occurred inside transport_carry_out. It is queued and reported later
+ * from the event loop. */
 struct failure {
     STAILQ_ENTRY(failure) link;
     uint64_t conn_id;
@@ -76,7 +83,7 @@ struct transport {
     char chunk[CHUNK_BYTES];
 };
 
-/* ---- connections ---- */
+/* ---- Connections ---- */
 
 static void conn_free(struct conn *c)
 {
@@ -103,7 +110,7 @@ static void conn_free(struct conn *c)
     free(c);
 }
 
-/* Whoever has written to it knows that it was not read. */
+/* Closes the connection with a TCP reset, so that the peer knows its data was not read. */
 static void conn_drop(struct conn *c)
 {
     c->reset = true;
@@ -136,7 +143,8 @@ static void tell_closed(struct transport *t, uint64_t conn_id, const char *why)
                 .what = CLUSTER_CLOSED, .conn_id = conn_id, .bytes = str_from(why)});
 }
 
-/* Wrong certificates are met with every attempt. */
+/* Logs a warning at most once per LOG_EVERY_MS, because a bad certificate fails on every connection
+ * attempt. */
 static void log_once(struct transport *t, const char *msg, const char *why)
 {
     int64_t now_ms = loop_now(t->loop).mono_ms;
@@ -155,7 +163,8 @@ static void log_refused(const struct conn *c, const char *why)
              why);
 }
 
-/* It has ended by itself. */
+/* Frees a connection that ended without a request from the engine, and notifies the engine if it
+ * still uses the connection. */
 static void conn_over(struct conn *c, const char *why)
 {
     struct transport *t = c->t;
@@ -166,8 +175,9 @@ static void conn_over(struct conn *c, const char *why)
         tell_closed(t, conn_id, why);
 }
 
-/* A connection for datagrams stays open indefinitely, so the peer's certificate is checked each
- * time a connection is used. Returns true if c was closed and freed. */
+/* Closes and frees the connection if the peer's certificate is no longer trusted, and returns true
+ * in that case. This runs on every use of a connection, because datagram connections stay open
+ * indefinitely. */
 static bool close_if_untrusted(struct conn *c)
 {
     struct err err;
@@ -186,7 +196,7 @@ static void bad_conn(struct conn *c)
     conn_free(c);
 }
 
-/* The engine says whether it wants it. */
+/* Offers an incoming stream to the engine, which accepts or rejects it. */
 static void offer(struct conn *c)
 {
     struct transport *t = c->t;
@@ -197,15 +207,16 @@ static void offer(struct conn *c)
                 .what = CLUSTER_ACCEPTED, .number = c->number, .address = c->address});
 }
 
-/* ---- TLS: frames ---- */
+/* ---- TLS frames ---- */
 
 static void free_frame(const void *p UNUSED, size_t n UNUSED, void *arg)
 {
     free(arg);
 }
 
-/* A chain of its own in the buffer, so that libevent writes it by itself: a TLS record of its own,
- * since Alertmanagers lose what stands behind a frame in one record. */
+/* Queues the frame as a separate evbuffer chain, so that libevent writes it in a separate TLS
+ * record. This is necessary because Alertmanager loses any data that follows a frame in the same
+ * record. */
 static bool write_frame(struct conn *c, enum tls_frame_kind kind, struct str packet)
 {
     struct arena *a = arena_new(0);
@@ -223,7 +234,8 @@ static bool write_frame(struct conn *c, enum tls_frame_kind kind, struct str pac
     return ok;
 }
 
-/* The host that a frame names is often of no use ([::]): then it is the connection's. */
+/* Returns the sender address of a datagram, combining the connection's host with the frame's port.
+ * The host in the frame is often unusable, for example [::]. */
 static struct gossip_address sender_of(const struct conn *c, struct str from)
 {
     struct gossip_address named, a = c->address;
@@ -256,7 +268,8 @@ static void take_packet(struct conn *c, const struct tls_frame *f)
                 .what = CLUSTER_PACKET, .address = sender_of(c, f->from), .bytes = f->packet});
 }
 
-/* Nothing that is told can end a connection for datagrams: it has no stream's id. */
+/* Processes the complete frames in the input buffer. The engine cannot free `c` during a callback,
+ * because a datagram connection has no conn_id. */
 static void read_frames(struct conn *c)
 {
     struct evbuffer *in = bufferevent_get_input(c->bev);
@@ -284,7 +297,7 @@ static void read_frames(struct conn *c)
     }
 }
 
-/* ---- what libevent tells ---- */
+/* ---- libevent callbacks ---- */
 
 static void read_conn(struct conn *c)
 {
@@ -292,8 +305,8 @@ static void read_conn(struct conn *c)
     uint64_t conn_id = c->conn_id;
 
     if (conn_id == 0)
-        return;                        /* the engine has not taken it yet */
-    while (c != NULL && !c->closing) { /* what is told may end it */
+        return;                        /* The engine has not accepted the stream yet. */
+    while (c != NULL && !c->closing) { /* The engine may close the connection in each callback. */
         int n = evbuffer_remove(bufferevent_get_input(c->bev), t->chunk, sizeof(t->chunk));
 
         if (n <= 0)
@@ -313,7 +326,8 @@ static void on_read(struct bufferevent *bev, void *arg)
         return;
     if (c->kind == CONN_STREAM)
         read_conn(c);
-    else if (c->kind == CONN_PACKETS_OUT) /* nobody has anything to say there */
+    /* Peers send nothing useful on this connection, so discard it. */
+    else if (c->kind == CONN_PACKETS_OUT)
         (void)evbuffer_drain(bufferevent_get_input(bev), SIZE_MAX);
     else
         read_frames(c);
@@ -332,7 +346,8 @@ static void on_connected(struct conn *c)
     struct transport *t = c->t;
     struct err err;
 
-    if (c->incoming) { /* TLS only: its handshake is done */
+    if (c->incoming) {
+        /* For an incoming connection, this event means that the TLS handshake is complete. */
         if (transport_tls_admit(t->o.tls, c->bev, &c->client, &err) < 0) {
             log_refused(c, err.text);
             bad_conn(c);
@@ -343,7 +358,7 @@ static void on_connected(struct conn *c)
         return;
     c->opened = true;
     (void)bufferevent_enable(c->bev, EV_READ);
-    if (c->kind == CONN_PACKETS_OUT) /* read, to see it end */
+    if (c->kind == CONN_PACKETS_OUT) /* Reading is enabled only to detect when the peer closes. */
         return;
     if (t->o.tls != NULL) {
         t->stats.tls_streams_out++;
@@ -371,7 +386,7 @@ static void count_end(struct conn *c, bool by_error)
         s->tls_write_errors_stream++;
 }
 
-static size_t waiting(const struct conn *c) /* bytes to be written */
+static size_t waiting(const struct conn *c) /* Returns the number of bytes queued for writing. */
 {
     return evbuffer_get_length(bufferevent_get_output(c->bev));
 }
@@ -409,7 +424,7 @@ static void on_deadline(void *arg)
     conn_drop(c);
 }
 
-/* Takes bev; NULL gives NULL. */
+/* Creates a connection that takes ownership of `bev`. Returns NULL if `bev` is NULL. */
 static struct conn *conn_new(struct transport *t, struct bufferevent *bev, bool incoming)
 {
     struct conn *c;
@@ -430,7 +445,7 @@ static struct conn *conn_new(struct transport *t, struct bufferevent *bev, bool 
     return c;
 }
 
-/* ---- accepting ---- */
+/* ---- Incoming connections ---- */
 
 static struct bufferevent *incoming_bev(struct transport *t, int fd)
 {
@@ -520,10 +535,10 @@ static void on_accept(evutil_socket_t listener, short what, void *arg)
     }
 }
 
-/* ---- dialling ---- */
+/* ---- Outgoing connections ---- */
 
-/* NULL: *ret_error says why. Connecting by hand: libevent may call back from within
- * bufferevent_socket_connect. */
+/* Starts a connection, or returns NULL and sets *ret_error to an errno value. It calls connect()
+ * directly because libevent may invoke callbacks from within bufferevent_socket_connect. */
 static struct conn *dial(struct transport *t, const struct gossip_address *to, int *ret_error)
 {
     struct event_base *base = loop_base(t->loop);
@@ -553,8 +568,9 @@ static struct conn *dial(struct transport *t, const struct gossip_address *to, i
         return conn_new(t, bev, false);
     }
     bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
+    /* With a NULL address, this only waits for the pending connect(). */
     if (bev != NULL)
-        (void)bufferevent_socket_connect(bev, NULL, 0); /* waits for what is under way */
+        (void)bufferevent_socket_connect(bev, NULL, 0);
     else
         close(fd);
     return conn_new(t, bev, false);
@@ -594,7 +610,7 @@ static void open_conn(struct transport *t, uint64_t conn_id, const struct gossip
     fail_later(t, conn_id, error);
 }
 
-/* The connection for an address's datagrams, dialled when there is none. */
+/* Returns the connection for datagrams to the address, opening one if necessary. */
 static struct conn *packets_to(struct transport *t, const struct gossip_address *to)
 {
     const struct timeval patience = {.tv_sec = TRANSPORT_CLOSE_MS / MS_PER_S};
@@ -602,7 +618,7 @@ static struct conn *packets_to(struct transport *t, const struct gossip_address 
     struct conn *c;
     int error;
 
-    memset(&key, 0, sizeof(key)); /* it is hashed with what lies between its members */
+    memset(&key, 0, sizeof(key)); /* Zero the padding too, because it is part of the hash key. */
     key.n = to->n;
     key.port = to->port;
     memcpy(key.bytes, to->bytes, to->n);
@@ -618,13 +634,13 @@ static struct conn *packets_to(struct transport *t, const struct gossip_address 
     memcpy(&c->address, &key, sizeof(key));
     HASH_ADD(by_address, t->by_address, address, sizeof(c->address), c);
     (void)bufferevent_set_timeouts(c->bev, NULL, &patience);
-    /* After a cut the kernel would try again what was under way more and more rarely, and
-     * everything behind it would wait for minutes. */
+    /* Limit the time that data can stay unacknowledged. Otherwise the kernel's retransmission
+     * backoff would delay all queued datagrams for minutes after a network partition. */
     socket_set(bufferevent_getfd(c->bev), TCP_USER_TIMEOUT, TRANSPORT_CLOSE_MS);
     return c;
 }
 
-/* ---- datagrams ---- */
+/* ---- Datagrams ---- */
 
 static void on_packet(evutil_socket_t fd, short what, void *arg)
 {
@@ -668,7 +684,7 @@ static void send_packet(struct transport *t, const struct gossip_packet *p)
         t->stats.packets_dropped++;
 }
 
-/* ---- what the engine wants ---- */
+/* ---- Requests from the engine ---- */
 
 static void take_accepted(struct transport *t, uint64_t number, uint64_t conn_id)
 {
@@ -686,7 +702,8 @@ static void take_accepted(struct transport *t, uint64_t number, uint64_t conn_id
     c->number = 0;
     conn_set_id(c, conn_id);
     (void)bufferevent_enable(c->bev, EV_READ | EV_WRITE);
-    if (evbuffer_get_length(bufferevent_get_input(c->bev)) > 0) /* TLS: came with the frame */
+    /* With TLS, data may have arrived together with the first frame. */
+    if (evbuffer_get_length(bufferevent_get_input(c->bev)) > 0)
         bufferevent_trigger(c->bev, EV_READ, BEV_OPT_DEFER_CALLBACKS | BEV_TRIG_IGNORE_WATERMARKS);
 }
 
@@ -706,7 +723,8 @@ static void close_conn(struct conn *c)
                                      (t->o.close_ms > 0 ? t->o.close_ms : TRANSPORT_CLOSE_MS));
 }
 
-/* Whoever asks for much and does not read it may ask on many connections. */
+/* Returns whether `more` bytes can be queued on the connection. Incoming connections share their
+ * limits, because a peer could request large responses on many connections and never read them. */
 static bool has_room(const struct conn *c, size_t more)
 {
     size_t same = more, all = more;
@@ -738,7 +756,7 @@ static void do_conn(struct transport *t, const struct gossip_conn_op *op)
         return;
     }
     c = conn_find(t, op->id);
-    if (c == NULL) /* it has ended meanwhile */
+    if (c == NULL) /* The connection has already closed. */
         return;
     if (op->what == GOSSIP_CONN_WRITE)
         write_conn(c, op->bytes);
@@ -762,7 +780,7 @@ void transport_carry_out(struct transport *t, const struct engine_cluster *clust
         do_conn(t, &cluster->conns[i]);
 }
 
-/* ---- life ---- */
+/* ---- Setup and teardown ---- */
 
 static bool listen_on(struct transport *t)
 {

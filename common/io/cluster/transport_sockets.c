@@ -1,4 +1,4 @@
-/* The two sockets of the cluster, on one port; and what is set on connections. */
+/* Binds the cluster's TCP and UDP sockets to one port, and sets socket options on connections. */
 #include "common/io/cluster/transport_sockets.h"
 
 #include "common/io/cluster/transport.h"
@@ -11,7 +11,8 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#define PORT_ATTEMPTS 64 /* for one that TCP and UDP can both have */
+#define PORT_ATTEMPTS 64 /* Attempts to find an ephemeral port that is free for both TCP and UDP. \
+                          */
 
 static void close_fd(int *fd)
 {
@@ -73,7 +74,7 @@ static int bind_pair(const struct addrinfo *ai, uint16_t port, bool udp,
     return r;
 }
 
-/* The first of IPv4, as Go takes of a name's addresses, or else the first. */
+/* Returns the first IPv4 address, as Go does, or the first address if there is no IPv4 address. */
 static const struct addrinfo *to_bind(const struct addrinfo *found)
 {
     for (const struct addrinfo *i = found; i != NULL; i = i->ai_next) {
@@ -106,7 +107,7 @@ int transport_bind(const char *address, bool udp, struct transport_sockets *ret,
     return rc < 0 ? err_set(err, rc, "%s: %s", address, strerrordesc_np(-rc)) : 0;
 }
 
-/* ---- connections ---- */
+/* ---- Socket options ---- */
 
 void socket_set(int fd, int option, int value)
 {

@@ -1,8 +1,10 @@
-/* What transport.c asks of a socket. A failure changes nothing that it relies on. */
+/* Socket option helpers for transport.c. They ignore errors because the transport works without
+ * these options. */
 #pragma once
 
-void socket_set(int fd, int option, int value); /* of TCP */
-void socket_reset_at_close(int fd);             /* -1 is fine */
-/* The connection ends when the other host has not answered for TRANSPORT_IDLE_S and a while. */
+void socket_set(int fd, int option, int value); /* Sets an option at the IPPROTO_TCP level. */
+void socket_reset_at_close(int fd);             /* Makes close() send a TCP reset. Accepts -1. */
+/* Enables TCP keepalive, so that the connection closes if the peer does not respond for about twice
+ * TRANSPORT_IDLE_S. */
 void socket_notice_lost(int fd);
 int socket_family(int fd);

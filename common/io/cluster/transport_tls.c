@@ -24,10 +24,10 @@ struct transport_tls {
     struct tls_server *server;
     struct client_transports *clients;
     struct client_transport *client;
-    const struct revocations *revocations; /* borrowed; may be NULL */
+    const struct revocations *revocations; /* Borrowed, and may be NULL. */
 };
 
-/* ---- the file ---- */
+/* ---- Configuration file ---- */
 
 struct raw {
     const struct yaml_node *server, *client;
@@ -141,7 +141,7 @@ struct load_state transport_tls_load(const struct transport_tls *t)
     return info.load;
 }
 
-/* ---- connections ---- */
+/* ---- Connections ---- */
 
 static struct bufferevent *wrap(struct event_base *base, int fd, SSL *ssl,
                                 enum bufferevent_ssl_state state)
@@ -155,7 +155,8 @@ static struct bufferevent *wrap(struct event_base *base, int fd, SSL *ssl,
         close(fd);
         return NULL;
     }
-    (void)SSL_set_options(ssl, SSL_OP_IGNORE_UNEXPECTED_EOF); /* messages say how long they are */
+    /* Truncation is detected anyway, because messages include their length. */
+    (void)SSL_set_options(ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
     bufferevent_openssl_set_allow_dirty_shutdown(bev, 1);
     return bev;
 }
@@ -177,7 +178,7 @@ static SSL *new_ssl(const struct client_transport *c, const struct gossip_addres
 
     if (ctx != NULL && client_transport_apply(c, ctx) == 0)
         ssl = SSL_new(ctx);
-    SSL_CTX_free(ctx); /* ssl keeps it */
+    SSL_CTX_free(ctx); /* `ssl` holds a reference to the context. */
     if (ssl != NULL && client_transport_server_name(c).n == 0 && !expect_address(ssl, to)) {
         SSL_free(ssl);
         ssl = NULL;

@@ -1,8 +1,9 @@
-/* The cluster's TLS, by the file of --cluster.tls-config: Alertmanager's tls_server_config, which
- * is that of a web.config.file, and tls_client_config, a receiver's tls_config. Certificates are
- * read again when they change; the file itself is read at the start.
+/* TLS for cluster connections, configured by the --cluster.tls-config file in Alertmanager's
+ * format. Its tls_server_config has the same keys as in web.config.file, and its tls_client_config
+ * has the same keys as a receiver's tls_config. Certificates are reloaded when they change, but the
+ * file itself is read only at startup.
  *
- * Without a server_name the address that is dialled must be among the certificate's. */
+ * If server_name is not set, the peer's certificate must contain the IP address that was dialed. */
 #pragma once
 
 #include "common/base/err.h"
@@ -19,21 +20,22 @@ struct arena;
 struct config_section;
 struct tls_server_options;
 
-/* For check-config: the file's top-level keys, and a parser that reads no other file. */
+/* The file's top-level keys and a parser that reads no other files, both used by check-config. */
 extern const struct config_section transport_tls_section;
 MUST_CHECK int transport_tls_parse(struct str text, struct str base_dir, struct arena *a,
                                    struct tls_server_options *ret, struct mistakes *m);
 
-/* *m has every mistake of the file. */
+/* Loads the configuration file and the certificates. All errors in the file are added to *m. */
 MUST_CHECK int transport_tls_new(struct loop *loop, const char *file, struct transport_tls **ret,
                                  struct mistakes *m, struct err *err);
-void transport_tls_free(struct transport_tls *t); /* NULL is fine */
+void transport_tls_free(struct transport_tls *t); /* Accepts NULL. */
 /* Rejects the peers on this list in both directions. The list must outlive t. */
 void transport_tls_set_revocations(struct transport_tls *t, const struct revocations *r);
-/* Whether the certificate that we show to those who dial is the files'. */
+/* Returns whether the server certificate in use is up to date with its files. */
 struct load_state transport_tls_load(const struct transport_tls *t);
 
-/* Both take fd, closed with the bufferevent, and on failure (NULL), too. */
+/* These two functions wrap `fd` in a TLS bufferevent, as server or as client. They take ownership
+ * of `fd` and close it if they fail and return NULL. */
 struct bufferevent *transport_tls_accept(struct transport_tls *t, struct event_base *base, int fd);
 struct bufferevent *transport_tls_dial(struct transport_tls *t, struct event_base *base, int fd,
                                        const struct gossip_address *to, struct err *err);
@@ -45,6 +47,7 @@ MUST_CHECK int transport_tls_admit(struct transport_tls *t, struct bufferevent *
  * transport_tls_admit, and is ignored for a connection that this node dialed. */
 MUST_CHECK int transport_tls_check(struct transport_tls *t, struct bufferevent *bev,
                                    struct tls_peer *client, struct err *err);
-void transport_tls_close(struct bufferevent *bev); /* says goodbye; before bufferevent_free */
-/* Why the handshake failed, for a person; "" when it did not. */
+/* Sends the TLS close notification. Call it before bufferevent_free. */
+void transport_tls_close(struct bufferevent *bev);
+/* Writes a readable reason for a failed handshake to `ret`, or "" if there was no TLS error. */
 void transport_tls_why(struct bufferevent *bev, char *ret, size_t ret_n);

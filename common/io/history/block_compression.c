@@ -48,7 +48,7 @@ void history_body_unpack(struct str body, struct buf *ret)
         return;
     }
     if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)))
-        abort(); /* out of memory, as xmalloc */
+        abort(); /* Out of memory. Abort, as xmalloc does. */
     unpack(context, body, ret);
     (void)LZ4F_freeDecompressionContext(context);
 }

@@ -11,19 +11,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#define APPLICATION_ID 0x746f6368 /* "toch" */
+#define APPLICATION_ID 0x746f6368 /* "toch" in ASCII. */
 #define BUSY_MS 2000
-#define TRIM_BLOCKS 16 /* at a time */
-/* Each page that is written costs four system calls. */
+#define TRIM_BLOCKS 16 /* Maximum number of blocks deleted per statement. */
+/* Use large database pages, because writing each page costs four system calls. */
 #define PAGE_BYTES "16384"
 #define WAL_BYTES MIB(4)
 
 struct history_file {
     sqlite3 *db;
     sqlite3_stmt *add, *pages, *empty;
-    struct buf body; /* scratch */
+    struct buf body; /* Scratch buffer for compression. */
     int64_t page_bytes;
-    int64_t oldest_wall_ms; /* 0: there is no block */
+    int64_t oldest_wall_ms; /* 0 if the file has no blocks. */
     char path[1024];
 };
 
@@ -72,7 +72,8 @@ static int number(sqlite3 *db, const char *sql, int64_t *ret)
     return rc;
 }
 
-/* The same with a statement that is kept: it is asked after every block. */
+/* Runs a query that returns one integer, or returns 0 on error. The prepared statement is cached in
+ * *s because these queries run after every block. */
 static int64_t ask(struct history_file *f, sqlite3_stmt **s, const char *sql)
 {
     int64_t v = 0;
@@ -109,11 +110,13 @@ static int set_up(struct history_file *f, struct err *err)
         "CREATE TABLE IF NOT EXISTS blocks(n INTEGER PRIMARY KEY, from_ms INTEGER NOT NULL, "
         "to_ms INTEGER NOT NULL, lines INTEGER NOT NULL, body BLOB NOT NULL)";
     static const char *const steps[] = {
-        ("PRAGMA page_size=" PAGE_BYTES), /* of a new file */
+        ("PRAGMA page_size=" PAGE_BYTES), /* Only affects a new file. */
         "PRAGMA journal_mode=WAL",
-        "PRAGMA synchronous=NORMAL", /* a crash may take the last blocks, and no more */
+        /* A crash can lose the last blocks but cannot corrupt the file. */
+        "PRAGMA synchronous=NORMAL",
         "PRAGMA journal_size_limit=4194304",
-        "PRAGMA cache_size=-256", /* nothing is read again */
+        /* A small cache is enough because written pages are not read again. */
+        "PRAGMA cache_size=-256",
         create,
     };
     char sql[128];
@@ -145,7 +148,8 @@ int history_file_open(const char *folder, struct history_file **ret, struct err 
 
     buf_init(&f->body, 0);
     (void)snprintf(f->path, sizeof(f->path), "%s/" HISTORY_FILE, folder);
-    rc = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); /* it has what alerts say */
+    /* Create the file with mode 0600, because it contains alert data. */
+    rc = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (rc < 0) {
         r = err_set(err, -errno, "%s: %s", f->path, strerror(errno));
         history_file_close(f);
@@ -223,8 +227,8 @@ int64_t history_file_oldest_wall_ms(const struct history_file *f)
     return f->oldest_wall_ms;
 }
 
-/* The newest block stays: SQLite would begin to count anew behind it, and whoever reads on from a
- * number would wait for ever. */
+/* The newest block must be kept. In an empty table SQLite would restart the block numbers, and a
+ * reader that resumes from a higher number would wait forever. */
 int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t bytes_max,
                       struct err *err)
 {
@@ -235,7 +239,8 @@ int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t b
 
     while (number(f->db, oldest, &oldest_ms) == SQLITE_OK && oldest_ms != 0 &&
            (oldest_ms < before_wall_ms || history_file_bytes(f) > bytes_max)) {
-        /* The oldest always goes; with it, of the next ones, those that are too old. */
+        /* Always delete the oldest block, together with any of the next blocks that have
+         * expired. */
         (void)snprintf(sql, sizeof(sql),
                        "DELETE FROM blocks WHERE n < (SELECT max(n) FROM blocks) AND "
                        "(n = (SELECT min(n) FROM blocks) OR (to_ms < %lld "
@@ -324,7 +329,8 @@ int history_file_downgrade(const char *folder, struct err *err)
     return r;
 }
 
-/* All pages in one step: one transaction reads them, and does not keep the writer waiting. */
+/* Copies all pages in one backup step, so that a single read transaction sees them. This does not
+ * block the writer. */
 static int copy_pages(sqlite3 *from, sqlite3 *to)
 {
     sqlite3_backup *b = sqlite3_backup_init(to, "main", from, "main");
@@ -333,7 +339,7 @@ static int copy_pages(sqlite3 *from, sqlite3 *to)
     (void)sqlite3_backup_finish(b);
     if (rc != SQLITE_DONE)
         return rc;
-    /* One file, that needs no others beside it. */
+    /* Turn off WAL mode so that the copy is a single self-contained file. */
     return sqlite3_exec(to, "PRAGMA journal_mode=DELETE", NULL, NULL, NULL);
 }
 

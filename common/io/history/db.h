@@ -1,7 +1,9 @@
-/* history.db: what happened at this node, as lines of JSON in blocks of hundreds. A file of its
- * own, apart from the store: it may be lost, and then nothing but the memory of past days is.
+/* Accesses history.db, which records this node's events as JSON lines in blocks of several hundred.
+ * The file is separate from the main database, so losing it loses nothing but the record of past
+ * events.
  *
- * Used by one thread at a time, but history_file_each, which opens the file for itself. */
+ * A history_file must be used by one thread at a time. history_file_each opens a separate
+ * connection and can run on any thread. */
 #pragma once
 
 #include "common/base/err.h"
@@ -11,48 +13,51 @@
 #include <stdint.h>
 
 #define HISTORY_FILE "history.db"
-#define HISTORY_SCHEMA 2 /* user_version */
+#define HISTORY_SCHEMA 2 /* Stored as SQLite's user_version. */
 
 struct history_file;
 
 struct history_block {
-    int64_t n;                        /* given by the file, rising */
-    int64_t from_wall_ms, to_wall_ms; /* of its lines, which are in the order of what happened */
+    int64_t n; /* Increasing block number, assigned by the database. */
+    /* Earliest and latest time of the lines, which are stored in event order. */
+    int64_t from_wall_ms, to_wall_ms;
     size_t lines;
-    struct str text; /* each ends with a newline */
+    struct str text; /* The lines, each terminated by a newline. */
 };
 
-/* Makes the file when absent. Fails when it cannot be used; another try may work. -EBADMSG, of this
- * and of what follows: it is damaged. Close it and set it aside. */
+/* Opens the file, creating it if necessary. After a failure, a later attempt may succeed. This
+ * function and those below return -EBADMSG if the file is damaged. In that case, close it and call
+ * history_file_set_aside. */
 MUST_CHECK int history_file_open(const char *folder, struct history_file **ret, struct err *err);
-/* Renames it, so that a new one can begin. */
+/* Renames a damaged history file so that a new one can be created. */
 MUST_CHECK int history_file_set_aside(const char *folder, struct err *err);
 void history_file_close(struct history_file *f);
 
 MUST_CHECK int history_file_add(struct history_file *f, const struct history_block *b,
                                 struct err *err);
-/* Forgets the oldest blocks: those that end before that time, and as many as are beyond the size.
- * Not the newest one. */
+/* Deletes the oldest blocks while they end before `before_wall_ms` or the file exceeds `bytes_max`.
+ * The newest block is never deleted. */
 MUST_CHECK int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t bytes_max,
                                  struct err *err);
 uint64_t history_file_bytes(struct history_file *f);
-int64_t history_file_oldest_wall_ms(const struct history_file *f); /* 0: it is empty */
+/* Returns the time of the oldest line, or 0 if the file is empty. */
+int64_t history_file_oldest_wall_ms(const struct history_file *f);
 
-struct history_range { /* ends included */
+struct history_range { /* All limits are inclusive. */
     int64_t since_wall_ms, until_wall_ms;
-    int64_t first, last; /* blocks by their n */
+    int64_t first, last; /* Range of block numbers. */
 };
 #define HISTORY_ALL ((struct history_range){.until_wall_ms = INT64_MAX, .last = INT64_MAX})
 
-/* The newest block first, until on_block returns false. The text lives for the call. No file is no
- * error. */
+/* Calls on_block for each block in the range, newest first, until it returns false. The block's
+ * text is valid only during the callback. A missing file is not an error. */
 MUST_CHECK int history_file_each(const char *folder, struct history_range range,
                                  bool (*on_block)(const struct history_block *b, void *arg),
                                  void *arg, struct err *err);
 
-/* Makes it one of schema 1, while no daemon runs. No file is no error. */
+/* Converts the file to schema 1. The daemon must be stopped. A missing file is not an error. */
 MUST_CHECK int history_file_downgrade(const char *folder, struct err *err);
 
-/* Copies it, as it is at some moment of the call, to the file `to`, which is new, while a daemon
- * goes on writing. -ENOENT when there is none. */
+/* Copies a consistent snapshot of the history to the new file `to`. The daemon can keep writing
+ * meanwhile. Returns -ENOENT if there is no history file. */
 MUST_CHECK int history_file_copy(const char *folder, const char *to, struct err *err);

@@ -13,9 +13,10 @@
 
 #define LOG_COMPONENT "history"
 #define CLOSE_MS MS_PER_S
-#define LINE_BYTES KIB(4) /* room for the last line of a block: most are shorter */
-#define TRIM_EVERY 64     /* blocks */
-#define READERS_MAX 8     /* that wait */
+/* Extra space reserved for the last line of a block. Most lines are shorter. */
+#define LINE_BYTES KIB(4)
+#define TRIM_EVERY 64 /* Number of blocks written between two deletions of old blocks. */
+#define READERS_MAX 8 /* Maximum number of pending queries. */
 
 struct history {
     struct loop *loop;
@@ -23,15 +24,18 @@ struct history {
     char *folder;
     int64_t retention_ms;
     uint64_t bytes_max;
-    struct history_file *file;    /* the writer's */
-    uint64_t written;             /* the same: blocks, since the last look at what is too old */
-    atomic_llong give_up_mono_ms; /* 0: the daemon runs */
+    struct history_file *file; /* Used only by the writer thread. */
+    /* Number of blocks written, which schedules trimming. Used only by the writer thread. */
+    uint64_t written;
+    /* Deadline for writes during shutdown, or 0 while the daemon is running. */
+    atomic_llong give_up_mono_ms;
 
-    struct buf block; /* being gathered */
+    struct buf block; /* The block that is being filled. */
     struct json_writer line;
     struct {
         struct now now;
-        struct buf text; /* of a line of that time, until behind the key "what" */
+        /* Cached start of a line for the time `now`, up to and including the key "what". */
+        struct buf text;
         struct json_writer writer;
     } head;
     int64_t from_wall_ms, to_wall_ms;
@@ -41,7 +45,7 @@ struct history {
     unsigned asking;
     struct {
         uint64_t lines, dropped;
-        uint64_t bytes; /* of the file */
+        uint64_t bytes; /* Size of the history file. */
         int64_t oldest_wall_ms;
     } count;
 };
@@ -56,9 +60,9 @@ struct block_job {
     int64_t oldest_wall_ms;
 };
 
-/* ---- on the writer's thread ---- */
+/* ---- Writer thread ---- */
 
-/* The store is on the same disk, and comes first. */
+/* Fails if the disk is nearly full. The main database shares the disk and has priority. */
 static int check_room(const struct history *h, struct err *err)
 {
     struct statvfs vfs;
@@ -85,7 +89,7 @@ static int write_once(struct history *h, struct block_job *j)
         j->bytes = history_file_bytes(h->file);
         j->oldest_wall_ms = history_file_oldest_wall_ms(h->file);
     }
-    if (r < 0) { /* the next block finds out what is left */
+    if (r < 0) { /* Close the file, so that the next block reopens it and checks its state. */
         history_file_close(h->file);
         h->file = NULL;
     }
@@ -114,7 +118,7 @@ static void work(void *arg)
         write_block(j->history, j);
 }
 
-/* ---- on the loop ---- */
+/* ---- Event loop thread ---- */
 
 static void done(void *arg)
 {
@@ -168,7 +172,7 @@ static void on_due(void *arg)
     hand_over(arg);
 }
 
-/* Many lines have one time: it is written once. */
+/* Formats and caches the start of a line, because many lines share the same timestamp. */
 static void set_head(struct history *h, struct now now)
 {
     struct json_writer *w = &h->head.writer;
@@ -189,7 +193,7 @@ struct json_writer *history_begin(struct history *h, const char *what, struct no
         h->from_wall_ms = h->to_wall_ms = now.wall_ms;
         loop_timer_set(&h->due, now.mono_ms + HISTORY_BLOCK_MS);
     }
-    h->from_wall_ms = min_i64(h->from_wall_ms, now.wall_ms); /* the clock may be set back */
+    h->from_wall_ms = min_i64(h->from_wall_ms, now.wall_ms); /* The wall clock can move backward. */
     h->to_wall_ms = max_i64(h->to_wall_ms, now.wall_ms);
     if (h->head.text.n == 0 || now.wall_ms != h->head.now.wall_ms ||
         now.mono_ms != h->head.now.mono_ms)
@@ -238,7 +242,8 @@ void history_free(struct history *h)
     if (h->writer != NULL)
         hand_over(h);
     atomic_store(&h->give_up_mono_ms, clock_mono_ms() + CLOSE_MS);
-    worker_pool_free(h->writer); /* which may still have something for the reader */
+    /* Stop the writer first, because it may still pass queries to the reader. */
+    worker_pool_free(h->writer);
     worker_pool_free(h->reader);
     history_file_close(h->file);
     buf_clear(&h->block);
@@ -247,7 +252,7 @@ void history_free(struct history *h)
     free(h);
 }
 
-/* ---- answers ---- */
+/* ---- Queries ---- */
 
 struct read_job {
     struct history *history;
@@ -300,7 +305,8 @@ int history_ask(struct history *h, struct history_query *q, history_answer answe
     *j = (struct read_job){.history = h, .query = *q, .answer = answer, .arg = arg};
     buf_init(&j->text, 0);
     h->asking++;
-    hand_over(h); /* what has just happened is to be in the answer */
+    /* Write the current block first, so that the result includes the latest events. */
+    hand_over(h);
     if (worker_submit(h->writer, nothing, begin_reading, j) < 0)
         begin_reading(j);
     return 0;

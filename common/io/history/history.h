@@ -1,8 +1,9 @@
-/* What happened at this node, for whoever asks later. Lines are gathered in memory and written in
- * blocks by a thread of its own, so a slow, full or broken disk costs history and never a page:
- * what finds no room is counted. Answers come from another thread.
+/* Records this node's events and answers queries about them. Lines are collected in memory, and a
+ * dedicated thread writes them in blocks. A slow, full or broken disk can therefore lose history
+ * but never delays a page. Lines that cannot be written are dropped and counted. Queries run on a
+ * second thread.
  *
- * Each line is a JSON object: {"at_ms":…,"what":"…",…}; docs/operate/history.md. */
+ * Each line is a JSON object such as {"at_ms":…,"what":"…",…}. See docs/operate/history.md. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -10,52 +11,66 @@
 #include "common/core/model/matcher.h"
 #include "common/io/sys/loop.h"
 
-#define HISTORY_BLOCK_BYTES KIB(240)    /* larger ones take fewer writes for each line */
-#define HISTORY_BLOCK_MS (2 * MS_PER_S) /* a line is on disk so soon */
-#define HISTORY_WAITING_MAX 128         /* blocks; beyond, they are dropped */
-#define HISTORY_SPARE_BYTES MIB(128)    /* of the disk are left to others */
-#define HISTORY_LINES_MAX 1000          /* in one answer */
-#define HISTORY_NAMES_MAX 10000         /* alerts in one line */
+/* Size at which a block is written. Larger blocks need fewer writes per line. */
+#define HISTORY_BLOCK_BYTES KIB(240)
+/* Maximum time that a line is buffered before its block is written. */
+#define HISTORY_BLOCK_MS (2 * MS_PER_S)
+#define HISTORY_WAITING_MAX 128 /* Maximum number of queued blocks. Further blocks are dropped. */
+/* The history is not written if the disk has less free space than this. */
+#define HISTORY_SPARE_BYTES MIB(128)
+#define HISTORY_LINES_MAX 1000  /* Maximum number of lines in one response. */
+#define HISTORY_NAMES_MAX 10000 /* Maximum number of alerts listed in one line of a response. */
 
 struct history;
 
 struct history_options {
-    const char *folder; /* copied */
+    const char *folder; /* Data directory. The string is copied. */
     int64_t retention_ms;
     uint64_t bytes_max;
 };
 
 struct history *history_new(struct loop *loop, const struct history_options *o);
-/* What waits is written, but no longer than a second or two. NULL is fine. */
+/* Writes the queued blocks, giving up after a second or two, and frees the history. Accepts
+ * NULL. */
 void history_free(struct history *h);
 
-/* A line that begins with its time, `what`, and is to be completed before history_end. */
+/* Starts a line with its time and its type `what`. The caller adds further fields to the returned
+ * writer and then calls history_end. */
 struct json_writer *history_begin(struct history *h, const char *what, struct now now);
 void history_end(struct history *h);
 
-/* Where a line stands, whatever has been done to the clock: "57.12". {0, 0}: before all of them. */
+/* The position of a line, written as "57.12" (block and line). Unlike a time, it is unaffected by
+ * clock changes. {0, 0} comes before all lines. */
 struct history_place {
     int64_t block;
     uint64_t line;
 };
 
 struct history_query {
-    struct arena *arena; /* owned; what follows lies in it, but for regular expressions */
+    /* Owned by the query. It holds the data of the other fields, except for compiled regular
+     * expressions. */
+    struct arena *arena;
     struct matchers matchers;
-    struct str id; /* "", or a silence's or an incident's: only lines that name it */
+    struct str id; /* If not empty, selects only lines that mention this silence or incident ID. */
     int64_t since_wall_ms, until_wall_ms;
-    struct history_place after, before; /* not these lines themselves; before {0, 0}: all */
+    /* Exclusive limits. A `before` of {0, 0} means no upper limit. */
+    struct history_place after, before;
     size_t limit;
-    size_t names; /* alerts that are named in a line; the rest is counted */
+    size_t names; /* Maximum number of alerts listed per line. The others are only counted. */
 };
 
-/* `answer` runs on the loop with an object: {"lines":[newest first],"alerts":{…},"newest":"57.12",
- * "more":true,"next":"40.3"}, or with what went wrong. newest: the place of the newest line, asked
- * for or not; next: that of the last one told. -EAGAIN: too many ask at once, and the query is
- * still the caller's. */
+/* history_ask runs a query in the background and calls `answer` on the event loop, with either an
+ * error or a JSON object like this:
+ *
+ *     {"lines":[…],"alerts":{…},"newest":"57.12","more":true,"next":"40.3"}
+ *
+ * "lines" is sorted newest first. "newest" is the position of the newest line, whether or not it
+ * matches, and "next" is the position of the last line returned. history_ask takes ownership of the
+ * query, unless it returns -EAGAIN because too many queries are pending. */
 typedef void (*history_answer)(struct str json, const struct err *err, void *arg);
 MUST_CHECK int history_ask(struct history *h, struct history_query *q, history_answer answer,
                            void *arg);
-void history_query_free(struct history_query *q); /* the fields; q itself is the caller's */
+/* Frees the fields of the query, but not `q` itself. */
+void history_query_free(struct history_query *q);
 
 void history_metrics(const struct history *h, struct buf *b);

@@ -13,9 +13,10 @@ static void put_i64(struct json_object *o, const char *key, int64_t v)
     (void)json_object_object_add(o, key, json_object_new_int64(v));
 }
 
-/* ---- alerts ---- */
+/* ---- Alerts ---- */
 
-/* It was never taken in: it has no state, and is named like those of a notification. */
+/* Converts the line of a rejected alert. The alert has no state, so it is put in an "alerts" list,
+ * as in a notification line. */
 static void tell_refused(struct json_object *o)
 {
     struct json_object *fp = NULL, *list = json_object_new_array();
@@ -49,7 +50,7 @@ static bool tell_alert(struct json_object *o, struct json_object *row)
     return true;
 }
 
-/* ---- silences ---- */
+/* ---- Silences ---- */
 
 static bool read_silence(struct json_object *row, struct arena *a, struct silence *ret)
 {

@@ -1,4 +1,5 @@
-/* A line of the history in the words of its answers: the file has rows of the store in it. */
+/* Converts stored history lines to the format of query responses. Stored lines about alerts and
+ * silences embed a raw database row, which is replaced with individual fields. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -6,8 +7,10 @@
 
 #include <json-c/json.h>
 
-/* False: nothing has happened, an alert's source has only moved its end. */
+/* Converts the line in place. Returns false if it should be omitted because the sender only
+ * extended a firing alert's end time. */
 bool history_line_tell(struct json_object *line);
 
-/* Of a silence's line, before it is told: whether it is for an alert with such labels. */
+/* Returns whether the silence in the line matches an alert with these labels. Call it before the
+ * line is converted. */
 bool history_line_silences(struct json_object *line, struct labels l, struct arena *a);

@@ -9,20 +9,21 @@
 #include <errno.h>
 
 #define ANSWER_BYTES_MAX MIB(8)
-#define SILENCED_MAX 100 /* alerts asked for that a silence's matchers are compared with */
+#define SILENCED_MAX 100 /* Maximum number of matching alerts that a silence is tested against. */
 #define ALERT_HEAD ",\"what\":\"alert\",\"fp\":\""
-#define ALERT_HEAD_WITHIN 96 /* bytes of a line */
+/* ALERT_HEAD occurs within this many bytes from the start of a line. */
+#define ALERT_HEAD_WITHIN 96
 #define INCIDENT_ID_N 24
 
-struct known { /* an alert that the question is about, or that the answer names */
+struct known { /* An alert that matches the query or is mentioned in the result. */
     uint64_t fp;
-    bool asked;   /* its labels are such */
-    bool named;   /* a line of the answer has it */
-    char *labels; /* JSON; NULL: not found yet */
+    bool asked;   /* Whether its labels match the query. */
+    bool named;   /* Whether a line of the result mentions it. */
+    char *labels; /* Labels as JSON, or NULL if they have not been found yet. */
     UT_hash_handle hh;
 };
 
-struct known_incident { /* one that has had such an alert */
+struct known_incident { /* An incident that has contained a matching alert. */
     char id[INCIDENT_ID_N];
     UT_hash_handle hh;
 };
@@ -31,12 +32,13 @@ struct reading {
     const struct history_query *q;
     struct known *alerts;
     struct known_incident *incidents;
-    size_t lacking;    /* whose labels are still to be found */
-    struct str needle; /* is in the labels of all that match; "": nothing is known of them */
+    size_t lacking; /* Number of alerts whose labels have not been found yet. */
+    /* Substring that the labels of every matching alert contain, or "" if there is none. */
+    struct str needle;
     struct json_writer w;
     size_t lines;
-    struct history_place newest;      /* of all lines */
-    struct history_place first, last; /* of those told */
+    struct history_place newest;      /* Position of the newest line, whether or not it matches. */
+    struct history_place first, last; /* Positions of the first and last line of the result. */
     bool more;
 };
 
@@ -61,7 +63,7 @@ static struct known *know(struct reading *r, uint64_t fp)
     return k;
 }
 
-/* ---- whose labels are such ---- */
+/* ---- Finding the matching alerts ---- */
 
 static bool next_line(struct str *rest, struct str *ret)
 {
@@ -91,7 +93,8 @@ static bool is_alert(struct str line, uint64_t *ret_fp)
     return at != NULL && str_to_hex_u64(str_sub(line, from, from + 16), ret_fp);
 }
 
-/* At a global node an alert's line goes on with the incident that it belongs to. */
+/* Records the incident named in an alert's line. On a global node, the incident ID directly follows
+ * the fingerprint. */
 static void know_incident(struct reading *r, struct str line)
 {
     static const char mark[] = "\",\"incident\":\"";
@@ -110,8 +113,8 @@ static void know_incident(struct reading *r, struct str line)
     HASH_ADD(hh, r->incidents, id, INCIDENT_ID_N, i);
 }
 
-/* All matchers that are equalities say what must stand in the text: the longest one sorts out
- * most. */
+/* Returns a substring for skipping lines without parsing them. Every equality matcher implies a
+ * "name":"value" pair in the line, and the longest pair is the most selective. */
 static struct str needle_of(const struct history_query *q)
 {
     struct str best = STR_EMPTY;
@@ -127,7 +130,7 @@ static struct str needle_of(const struct history_query *q)
         json_key_str(&w, m->name);
         json_add_str(&w, m->value);
         (void)json_end(&w);
-        if (b.n > best.n + 2) /* without the braces */
+        if (b.n > best.n + 2) /* The 2 accounts for the braces, which are not kept. */
             best = arena_str(q->arena, str_sub(buf_str(&b), 1, b.n - 1));
         buf_clear(&b);
     }
@@ -182,7 +185,7 @@ static bool find_asked(const struct history_block *b, void *arg)
     return true;
 }
 
-/* For the alerts that the answer names. */
+/* Searches the block for the missing labels of alerts that the result mentions. */
 static bool find_labels(const struct history_block *b, void *arg)
 {
     struct reading *r = arg;
@@ -197,7 +200,7 @@ static bool find_labels(const struct history_block *b, void *arg)
     return r->lacking > 0;
 }
 
-/* ---- the lines ---- */
+/* ---- Selecting the lines ---- */
 
 static bool is_asked(struct reading *r, struct json_object *fp)
 {
@@ -218,7 +221,8 @@ static void name_alert(struct reading *r, struct str fp)
         know(r, v)->named = true;
 }
 
-/* The alerts of a line that is told: its own, those of its lists, and the one that inhibits. */
+/* Marks the alerts that a result line mentions, so that their labels are included. These are the
+ * line's own alert, the alerts in its lists, and the inhibiting alert. */
 static void name_alerts(struct reading *r, struct json_object *o)
 {
     static const char *const lists[] = {"alerts", "ended"};
@@ -240,7 +244,9 @@ static void name_alerts(struct reading *r, struct json_object *o)
         name_alert(r, str_sub(cause, before.n, cause.n));
 }
 
-/* A list of thousands becomes one of those that were asked for, then others, and their number. */
+/* Truncates the alert list `key`, which can have thousands of entries, to the query's limit and
+ * stores its full length under `count`. Matching alerts come first. Returns whether the truncated
+ * list contains a matching alert. */
 static bool cut_list(struct reading *r, struct json_object *o, const char *key, const char *count)
 {
     struct json_object *list = NULL, *kept;
@@ -264,7 +270,8 @@ static bool cut_list(struct reading *r, struct json_object *o, const char *key, 
     return asked;
 }
 
-/* What happens to an incident happens to all its alerts. */
+/* Returns whether the line is about an incident of a matching alert. An incident's events concern
+ * all its alerts. */
 static bool is_of_asked_incident(const struct reading *r, struct json_object *line)
 {
     const struct known_incident *i;
@@ -276,7 +283,7 @@ static bool is_of_asked_incident(const struct reading *r, struct json_object *li
     return i != NULL;
 }
 
-/* Of a silence, whether it is for any alert that was asked for. */
+/* Returns whether the silence in the line applies to any alert that matches the query. */
 static bool silences_asked(struct reading *r, struct json_object *o)
 {
     struct arena *a = arena_new(0);
@@ -330,7 +337,8 @@ out:
     json_object_put(o);
 }
 
-/* With few alerts most lines need not be read: they have none of their names. */
+/* Returns false if the line cannot be relevant, which avoids parsing it. If only a few alerts
+ * match, most lines contain none of their fingerprints or incident IDs. */
 static bool may_concern(const struct reading *r, struct str line)
 {
     char text[17];
@@ -427,8 +435,8 @@ int history_read(const char *folder, const struct history_query *q, struct buf *
     if (rc == 0 && (q->matchers.n == 0 || r.alerts != NULL))
         rc = history_file_each(folder, range, tell_block, &r, err);
     json_close_array(&r.w);
-    /* An alert fires before anything else happens to it. Only if that has been forgotten a later
-     * line has to do. */
+    /* Look up the missing labels. An alert's "fires" line precedes its other lines, so search the
+     * earlier blocks first. Later blocks are needed only if that line has been deleted. */
     range = HISTORY_ALL;
     range.last = r.first.block;
     if (rc == 0 && r.lacking > 0)

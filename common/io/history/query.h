@@ -1,9 +1,10 @@
-/* Questions to the history, answered on a thread of their own. */
+/* Executes history queries. This code runs on the history's reader thread. */
 #pragma once
 
 #include "common/io/history/history.h"
 
-/* `{"lines":[…],"alerts":{…},"more":…}`: the newest lines of the time asked for that are about an
- * alert with such labels, or all, newest first; the labels of the alerts that they name. */
+/* Writes the query result to `ret` as {"lines":[…],"alerts":{…},"more":…}. "lines" has the newest
+ * lines in the time range that concern a matching alert, or all lines if the query has no matchers,
+ * newest first. "alerts" has the labels of the alerts that those lines mention. */
 MUST_CHECK int history_read(const char *folder, const struct history_query *q, struct buf *ret,
                             struct err *err);

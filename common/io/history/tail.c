@@ -41,7 +41,7 @@ int history_tail_open(const char *folder, struct history_tail **ret, struct err 
                                 "ORDER BY n LIMIT 1",
                                 -1, &t->next, NULL);
     if (rc != SQLITE_OK) {
-        rc = rc == SQLITE_ERROR ? 0 /* it is being made, and has no table */ : fail(t, rc, err);
+        rc = rc == SQLITE_ERROR ? 0 /* The table has not been created yet. */ : fail(t, rc, err);
         history_tail_close(t);
         return rc;
     }
@@ -59,7 +59,8 @@ void history_tail_close(struct history_tail *t)
     free(t);
 }
 
-/* The statement ends with the call: an open one would let the file's log grow. */
+/* Resets the statement before returning, because an open read transaction would let the write-ahead
+ * log grow. */
 int history_tail_next(struct history_tail *t, int64_t from, struct history_tail_block *ret,
                       struct err *err)
 {

@@ -1,5 +1,6 @@
-/* A history.db's blocks in the order in which they were written, for who copies them elsewhere. It
- * opens the file for itself and holds up nobody who writes. One thread at a time. */
+/* Reads the blocks of history.db in the order in which they were written, for exporting them
+ * elsewhere. It uses a separate database connection and does not block the writer. A history_tail
+ * must be used by one thread at a time. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -8,17 +9,19 @@
 struct history_tail;
 
 struct history_tail_block {
-    int64_t number; /* rises; a file that was lost or restored gives numbers again */
+    /* Increasing block number. Numbers are reused after the file is lost or restored. */
+    int64_t number;
     int64_t from_wall_ms, to_wall_ms;
-    struct str text; /* lines of JSON, each with a newline; until the next call */
+    struct str text; /* JSON lines, each terminated by a newline. Valid until the next call. */
 };
 
-/* NULL in *ret: there is no file yet. */
+/* Opens the history for reading. Sets *ret to NULL if the file does not exist yet. */
 MUST_CHECK int history_tail_open(const char *folder, struct history_tail **ret, struct err *err);
-void history_tail_close(struct history_tail *t); /* NULL is fine */
+void history_tail_close(struct history_tail *t); /* Accepts NULL. */
 
-/* The block with the least number from `from` on: 1; 0 when there is none. */
+/* Reads the first block whose number is at least `from`. Returns 1 if there is one, and 0 if
+ * not. */
 MUST_CHECK int history_tail_next(struct history_tail *t, int64_t from,
                                  struct history_tail_block *ret, struct err *err);
-/* 0: there is none. */
+/* Sets *ret to the number of the newest block, or to 0 if there are no blocks. */
 MUST_CHECK int history_tail_last(struct history_tail *t, int64_t *ret, struct err *err);

@@ -1,5 +1,5 @@
-/* What became of the events of one output of `event_recorder`, for /metrics. Series outlive a
- * reload: outputs of one name share them. */
+/* Counts the written, failed and dropped events of each `event_recorder` output for /metrics. The
+ * counters are keyed by output name, so they survive a configuration reload. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -7,7 +7,7 @@
 
 #define RECORDER_TYPES_MAX 16
 
-/* So many events of each type. */
+/* Number of events and bytes per event type. */
 struct recorder_tally {
     struct {
         const char *type;
@@ -20,10 +20,10 @@ void recorder_tally_add(struct recorder_tally *t, const char *type, uint64_t n, 
 uint64_t recorder_tally_sum(const struct recorder_tally *t);
 
 struct recorder_count {
-    char *name; /* KIND:NAME; for an output without a name, file:PATH, webhook:URL or stdout */
-    unsigned outputs; /* that use it */
+    char *name;       /* KIND:NAME. For an unnamed output it is file:PATH, webhook:URL or stdout. */
+    unsigned outputs; /* Number of outputs that use these counters. */
     struct recorder_tally written, failed, dropped;
     uint64_t waiting;
-    uint64_t dropped_told; /* of dropped, what the log has */
+    uint64_t dropped_told; /* Number of dropped events that have already been logged. */
     struct log_every log_dropped;
 };

@@ -11,8 +11,9 @@
 #include <unistd.h>
 
 #define LOG_COMPONENT "events"
-#define KEPT_BYTES KIB(256) /* of the memory that a burst has taken */
-#define LOOK_UP_MS 100      /* from a pipe that is full, whether to give up */
+#define KEPT_BYTES KIB(256) /* After a burst, a buffer that has grown beyond this size is freed. \
+                             */
+#define LOOK_UP_MS 100      /* Interval for checking give_up while a pipe is full. */
 
 struct lines {
     struct buf text;
@@ -22,19 +23,19 @@ struct lines {
 struct recorder_file {
     struct recorder_files *all;
     struct recorder_count *count;
-    char *path; /* NULL: standard output */
+    char *path; /* NULL for standard output. */
     struct lines waiting;
-    bool busy; /* the thread has what follows */
+    bool busy; /* While set, a worker thread owns `writing`, `fd`, `torn` and `err`. */
     struct lines writing;
     int fd;
-    bool torn; /* a line was written in part */
+    bool torn; /* Whether the last line was only partly written. */
     struct err err;
-    bool closing; /* with what is being written */
+    bool closing; /* Whether to close the file after the current write. */
     bool ending;
     struct load_state state;
 };
 
-/* ---- on a thread ---- */
+/* ---- Worker thread ---- */
 
 static bool is_there(const struct recorder_file *f)
 {
@@ -51,7 +52,8 @@ static void close_file(struct recorder_file *f)
     f->fd = f->path != NULL ? -1 : STDOUT_FILENO;
 }
 
-/* O_NONBLOCK is for a named pipe that nobody reads. */
+/* Opens the file, or reopens it if it was rotated. O_NONBLOCK prevents blocking on a named pipe
+ * that has no reader. */
 static int open_file(struct recorder_file *f)
 {
     if (f->path == NULL || (f->fd >= 0 && is_there(f)))
@@ -62,7 +64,8 @@ static int open_file(struct recorder_file *f)
     return f->fd >= 0 ? 0 : err_set(&f->err, -errno, "%s", strerror(errno));
 }
 
-/* Of a pipe poll says that so much can be written without waiting. */
+/* Writes the text in chunks of PIPE_BUF bytes, which is as much as a pipe accepts without blocking
+ * once poll reports it as writable. */
 static int write_all(struct recorder_file *f, struct str text)
 {
     while (text.n > 0) {
@@ -95,7 +98,7 @@ static void work(void *arg)
         close_file(f);
 }
 
-/* ---- on the loop ---- */
+/* ---- Event loop thread ---- */
 
 static void add_tally(struct recorder_tally *to, const struct recorder_tally *t)
 {
@@ -150,11 +153,12 @@ static void hand_over(struct recorder_file *f)
     if (f->busy)
         return;
     f->writing = f->waiting;
-    f->waiting = written; /* empty, with its memory */
+    f->waiting = written; /* Reuse the emptied buffer. */
     f->closing = f->ending;
     f->err = (struct err){0};
     f->busy = true;
-    if (worker_submit(f->all->threads, work, done, f) < 0) { /* more files than may wait */
+    if (worker_submit(f->all->threads, work, done, f) < 0) {
+        /* The worker queue is full because there are too many files. */
         f->err = (struct err){.code = -EAGAIN, .text = "too many outputs"};
         done(f);
     }
@@ -201,7 +205,7 @@ bool recorder_file_idle(const struct recorder_file *f)
 void recorder_file_end(struct recorder_file *f)
 {
     f->ending = true;
-    hand_over(f); /* closing may take as long as writing */
+    hand_over(f); /* Close on a worker thread, because closing can block as long as writing. */
 }
 
 void recorder_file_free(struct recorder_file *f)

@@ -8,9 +8,11 @@
 #include "common/io/recorder/webhook_output.h"
 
 #define LOG_COMPONENT "events"
-#define THREADS 4 /* files that hang at once without holding up the others */
+/* Number of writer threads. File outputs stall only if this many of them hang at the same time. */
+#define THREADS 4
 #define FILES_MAX 1024
-#define COUNTS_KEPT_MAX 100 /* then those of former outputs are forgotten */
+/* Above this number of counters, those of removed outputs are deleted. */
+#define COUNTS_KEPT_MAX 100
 
 struct webhook_output {
     TAILQ_ENTRY(webhook_output) link;
@@ -22,11 +24,12 @@ struct webhook_output {
 struct file_output {
     struct recorder_file *file;
     struct recorder_count *count;
-    char *path; /* "" is standard output */
+    char *path; /* "" for standard output. */
     bool current, v2;
 };
 
-/* What the configuration lies in is counted by those who lend from it. */
+/* Reference count for the owner of a configuration. Each webhook output that borrows from the
+ * configuration holds one reference. */
 struct owner {
     unsigned refs;
     void *p;
@@ -46,12 +49,13 @@ struct recorder {
         struct recorder_count **v;
         size_t n, cap;
     } counts;
-    struct loop_timer look; /* at what has nothing to do any more */
+    /* Frees removed outputs that are idle, and checks whether the shutdown is complete. */
+    struct loop_timer look;
     struct loop_timer stop;
     bool stopping, stopped;
 };
 
-/* ---- what is counted ---- */
+/* ---- Counters ---- */
 
 static struct recorder_count *count_of(struct recorder *o, struct str name)
 {
@@ -92,7 +96,8 @@ static uint64_t waiting(const struct recorder *o)
     return n;
 }
 
-/* Without user, query and fragment, which may be secrets. */
+/* Appends the metric name of an unnamed webhook. The URL's user info, query and fragment are
+ * omitted because they may contain secrets. */
 static void add_webhook_name(struct buf *b, struct str url)
 {
     size_t scheme = str_find_char(url, ':') + 3;
@@ -110,7 +115,7 @@ static void add_webhook_name(struct buf *b, struct str url)
     buf_add_str(b, rest);
 }
 
-/* ---- life of the outputs ---- */
+/* ---- Creating and removing outputs ---- */
 
 static void webhook_free(struct recorder *o, struct webhook_output *w)
 {
@@ -394,7 +399,7 @@ void recorder_free(struct recorder *o)
     free(o);
 }
 
-/* ---- metrics ---- */
+/* ---- Metrics ---- */
 
 static void add_results(struct metrics *m, const struct recorder_count *c,
                         const struct recorder_tally *t, const char *result)

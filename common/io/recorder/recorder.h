@@ -1,13 +1,13 @@
-/* The outputs of Alertmanager's `event_recorder`: files, standard output, webhooks. Nothing here
- * makes the loop wait, and none of them another: each has a queue of its own, what finds no room in
- * it is dropped and counted. Requests go by a client of their own, so that they take no place from
- * notifications. */
+/* Delivers events to the outputs of Alertmanager's `event_recorder`, which are files, standard
+ * output and webhooks. An output never blocks the event loop or another output. Each has a separate
+ * queue, and events that do not fit are dropped and counted. Webhooks use a dedicated HTTP client,
+ * so they do not compete with notifications for connections. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 #include "common/io/sys/loop.h"
 
-#define RECORDER_STOP_MS (2 * MS_PER_S) /* for what waits at a stop */
+#define RECORDER_STOP_MS (2 * MS_PER_S) /* Time allowed for flushing queued events at shutdown. */
 
 struct destinations;
 struct recorder;
@@ -15,21 +15,23 @@ struct event_recorder_config;
 
 struct recorder_options {
     const char *user_agent;
-    const struct destinations *destinations; /* as in client.h */
-    /* The lifetime of what configurations lie in. */
+    /* Restricts the networks that webhooks may connect to, as in struct client_options. */
+    const struct destinations *destinations;
+    /* Releases a reference to the owner of a configuration (see recorder_set). */
     void (*unref)(void *owner);
-    /* After recorder_stop: nothing waits any more, or its time is over. */
+    /* Called after recorder_stop, once all queues are empty or RECORDER_STOP_MS has passed. */
     loop_fn on_stopped;
     void *arg;
 };
 
 MUST_CHECK int recorder_new(struct loop *loop, const struct recorder_options *o,
                             struct recorder **ret, struct err *err);
-/* From now on events go to these (NULL: to none); what the others still have is written. Takes over
- * a reference to the owner, in which c lies. */
+/* Switches to the outputs of `c`, or to none if it is NULL. Removed outputs still write their
+ * queued events. Takes over one reference to `owner`, the object that keeps `c` alive. */
 void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *owner);
 void recorder_add(struct recorder *o, const struct engine_event *v, size_t n);
-/* True when nothing waits; otherwise on_stopped follows. May be asked again. */
+/* Starts the shutdown. Returns true if no events are queued. Otherwise on_stopped is called later.
+ * It is safe to call this repeatedly. */
 bool recorder_stop(struct recorder *o);
-void recorder_free(struct recorder *o); /* NULL is fine */
+void recorder_free(struct recorder *o); /* Accepts NULL. */
 void recorder_metrics(const struct recorder *o, struct buf *b);

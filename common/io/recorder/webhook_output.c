@@ -24,11 +24,11 @@ struct waiting {
     char json[];
 };
 
-struct sender { /* one request, until it is taken or given up */
+struct sender { /* A slot that holds one request until it succeeds or runs out of retries. */
     struct recorder_webhook *webhook;
     struct buf body;
     struct recorder_tally tally;
-    uint64_t id; /* under way; 0: none is */
+    uint64_t id; /* ID of the request in flight, or 0 if there is none. */
     int64_t tries;
     struct loop_timer again;
 };
@@ -37,11 +37,11 @@ struct recorder_webhook {
     struct recorder_webhooks *all;
     struct recorder_count *count;
     const struct recorder_webhook_output *config;
-    struct buf key; /* all its settings */
+    struct buf key; /* All settings in serialized form, for comparing configurations. */
     TAILQ_HEAD(, waiting) waiting;
     size_t waiting_n, waiting_bytes;
     bool hurry;
-    struct loop_timer due; /* of a batch that is not full */
+    struct loop_timer due; /* Timer for sending a batch that is not full. */
     struct load_state state;
     size_t senders_n;
     struct sender senders[];
@@ -69,7 +69,7 @@ static void make_key(struct buf *b, const struct recorder_webhook_output *c)
     }
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
 static void pump(struct recorder_webhook *h);
 static void fail(struct sender *s, const char *why);
@@ -108,7 +108,7 @@ static void on_again(void *arg)
     struct sender *s = arg;
 
     post(s);
-    if (is_free(s)) /* given up at once */
+    if (is_free(s)) /* The last attempt failed immediately, so the slot is free again. */
         pump(s->webhook);
 }
 
@@ -167,7 +167,7 @@ bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_
     return true;
 }
 
-/* ---- the queue ---- */
+/* ---- Queue ---- */
 
 static int64_t batch_events(const struct recorder_webhook *h)
 {
@@ -179,7 +179,7 @@ static int64_t batch_bytes(const struct recorder_webhook *h)
     return or_default(h->config->batch_max_bytes, BATCH_BYTES);
 }
 
-/* When what waits is to leave. */
+/* Returns the time at which the queued events should be sent, or 0 for immediately. */
 static int64_t due_ms(const struct recorder_webhook *h)
 {
     const struct waiting *first = TAILQ_FIRST(&h->waiting);
@@ -200,7 +200,8 @@ static void take(struct recorder_webhook *h, struct sender *s, struct waiting *w
     free(w);
 }
 
-/* An event too large for a batch goes alone. */
+/* Moves queued events into the sender's request body. An event that exceeds the batch size is sent
+ * alone. */
 static void fill(struct recorder_webhook *h, struct sender *s)
 {
     int64_t n = 0, events = batch_events(h), bytes = batch_bytes(h);
@@ -281,7 +282,7 @@ bool recorder_webhook_idle(const struct recorder_webhook *h)
     return h->waiting_n == 0;
 }
 
-/* ---- life ---- */
+/* ---- Setup and teardown ---- */
 
 struct recorder_webhook *recorder_webhook_new(struct recorder_webhooks *all,
                                               const struct recorder_webhook_output *c,

@@ -1,5 +1,6 @@
-/* A webhook that takes events, one a request or several as an array, by a few requests at a time.
- * What finds no room in its queue is dropped. A request that fails is made again, some times. */
+/* Posts events to a webhook, either one per request or batched as a JSON array, with a limited
+ * number of concurrent requests. Events that do not fit in the queue are dropped. A failed request
+ * is retried a limited number of times. */
 #pragma once
 
 #include "common/core/config/event_recorder.h"
@@ -13,24 +14,28 @@
 
 struct recorder_webhook;
 
-struct recorder_webhooks { /* what they share */
+struct recorder_webhooks { /* State shared by all webhook outputs. */
     struct loop *loop;
-    struct client *client; /* asked for RECORDER_WEBHOOK_WORKERS_MAX connections a queue */
+    struct client *client; /* Must allow RECORDER_WEBHOOK_WORKERS_MAX connections per queue. */
     uint64_t last_id;
     loop_fn on_idle;
     void *arg;
 };
 
-/* The configuration is lent for as long as it lives, or until the next recorder_webhook_follow. */
+/* Creates a webhook output. It borrows the configuration `c` until it is freed or until
+ * recorder_webhook_follow replaces the configuration. */
 struct recorder_webhook *recorder_webhook_new(struct recorder_webhooks *all,
                                               const struct recorder_webhook_output *c,
                                               struct recorder_count *count);
-/* True when c says the same as what it was made of: from now on it lends c. */
+/* If `c` has the same settings as the current configuration, switches to borrowing `c` and returns
+ * true. */
 bool recorder_webhook_follow(struct recorder_webhook *h, const struct recorder_webhook_output *c);
 void recorder_webhook_add(struct recorder_webhook *h, const struct engine_event *v, size_t n);
-/* Not to wait for more events before it sends those that it has. */
+/* Makes the output send queued events without waiting for a batch to fill. */
 void recorder_webhook_hurry(struct recorder_webhook *h);
-/* False when the answer is not one of its requests'. */
+/* Handles the result of an HTTP request. Returns false if the request does not belong to this
+ * output. */
 bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_result *r);
 bool recorder_webhook_idle(const struct recorder_webhook *h);
-void recorder_webhook_free(struct recorder_webhook *h); /* what it has is dropped */
+/* Frees the output and counts its unsent events as dropped. */
+void recorder_webhook_free(struct recorder_webhook *h);
