@@ -13,9 +13,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define RETENTION_MS \
-    (5 * MS_PER_DAY) /* The default retention of both tocsin and Alertmanager. Stored entries have \
-                        their own expiry time. */
+/* The default retention of tocsin and Alertmanager. Each stored entry has its own expiry time. */
+#define RETENTION_MS (5 * MS_PER_DAY)
 #define FILE_BYTES_MAX MIB(1024)
 
 struct export

@@ -1,3 +1,4 @@
+/* The capacity model, which combines a load with the measured unit costs (see capacity.h). */
 #include "common/cli/config/capacity.h"
 
 #include <math.h>

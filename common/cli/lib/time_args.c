@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <time.h>
 
+/* Accepted time layouts in Go syntax, each annotated with a tool or standard that produces it. */
 static const char *const layouts[] = {
     "2006-01-02T15:04:05Z07:00",       /* RFC 3339; date -Is; Grafana's JSON */
     "2006-01-02 15:04:05Z07:00",       /* date --rfc-3339=seconds */

@@ -20,9 +20,9 @@ struct transport_tls;
 #define TRANSPORT_INCOMING_MAX 256  /* Maximum number of incoming connections. */
 #define TRANSPORT_SOURCE_MAX 128    /* Maximum number of incoming connections from one address. */
 #define TRANSPORT_OUTGOING_MAX 1024 /* Maximum number of outgoing connections. */
-#define TRANSPORT_CONN_BYTES_MAX \
-    MIB(64) /* Maximum bytes queued for writing on one outgoing connection, or on all incoming \
-               connections from one address. */
+/* Maximum bytes queued for writing on one outgoing connection, or on all incoming connections from
+ * one address. */
+#define TRANSPORT_CONN_BYTES_MAX MIB(64)
 /* Maximum bytes queued for writing on all incoming connections. */
 #define TRANSPORT_ANSWERS_BYTES_MAX MIB(256)
 /* Maximum bytes queued on one TLS connection for datagrams. */

@@ -41,7 +41,8 @@ int history_tail_open(const char *folder, struct history_tail **ret, struct err 
                                 "ORDER BY n LIMIT 1",
                                 -1, &t->next, NULL);
     if (rc != SQLITE_OK) {
-        rc = rc == SQLITE_ERROR ? 0 /* The table has not been created yet. */ : fail(t, rc, err);
+        /* SQLITE_ERROR means that the writer has not created the table yet. */
+        rc = rc == SQLITE_ERROR ? 0 : fail(t, rc, err);
         history_tail_close(t);
         return rc;
     }

@@ -11,7 +11,7 @@
 /* Number of writer threads. File outputs stall only if this many of them hang at the same time. */
 #define THREADS 4
 #define FILES_MAX 1024
-/* Above this number of counters, those of removed outputs are deleted. */
+/* If there are more counters than this, the counters of removed outputs are deleted. */
 #define COUNTS_KEPT_MAX 100
 
 struct webhook_output {
