@@ -7,7 +7,7 @@
 
 #define WORD_BITS ((size_t)64)
 #define WORDS 3
-#define PLACES (WORDS * WORD_BITS)
+#define BLOCK_ALERTS (WORDS * WORD_BITS)
 
 struct alert_block {
     TAILQ_ENTRY(alert_block) link; /* in the list of blocks that are not full */
@@ -17,13 +17,13 @@ struct alert_block {
      * may be later. */
     struct alert *first;
     uint64_t taken[WORDS]; /* bitmap of the used elements of `v` */
-    struct alert v[PLACES];
+    struct alert v[BLOCK_ALERTS];
 };
 
 void alert_blocks_init(struct alert_blocks *b)
 {
     *b = (struct alert_blocks){0};
-    TAILQ_INIT(&b->roomy);
+    TAILQ_INIT(&b->not_full);
 }
 
 static void block_free(struct alert_blocks *b, struct alert_block *block)
@@ -60,7 +60,7 @@ static void add_block(struct alert_blocks *b)
     block->first = NULL;
     memset(block->taken, 0, sizeof(block->taken));
     POISON(block->v, sizeof(block->v));
-    TAILQ_INSERT_HEAD(&b->roomy, block, link);
+    TAILQ_INSERT_HEAD(&b->not_full, block, link);
 }
 
 struct alert *alert_blocks_add(struct alert_blocks *b)
@@ -69,37 +69,37 @@ struct alert *alert_blocks_add(struct alert_blocks *b)
     struct alert *a;
     size_t word = 0, bit;
 
-    if (TAILQ_EMPTY(&b->roomy))
+    if (TAILQ_EMPTY(&b->not_full))
         add_block(b);
-    block = TAILQ_FIRST(&b->roomy);
+    block = TAILQ_FIRST(&b->not_full);
     while (block->taken[word] == UINT64_MAX)
         word++;
     bit = (size_t)__builtin_ctzll(~block->taken[word]);
     block->taken[word] |= UINT64_C(1) << bit;
-    if (++block->used == PLACES)
-        TAILQ_REMOVE(&b->roomy, block, link);
+    if (++block->used == BLOCK_ALERTS)
+        TAILQ_REMOVE(&b->not_full, block, link);
     a = &block->v[word * WORD_BITS + bit];
     UNPOISON(a, sizeof(*a));
-    *a = (struct alert){.place = (uint32_t)(block->index * PLACES + word * WORD_BITS + bit),
+    *a = (struct alert){.place = (uint32_t)(block->index * BLOCK_ALERTS + word * WORD_BITS + bit),
                         .until_mono_ms = TIME_NEVER};
     return a;
 }
 
 void alert_blocks_remove(struct alert_blocks *b, struct alert *a)
 {
-    struct alert_block *block = b->v[a->place / PLACES];
-    size_t i = a->place % PLACES;
+    struct alert_block *block = b->v[a->place / BLOCK_ALERTS];
+    size_t i = a->place % BLOCK_ALERTS;
 
     assert(a == &block->v[i] && (block->taken[i / WORD_BITS] >> i % WORD_BITS & 1) != 0);
     block->taken[i / WORD_BITS] &= ~(UINT64_C(1) << i % WORD_BITS);
     if (block->first == a)
         block->first = NULL;
     POISON(a, sizeof(*a));
-    if (block->used-- == PLACES)
-        TAILQ_INSERT_TAIL(&b->roomy, block, link);
-    if (block->used > 0 || TAILQ_FIRST(&b->roomy) == TAILQ_LAST(&b->roomy, roomy_blocks))
+    if (block->used-- == BLOCK_ALERTS)
+        TAILQ_INSERT_TAIL(&b->not_full, block, link);
+    if (block->used > 0 || TAILQ_FIRST(&b->not_full) == TAILQ_LAST(&b->not_full, alert_block_list))
         return; /* keep an empty block if it is the only one with room, for the next alert */
-    TAILQ_REMOVE(&b->roomy, block, link);
+    TAILQ_REMOVE(&b->not_full, block, link);
     block_free(b, block);
 }
 
@@ -107,12 +107,12 @@ void alert_blocks_remove(struct alert_blocks *b, struct alert *a)
  * call. */
 size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct alert **ret, size_t n)
 {
-    size_t found = 0, left = *place > 0 ? *place - 1 : b->n * PLACES;
+    size_t found = 0, left = *place > 0 ? *place - 1 : b->n * BLOCK_ALERTS;
 
     while (found < n && left > 0) {
         size_t last = left - 1, bit = last % WORD_BITS;
-        struct alert_block *block = b->v[last / PLACES];
-        uint64_t taken = block != NULL ? block->taken[last % PLACES / WORD_BITS] : 0;
+        struct alert_block *block = b->v[last / BLOCK_ALERTS];
+        uint64_t taken = block != NULL ? block->taken[last % BLOCK_ALERTS / WORD_BITS] : 0;
 
         /* drop the higher positions, which have already been scanned */
         taken <<= WORD_BITS - 1 - bit;
@@ -121,7 +121,7 @@ size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct ale
             continue;
         }
         left -= (size_t)__builtin_clzll(taken) + 1;
-        ret[found] = &block->v[left % PLACES];
+        ret[found] = &block->v[left % BLOCK_ALERTS];
         __builtin_prefetch(ret[found++]);
     }
     *place = left + 1;
@@ -132,7 +132,7 @@ size_t alert_blocks_next(const struct alert_blocks *b, size_t *place, struct ale
 
 void alert_blocks_set_end(struct alert_blocks *b, struct alert *a, int64_t until_mono_ms)
 {
-    struct alert_block *block = b->v[a->place / PLACES];
+    struct alert_block *block = b->v[a->place / BLOCK_ALERTS];
 
     a->until_mono_ms = until_mono_ms;
     if (until_mono_ms < block->ends.at_ms) {
@@ -143,7 +143,7 @@ void alert_blocks_set_end(struct alert_blocks *b, struct alert *a, int64_t until
     }
 }
 
-static void find_first(struct alert_blocks *b, struct alert_block *block)
+static void find_first_expiry(struct alert_blocks *b, struct alert_block *block)
 {
     int64_t least = TIME_NEVER;
 
@@ -174,7 +174,7 @@ struct alert *alert_blocks_first_end(struct alert_blocks *b, int64_t by_mono_ms)
 
         if (block->first != NULL)
             return block->first;
-        find_first(b, block);
+        find_first_expiry(b, block);
     }
     return NULL;
 }

@@ -15,7 +15,7 @@ struct alert_block;
 struct alert_blocks {
     struct alert_block **v; /* a freed block leaves a NULL entry, which the next new block reuses */
     size_t n, cap;
-    TAILQ_HEAD(roomy_blocks, alert_block) roomy; /* blocks that are not full */
+    TAILQ_HEAD(alert_block_list, alert_block) not_full; /* blocks that are not full */
     struct heap ends; /* blocks, keyed by a lower bound on the expiry times of their alerts */
 };
 

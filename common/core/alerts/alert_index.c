@@ -63,7 +63,7 @@ void alert_index_free(struct alert_index *ix)
 }
 
 /* Converts a hash to its stored form, which is even and never 0. */
-static uint64_t clean(uint64_t pair)
+static uint64_t normalize_hash(uint64_t pair)
 {
     pair &= ~UINT64_C(1);
     return pair != 0 ? pair : 2;
@@ -174,7 +174,7 @@ void alert_index_add(struct alert_index *ix, uint64_t pair, uint64_t fp)
 
     if (ix->used * 4 >= ix->slots_n * 3)
         grow(ix);
-    pair = clean(pair);
+    pair = normalize_hash(pair);
     s = slot_of(ix, pair);
     if (s->pair == 0) {
         *s = (struct slot){.pair = pair, .fp = fp};
@@ -195,7 +195,7 @@ void alert_index_add(struct alert_index *ix, uint64_t pair, uint64_t fp)
 
 void alert_index_remove(struct alert_index *ix, uint64_t pair, uint64_t fp)
 {
-    struct slot *s = slot_of(ix, clean(pair));
+    struct slot *s = slot_of(ix, normalize_hash(pair));
 
     if (s->pair == 0 || (!is_list(s) && s->fp != fp))
         return;
@@ -218,7 +218,7 @@ void alert_index_remove(struct alert_index *ix, uint64_t pair, uint64_t fp)
 bool alert_index_find(const struct alert_index *ix, uint64_t pair, const uint64_t **ret,
                       size_t *ret_n)
 {
-    const struct slot *s = slot_of(ix, clean(pair));
+    const struct slot *s = slot_of(ix, normalize_hash(pair));
 
     *ret = NULL;
     *ret_n = 0;

@@ -6,21 +6,21 @@
 #include <stdlib.h>
 
 /* Limit on the number of alertnames whose rejections are tracked for the metrics. */
-#define REFUSED_NAMES_MAX 1000
+#define REJECTED_NAMES_MAX 1000
 
 struct alertname {
     UT_hash_handle hh;
     char *name;
     size_t n; /* length of `name` */
     size_t firing;
-    uint64_t refused;
+    uint64_t rejected;
 };
 
 struct alert_limit {
     struct alertname *by_name;
-    size_t max, refused_names;
+    size_t max, rejected_names;
     bool named;
-    uint64_t refused; /* total for all alertnames */
+    uint64_t rejected; /* total for all alertnames */
 };
 
 struct alert_limit *alert_limit_new(int64_t max, bool by_name)
@@ -59,7 +59,7 @@ static struct alertname *find(const struct alert_limit *l, struct str name)
     return a;
 }
 
-static struct alertname *get(struct alert_limit *l, struct str name)
+static struct alertname *find_or_add(struct alert_limit *l, struct str name)
 {
     struct alertname *a = find(l, name);
 
@@ -78,12 +78,12 @@ void alert_limit_count(struct alert_limit *l, struct str alertname, bool fires)
 
     if (l == NULL)
         return;
-    a = get(l, alertname);
+    a = find_or_add(l, alertname);
     if (fires)
         a->firing++;
     else if (a->firing > 0)
         a->firing--;
-    if (a->firing == 0 && a->refused == 0)
+    if (a->firing == 0 && a->rejected == 0)
         name_free(l, a);
 }
 
@@ -96,12 +96,12 @@ bool alert_limit_admits(const struct alert_limit *l, struct str alertname)
 
 uint64_t alert_limit_refuse(struct alert_limit *l, struct str alertname)
 {
-    struct alertname *a = get(l, alertname);
+    struct alertname *a = find_or_add(l, alertname);
 
-    l->refused++;
-    if (a->refused == 0 && l->refused_names++ >= REFUSED_NAMES_MAX)
-        return l->refused;
-    return ++a->refused;
+    l->rejected++;
+    if (a->rejected == 0 && l->rejected_names++ >= REJECTED_NAMES_MAX)
+        return l->rejected;
+    return ++a->rejected;
 }
 
 void alert_limit_metrics(const struct alert_limit *l, struct metrics *m)
@@ -110,13 +110,13 @@ void alert_limit_metrics(const struct alert_limit *l, struct metrics *m)
 
     metrics_family(m, name, "counter", "Alerts refused because too many of their alertname fire.");
     if (l == NULL || !l->named) {
-        metrics_u64(m, name, NULL, 0, l != NULL ? l->refused : 0);
+        metrics_u64(m, name, NULL, 0, l != NULL ? l->rejected : 0);
         return;
     }
     for (const struct alertname *a = l->by_name; a != NULL; a = a->hh.next) {
         struct metric_label label = {"alertname", {.p = a->name, .n = a->n}};
 
-        if (a->refused > 0)
-            metrics_u64(m, name, &label, 1, a->refused);
+        if (a->rejected > 0)
+            metrics_u64(m, name, &label, 1, a->rejected);
     }
 }

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#define ROOM_KEPT KIB(64)
+#define BUFFER_KEPT_MAX KIB(64)
 #define PIECE_NUMBERS ((size_t)3 * BYTES_NUMBER_MAX)
 #define WASTE_MAX 8 /* bytes by which the piecewise encoding may exceed the plain string */
 
@@ -17,7 +17,7 @@ static bool same_names(struct labels a, struct labels b)
     return true;
 }
 
-bool alert_words_same_names(const struct alert_words *a, const struct alert_words *b)
+bool alert_strings_same_names(const struct alert_words *a, const struct alert_words *b)
 {
     return same_names(a->labels, b->labels) && same_names(a->annotations, b->annotations);
 }
@@ -53,10 +53,10 @@ static size_t word_end(struct str s, size_t from)
     return space != NULL ? (size_t)(space - s.p) : s.n;
 }
 
-static void put_own(struct packing *p, struct str own)
+static void put_literal(struct packing *p, struct str literal)
 {
-    p->numbers = bytes_put_number(p->numbers, own.n);
-    p->texts = bytes_put(p->texts, own);
+    p->numbers = bytes_put_number(p->numbers, literal.n);
+    p->texts = bytes_put(p->texts, literal);
 }
 
 /* Encodes `s` as a word-by-word difference from the pattern. Common text is taken from the pattern.
@@ -82,7 +82,7 @@ static bool put_pieces(struct packing *p, struct str pattern, struct str s)
             i_end--;
             k_end--;
         }
-        put_own(p, str_sub(s, i, i_end));
+        put_literal(p, str_sub(s, i, i_end));
         if (i_end == s.n)
             return true;
         p->numbers = bytes_put_number(p->numbers, k_end - k);
@@ -107,7 +107,7 @@ static void put_text(struct packing *p, struct str pattern, struct str s)
         return;
     *p = before;
     *p->numbers++ = 0;
-    put_own(p, s);
+    put_literal(p, s);
 }
 
 static void put_label(struct packing *p, struct str pattern, struct str s)
@@ -121,7 +121,7 @@ static void put_label(struct packing *p, struct str pattern, struct str s)
 
 void alert_packer_clear(struct alert_packer *p)
 {
-    free(p->room);
+    free(p->buffer);
     *p = (struct alert_packer){0};
 }
 
@@ -141,12 +141,12 @@ struct alert_packed alert_pack(struct alert_packer *packer, const struct alert_w
     LABELS_EACH (&words->annotations, it)
         half += it->value.n;
     half += BYTES_NUMBER_MAX + fields * (BYTES_NUMBER_MAX + WASTE_MAX + PIECE_NUMBERS);
-    if (packer->cap < 3 * half || (packer->cap > ROOM_KEPT && 3 * half <= ROOM_KEPT)) {
-        free(packer->room);
-        packer->room = xmalloc(packer->cap = 3 * half);
+    if (packer->cap < 3 * half || (packer->cap > BUFFER_KEPT_MAX && 3 * half <= BUFFER_KEPT_MAX)) {
+        free(packer->buffer);
+        packer->buffer = xmalloc(packer->cap = 3 * half);
     }
-    p.numbers = numbers = packer->room + BYTES_NUMBER_MAX;
-    p.texts = texts = packer->room + 2 * half;
+    p.numbers = numbers = packer->buffer + BYTES_NUMBER_MAX;
+    p.texts = texts = packer->buffer + 2 * half;
     for (size_t i = 0; i < words->labels.n; i++)
         put_label(&p, pattern->labels.v[i].value, words->labels.v[i].value);
     labels_n = (size_t)(p.texts - texts);
@@ -172,7 +172,7 @@ struct pieces {
     struct alert_unpacker *u;
     struct bytes_reader pattern;
     size_t left;
-    bool begun, own;
+    bool begun, literal;
 };
 
 static inline bool next_piece(struct pieces *p, struct str *ret)
@@ -181,11 +181,11 @@ static inline bool next_piece(struct pieces *p, struct str *ret)
 
     if (p->left == 0)
         return false;
-    if (p->begun && !p->own)
+    if (p->begun && !p->literal)
         (void)bytes_take(&p->pattern, bytes_number(&u->numbers));
-    *ret = bytes_take(p->own ? &u->texts : &p->pattern, bytes_number(&u->numbers));
+    *ret = bytes_take(p->literal ? &u->texts : &p->pattern, bytes_number(&u->numbers));
     p->begun = true;
-    p->own = !p->own;
+    p->literal = !p->literal;
     if (ret->n > p->left || p->pattern.broken || u->numbers.broken) {
         u->numbers.broken = true;
         return false;
@@ -226,7 +226,7 @@ char *alert_unpack_to(struct alert_unpacker *u, struct str pattern, char *to)
     return code == 0 ? bytes_put(to, pattern) : put_all_pieces(u, pattern, code - 1, to);
 }
 
-bool alert_unpack_is(struct alert_unpacker *u, struct str pattern, struct str text)
+bool alert_unpack_equals(struct alert_unpacker *u, struct str pattern, struct str text)
 {
     uint64_t code = bytes_number(&u->numbers);
     struct pieces p = {.u = u, .pattern = bytes_reader(pattern), .left = text.n};

@@ -17,12 +17,12 @@ struct alert_words {
     struct str generator_url;
 };
 
-bool alert_words_same_names(const struct alert_words *a, const struct alert_words *b);
+bool alert_strings_same_names(const struct alert_words *a, const struct alert_words *b);
 
 /* ---- packing ---- */
 
 struct alert_packer { /* Reusable scratch buffer. Initialize it with zeros. */
-    char *room;
+    char *buffer;
     size_t cap;
 };
 
@@ -68,7 +68,7 @@ struct str alert_unpack_text(struct alert_unpacker *u, struct str pattern, struc
 char *alert_unpack_to(struct alert_unpacker *u, struct str pattern, char *to);
 /* Reads the next annotation or generatorURL and returns true if it equals `text`. After a false
  * result, the unpacker cannot be used any further. */
-bool alert_unpack_is(struct alert_unpacker *u, struct str pattern, struct str text);
+bool alert_unpack_equals(struct alert_unpacker *u, struct str pattern, struct str text);
 
 /* Unpacks all fields from untrusted bytes. Returns false if they are not a valid encoding for this
  * pattern. The result points into the arena, the pattern and the packed bytes. */

@@ -12,7 +12,7 @@
 
 /* ---- forms ---- */
 
-static struct str pattern_of(struct str value, size_t *room)
+static struct str truncate_value(struct str value, size_t *room)
 {
     size_t n = value.n < PATTERN_VALUE_MAX ? value.n : PATTERN_VALUE_MAX;
 
@@ -23,18 +23,18 @@ static struct str pattern_of(struct str value, size_t *room)
 
 /* Copies the pairs and truncates their values to the pattern limits. Returns the total size of the
  * names and values. */
-static size_t cut_pairs(struct label *to, struct labels l, size_t *room)
+static size_t truncate_pairs(struct label *to, struct labels l, size_t *room)
 {
     size_t bytes = 0;
 
     for (size_t i = 0; i < l.n; i++) {
-        to[i] = (struct label){.name = l.v[i].name, .value = pattern_of(l.v[i].value, room)};
+        to[i] = (struct label){.name = l.v[i].name, .value = truncate_value(l.v[i].value, room)};
         bytes += to[i].name.n + to[i].value.n;
     }
     return bytes;
 }
 
-static char *keep(char *to, struct str *s)
+static char *copy_string(char *to, struct str *s)
 {
     char *end = bytes_put(to, *s);
 
@@ -57,9 +57,9 @@ static struct alert_form *form_new(const struct alert_words *words)
     struct buf url_json CLEARED = BUF_EMPTY;
     char *texts, *to;
 
-    f->pattern.generator_url = pattern_of(words->generator_url, &room);
-    f->label_bytes = cut_pairs(f->v, words->labels, &room);
-    f->annotation_bytes = cut_pairs(f->v + words->labels.n, words->annotations, &room);
+    f->pattern.generator_url = truncate_value(words->generator_url, &room);
+    f->label_bytes = truncate_pairs(f->v, words->labels, &room);
+    f->annotation_bytes = truncate_pairs(f->v + words->labels.n, words->annotations, &room);
     if (!json_plain(f->pattern.generator_url))
         add_quoted(&url_json, f->pattern.generator_url);
     f->url_json = buf_str(&url_json);
@@ -68,8 +68,8 @@ static struct alert_form *form_new(const struct alert_words *words)
     f = xrealloc(f, 1, f->bytes);
     to = texts = (char *)f + head;
     for (size_t i = 0; i < n; i++)
-        to = keep(keep(to, &f->v[i].name), &f->v[i].value);
-    (void)keep(keep(to, &f->pattern.generator_url), &f->url_json);
+        to = copy_string(copy_string(to, &f->v[i].name), &f->v[i].value);
+    (void)copy_string(copy_string(to, &f->pattern.generator_url), &f->url_json);
     f->pattern.labels = (struct labels){.v = f->v, .n = words->labels.n};
     f->pattern.annotations =
         (struct labels){.v = f->v + words->labels.n, .n = words->annotations.n};
@@ -101,7 +101,7 @@ static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
     for (struct id_slot *s = NULL; id != 0 && (s = id_map_next(&t->forms, id, s)) != NULL;) {
         struct alert_form *f = id_slot_pointer(s);
 
-        if (alert_words_same_names(&f->pattern, words))
+        if (alert_strings_same_names(&f->pattern, words))
             return f;
     }
     return NULL;
@@ -117,7 +117,7 @@ static struct alert_form *form_for(struct alert_texts *t, const struct alert_wor
     uint64_t names, ids[2];
 
     if (f != NULL && url.n > 0 && bytes_eq_str(f->pattern.generator_url, url) &&
-        alert_words_same_names(&f->pattern, words))
+        alert_strings_same_names(&f->pattern, words))
         return f;
     name = labels_get(words->labels, STR("alertname"));
     names = names_hash(words->annotations, names_hash(words->labels, 0));
@@ -199,31 +199,32 @@ enum alert_likeness alert_text_compare(const struct alert_text *text,
     if (pattern->labels.n != words->labels.n)
         return ALERT_OTHER_LABELS;
     for (size_t i = 0; i < words->labels.n; i++) {
-        const struct label *ours = &pattern->labels.v[i], *theirs = &words->labels.v[i];
+        const struct label *stored = &pattern->labels.v[i], *given = &words->labels.v[i];
 
-        if (!bytes_eq_str(ours->name, theirs->name) ||
-            !bytes_eq_str(alert_unpack_label(&u, ours->value), theirs->value))
+        if (!bytes_eq_str(stored->name, given->name) ||
+            !bytes_eq_str(alert_unpack_label(&u, stored->value), given->value))
             return ALERT_OTHER_LABELS;
     }
     if (pattern->annotations.n != words->annotations.n)
         return ALERT_OTHER_WORDS;
     for (size_t i = 0; i < words->annotations.n; i++) {
-        const struct label *ours = &pattern->annotations.v[i], *theirs = &words->annotations.v[i];
+        const struct label *stored = &pattern->annotations.v[i], *given = &words->annotations.v[i];
 
-        if (!bytes_eq_str(ours->name, theirs->name) ||
-            !alert_unpack_is(&u, ours->value, theirs->value))
+        if (!bytes_eq_str(stored->name, given->name) ||
+            !alert_unpack_equals(&u, stored->value, given->value))
             return ALERT_OTHER_WORDS;
     }
-    return alert_unpack_is(&u, pattern->generator_url, words->generator_url) ? ALERT_SAME_WORDS
-                                                                             : ALERT_OTHER_WORDS;
+    return alert_unpack_equals(&u, pattern->generator_url, words->generator_url)
+               ? ALERT_SAME_WORDS
+               : ALERT_OTHER_WORDS;
 }
 
 struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena)
 {
     struct alert_words words;
-    bool whole = alert_unpack(&text->form->pattern, alert_text_packed(text), arena, &words);
+    bool valid = alert_unpack(&text->form->pattern, alert_text_packed(text), arena, &words);
 
-    assert(whole);
+    assert(valid);
     return words;
 }
 
@@ -254,7 +255,7 @@ struct str alert_text_label(const struct alert_text *text, struct str name)
 /* ---- JSON output, copied directly from the pieces if nothing needs escaping ---- */
 
 /* Returns an upper bound on the size of the JSON object {"name":"value",…}. */
-static size_t object_room(const struct alert_text *text, size_t pairs, size_t pattern_bytes)
+static size_t object_size_max(const struct alert_text *text, size_t pairs, size_t pattern_bytes)
 {
     return pattern_bytes + text->n + pairs * (sizeof("\"\":\"\",") - 1) + 2;
 }
@@ -304,9 +305,9 @@ void alert_text_add_labels_json(struct buf *b, const struct alert_text *text)
     struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
 
     if (text->plain_labels)
-        buf_filled(b,
-                   put_labels(buf_room(b, object_room(text, f->pattern.labels.n, f->label_bytes)),
-                              &u, f->pattern.labels));
+        buf_filled(
+            b, put_labels(buf_room(b, object_size_max(text, f->pattern.labels.n, f->label_bytes)),
+                          &u, f->pattern.labels));
     else
         add_escaped_labels(b, &u, f->pattern.labels);
 }
@@ -322,7 +323,7 @@ static struct str labels_json(const struct alert_text *text, struct alert_unpack
         add_escaped_labels(&b, u, f->pattern.labels);
         return buf_take(&b, arena);
     }
-    to = arena_alloc_raw(arena, object_room(text, f->pattern.labels.n, f->label_bytes));
+    to = arena_alloc_raw(arena, object_size_max(text, f->pattern.labels.n, f->label_bytes));
     return (struct str){to, (size_t)(put_labels(to, u, f->pattern.labels) - to)};
 }
 
@@ -332,7 +333,7 @@ static struct str annotations_json(const struct alert_text *text, struct alert_u
     struct labels pattern = text->form->pattern.annotations;
     struct buf b = BUF_EMPTY;
     struct json_writer w = {.out = &b};
-    size_t room = object_room(text, pattern.n, text->form->annotation_bytes);
+    size_t room = object_size_max(text, pattern.n, text->form->annotation_bytes);
     char *to;
 
     if (text->plain_annotations) {

@@ -21,7 +21,7 @@ struct alerts {
     size_t n, max, firing;
     struct alert_blocks blocks;
     struct alert_texts texts;
-    struct alert_lookup *lookup;
+    struct indexed_labels *lookup;
     struct alert_limit *limit; /* borrowed; NULL if there is no limit */
     uint64_t collisions, refused_full;
     uint64_t changes;
@@ -97,7 +97,7 @@ struct alerts *alerts_new(size_t alerts_max)
     struct alerts *t = xcalloc(1, sizeof(*t));
 
     t->max = alerts_max;
-    t->lookup = alert_lookup_new(&t->blocks, is_known, t);
+    t->lookup = indexed_labels_new(&t->blocks, is_known, t);
     alert_blocks_init(&t->blocks);
     set_buckets(t, BUCKETS_MIN);
     return t;
@@ -121,7 +121,7 @@ void alerts_free(struct alerts *t)
         }
     }
     free(t->bucket);
-    alert_lookup_free(t->lookup);
+    indexed_labels_free(t->lookup);
     alert_texts_clear(&t->texts);
     alert_blocks_clear(&t->blocks);
     free(t);
@@ -155,7 +155,7 @@ static void grow(struct alerts *t)
 }
 
 /* Returns the link that points to the first alert with a fingerprint ≥ fp in the bucket of `fp`. */
-static struct alert **place_of(const struct alerts *t, uint64_t fp)
+static struct alert **find_link(const struct alerts *t, uint64_t fp)
 {
     struct alert **p = &t->bucket[fp >> t->shift];
 
@@ -166,7 +166,7 @@ static struct alert **place_of(const struct alerts *t, uint64_t fp)
 
 struct alert *alerts_find(const struct alerts *t, uint64_t fp)
 {
-    struct alert *a = *place_of(t, fp);
+    struct alert *a = *find_link(t, fp);
 
     return a != NULL && a->fp == fp ? a : NULL;
 }
@@ -195,7 +195,7 @@ void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n
 
 struct alert *alerts_from(const struct alerts *t, uint64_t fp)
 {
-    struct alert *a = *place_of(t, fp);
+    struct alert *a = *find_link(t, fp);
 
     for (size_t i = (size_t)(fp >> t->shift) + 1; a == NULL && i < t->buckets; i++)
         a = t->bucket[i];
@@ -204,7 +204,7 @@ struct alert *alerts_from(const struct alerts *t, uint64_t fp)
 
 size_t alerts_many_from(const struct alerts *t, uint64_t fp, const struct alert **ret, size_t n)
 {
-    const struct alert *a = *place_of(t, fp);
+    const struct alert *a = *find_link(t, fp);
     size_t found = 0;
 
     for (size_t i = (size_t)(fp >> t->shift) + 1; found < n; a = t->bucket[i++]) {
@@ -240,7 +240,7 @@ static struct alert *insert(struct alerts *t, uint64_t fp)
 
     if (t->n >= t->buckets)
         grow(t);
-    p = place_of(t, fp);
+    p = find_link(t, fp);
     a->fp = fp;
     a->next = *p;
     *p = a;
@@ -251,22 +251,22 @@ static struct alert *insert(struct alerts *t, uint64_t fp)
 bool alerts_with_label(const struct alerts *t, struct str name, struct str value,
                        const uint64_t **ret, size_t *ret_n)
 {
-    return alert_lookup_find(t->lookup, name, value, ret, ret_n);
+    return indexed_labels_find(t->lookup, name, value, ret, ret_n);
 }
 
 bool alerts_index_more(struct alerts *t)
 {
-    return alert_lookup_more(t->lookup);
+    return indexed_labels_build_slice(t->lookup);
 }
 
 void alerts_remove(struct alerts *t, struct alert *a)
 {
-    struct alert **p = place_of(t, a->fp);
+    struct alert **p = find_link(t, a->fp);
 
     assert(*p == a);
     *p = a->next;
     t->n--;
-    alert_lookup_change(t->lookup, a, false);
+    indexed_labels_update(t->lookup, a, false);
     if (a->firing) {
         t->firing--;
         alert_limit_count(t->limit, alert_label(a, STR("alertname")), false);
@@ -335,10 +335,10 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     struct alert_reading reading;
     const struct alert_words words = {in->labels, in->annotations, in->generator_url};
     bool known = a != NULL, was_firing;
-    enum alert_likeness like = known ? alert_text_compare(a->text, &words) : ALERT_OTHER_WORDS;
+    enum alert_likeness likeness = known ? alert_text_compare(a->text, &words) : ALERT_OTHER_WORDS;
 
     assert(in->starts_wall_ms != WALL_ABSENT && in->starts_wall_ms <= in->ends_wall_ms);
-    if (like == ALERT_OTHER_LABELS) {
+    if (likeness == ALERT_OTHER_LABELS) {
         t->collisions++;
         return -EEXIST;
     }
@@ -358,10 +358,10 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     if (known)
         merge(a, in, reading.left_ms <= 0, now, &starts, &ends);
     was_firing = a->firing;
-    if (like != ALERT_SAME_WORDS)
+    if (likeness != ALERT_SAME_WORDS)
         set_text(t, a, &words);
     if (!known) /* labels never change, so only a new alert needs indexing */
-        alert_lookup_change(t->lookup, a, true);
+        indexed_labels_update(t->lookup, a, true);
     a->moved = was_firing && a->ends_wall_ms != ends;
     a->leapt = a->moved &&
                (ends > a->ends_wall_ms + ALERT_LEAP_MS || ends < a->ends_wall_ms - ALERT_LEAP_MS);
@@ -467,7 +467,7 @@ struct alerts_stats alerts_stats(const struct alerts *t)
                                  .firing = t->firing,
                                  .max = t->max,
                                  .text_bytes = t->texts.bytes,
-                                 .index_bytes = alert_lookup_bytes(t->lookup),
+                                 .index_bytes = indexed_labels_bytes(t->lookup),
                                  .collisions = t->collisions,
                                  .refused_full = t->refused_full};
 }

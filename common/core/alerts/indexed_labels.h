@@ -7,24 +7,25 @@
 #include "common/core/alerts/alert_blocks.h"
 #include "common/core/alerts/alert_index.h"
 
-#define ALERT_LOOKUP_NAMES_MAX 32 /* limit on indexed names; names that no alert has are evicted \
+#define ALERT_LOOKUP_NAMES_MAX \
+    32                            /* limit on indexed names; names that no alert has are evicted \
                                    */
 #define ALERT_LOOKUP_NAME_MAX 128 /* longest name that is indexed, in bytes */
 #define ALERT_LOOKUP_SLICE 4096   /* alerts indexed under a new name per call */
 
-struct alert_lookup;
+struct indexed_labels;
 
 /* Creates the index. `blocks` is borrowed. */
-struct alert_lookup *alert_lookup_new(const struct alert_blocks *blocks, alert_index_known known,
-                                      void *arg);
-void alert_lookup_free(struct alert_lookup *l);
+struct indexed_labels *indexed_labels_new(const struct alert_blocks *blocks,
+                                          alert_index_known known, void *arg);
+void indexed_labels_free(struct indexed_labels *l);
 
 /* Adds an alert to the index or removes it. An added alert must already have its strings. For a
  * removed alert, the `known` callback must already return false. */
-void alert_lookup_change(struct alert_lookup *l, const struct alert *a, bool comes);
+void indexed_labels_update(struct indexed_labels *l, const struct alert *a, bool added);
 
 /* These two functions implement alerts_with_label and alerts_index_more. */
-bool alert_lookup_find(struct alert_lookup *l, struct str name, struct str value,
-                       const uint64_t **ret, size_t *ret_n);
-bool alert_lookup_more(struct alert_lookup *l);
-size_t alert_lookup_bytes(const struct alert_lookup *l);
+bool indexed_labels_find(struct indexed_labels *l, struct str name, struct str value,
+                         const uint64_t **ret, size_t *ret_n);
+bool indexed_labels_build_slice(struct indexed_labels *l);
+size_t indexed_labels_bytes(const struct indexed_labels *l);

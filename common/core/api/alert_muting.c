@@ -2,17 +2,17 @@
 
 /* Limit on the alerts that are looked up for one change. Above it, invalidating all alerts is just
  * as fast. */
-#define LOOKED_UP_MAX 4096
+#define INVALIDATE_MAX 4096
 
 /* Finds the shortest index list that contains all alerts with the labels `l`. Returns false if no
  * list is short enough. */
-static bool find_touched(const struct alerts *alerts, struct labels l, const uint64_t **ret,
-                         size_t *ret_n)
+static bool find_affected(const struct alerts *alerts, struct labels l, const uint64_t **ret,
+                          size_t *ret_n)
 {
     const uint64_t *v;
     size_t n;
 
-    *ret_n = LOOKED_UP_MAX + 1;
+    *ret_n = INVALIDATE_MAX + 1;
     LABELS_EACH (&l, it) {
         if (it->value.n > 0 && alerts_with_label(alerts, it->name, it->value, &v, &n) &&
             n < *ret_n) {
@@ -20,18 +20,19 @@ static bool find_touched(const struct alerts *alerts, struct labels l, const uin
             *ret_n = n;
         }
     }
-    return *ret_n <= LOOKED_UP_MAX;
+    return *ret_n <= INVALIDATE_MAX;
 }
 
 /* Invalidates the cache of the alerts that one inhibition change may affect. Returns false if they
  * cannot be determined, in which case any alert may be affected. */
-static bool forget(const struct alerts *alerts, const struct inhibit *inhibit, uint64_t change)
+static bool invalidate_affected(const struct alerts *alerts, const struct inhibit *inhibit,
+                                uint64_t change)
 {
     struct arena *scratch = arena_new(0);
     const uint64_t *v = NULL;
     struct labels l;
     size_t n = 0;
-    bool known = inhibit_changed(inhibit, change, scratch, &l) && find_touched(alerts, l, &v, &n);
+    bool known = inhibit_changed(inhibit, change, scratch, &l) && find_affected(alerts, l, &v, &n);
 
     for (size_t i = 0; known && i < n; i++) {
         struct alert *a = alerts_find(alerts, v[i]);
@@ -51,7 +52,7 @@ void alert_muting_renew(struct alert_muting *m, const struct alerts *alerts,
         m->looked != 0 && m->version == version && changes - m->inhibitions <= INHIBIT_REMEMBERED;
 
     for (uint64_t n = m->inhibitions; known && n < changes; n++)
-        known = forget(alerts, inhibit, n);
+        known = invalidate_affected(alerts, inhibit, n);
     m->version = version;
     m->inhibitions = changes;
     if (known)

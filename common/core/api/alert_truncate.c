@@ -16,7 +16,7 @@ static size_t text_bytes(struct labels l)
 
 /* Returns the largest length to which long values can be truncated so that all values fit into
  * `room`. */
-static size_t level(struct labels l, size_t room)
+static size_t truncation_length(struct labels l, size_t room)
 {
     size_t longer = l.n, left = room, at = 0;
 
@@ -35,7 +35,7 @@ static size_t level(struct labels l, size_t room)
     return at;
 }
 
-static struct str shortened(struct str value, size_t bytes, bool identity, struct arena *a)
+static struct str truncate_value(struct str value, size_t bytes, bool identity, struct arena *a)
 {
     struct str head = str_sub(value, 0, utf8_cut(value, bytes - MARK_BYTES));
 
@@ -47,7 +47,7 @@ static struct str shortened(struct str value, size_t bytes, bool identity, struc
 
 /* Truncates values until the pairs fit into `max` bytes. Returns false if the names leave no room
  * for values. */
-static bool fit(struct labels *l, size_t max, bool identity, struct arena *a)
+static bool truncate_to_fit(struct labels *l, size_t max, bool identity, struct arena *a)
 {
     size_t names = 0, at;
     struct label *v;
@@ -56,44 +56,45 @@ static bool fit(struct labels *l, size_t max, bool identity, struct arena *a)
         names += it->name.n;
     if (names >= max)
         return false;
-    at = level(*l, max - names);
+    at = truncation_length(*l, max - names);
     if (at < MARK_BYTES)
         return false;
     v = ARENA_ARRAY(a, struct label, l->n);
     for (size_t i = 0; i < l->n; i++) {
         v[i] = l->v[i];
         if (v[i].value.n > at)
-            v[i].value = shortened(v[i].value, at, identity, a);
+            v[i].value = truncate_value(v[i].value, at, identity, a);
     }
     l->v = v;
     return true;
 }
 
-static void tell(struct alert_input *in, struct labels whole, struct arena *a)
+static void add_truncation_annotation(struct alert_input *in, struct labels original,
+                                      struct arena *a)
 {
     struct label *v = ARENA_ARRAY(a, struct label, in->annotations.n + 1);
     struct buf names CLEARED = BUF_EMPTY;
 
-    for (size_t i = 0; i < whole.n; i++) {
-        if (whole.v[i].value.n != in->labels.v[i].value.n)
+    for (size_t i = 0; i < original.n; i++) {
+        if (original.v[i].value.n != in->labels.v[i].value.n)
             buf_add_fmt(&names, "%slabel " STR_FMT, names.n > 0 ? ", " : "",
-                        STR_ARG(whole.v[i].name));
+                        STR_ARG(original.v[i].name));
     }
     if (in->annotations.n > 0)
         memcpy(v, in->annotations.v, in->annotations.n * sizeof(*v));
-    v[in->annotations.n] =
-        (struct label){.name = STR(API_CUT_ANNOTATION), .value = arena_str(a, buf_str(&names))};
+    v[in->annotations.n] = (struct label){.name = STR(API_TRUNCATED_ANNOTATION),
+                                          .value = arena_str(a, buf_str(&names))};
     in->annotations = (struct labels){.v = v, .n = labels_sort_all(v, in->annotations.n + 1)};
 }
 
-bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut)
+bool api_truncate_alert(struct alert_input *in, struct arena *a, bool *ret_cut)
 {
-    struct labels whole = in->labels;
+    struct labels original = in->labels;
 
     if (text_bytes(in->labels) > API_LABELS_BYTES_MAX) {
-        if (!fit(&in->labels, API_LABELS_BYTES_MAX, true, a))
+        if (!truncate_to_fit(&in->labels, API_LABELS_BYTES_MAX, true, a))
             return false;
-        tell(in, whole, a);
+        add_truncation_annotation(in, original, a);
         *ret_cut = true;
     }
     if (text_bytes(in->annotations) + in->generator_url.n <= API_ANNOTATIONS_BYTES_MAX)
@@ -102,7 +103,8 @@ bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut)
     if (in->generator_url.n > API_LABELS_BYTES_MAX) /* a truncated URL would be useless */
         in->generator_url = STR_EMPTY;
     if (text_bytes(in->annotations) + in->generator_url.n > API_ANNOTATIONS_BYTES_MAX &&
-        !fit(&in->annotations, API_ANNOTATIONS_BYTES_MAX - in->generator_url.n, false, a))
+        !truncate_to_fit(&in->annotations, API_ANNOTATIONS_BYTES_MAX - in->generator_url.n, false,
+                         a))
         in->annotations = (struct labels){0}; /* the names alone exceed the limit */
     return true;
 }

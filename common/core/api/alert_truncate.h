@@ -11,9 +11,9 @@
 
 /* The annotation that lists the truncated labels. Truncating a label changes the alert's identity,
  * so it is made visible. */
-#define API_CUT_ANNOTATION "cut_labels"
+#define API_TRUNCATED_ANNOTATION "cut_labels"
 
 /* Truncates the longest values until the alert fits the limits, and marks them as truncated. A
  * truncated label value ends with a hash of the full value, so distinct alerts stay distinct. Call
  * it before computing the fingerprint. Returns false if the label names alone are too long. */
-MUST_CHECK bool api_cut(struct alert_input *in, struct arena *a, bool *ret_cut);
+MUST_CHECK bool api_truncate_alert(struct alert_input *in, struct arena *a, bool *ret_cut);

@@ -28,22 +28,24 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
 
 /* ---- slices ---- */
 
-#define AT_ONCE 32 /* number of alerts that are prefetched together */
+#define BATCH_SIZE 32 /* number of alerts that are prefetched together */
 
-static size_t next_listed(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
+static size_t next_candidates(const struct api_v2 *api, struct api_listing *l,
+                              const struct alert **v)
 {
     size_t n = 0;
 
-    while (n < AT_ONCE && l->fps_at < l->fps_n) {
+    while (n < BATCH_SIZE && l->fps_at < l->fps_n) {
         v[n] = alerts_find(api->alerts, l->fps[l->fps_at++]);
         n += v[n] != NULL;
     }
     return n;
 }
 
-static size_t next_of_table(const struct api_v2 *api, struct api_listing *l, const struct alert **v)
+static size_t next_from_table(const struct api_v2 *api, struct api_listing *l,
+                              const struct alert **v)
 {
-    size_t n = l->ended ? 0 : alerts_many_from(api->alerts, l->next_fp, v, AT_ONCE);
+    size_t n = l->ended ? 0 : alerts_many_from(api->alerts, l->next_fp, v, BATCH_SIZE);
 
     l->ended = n == 0 || v[n - 1]->fp == UINT64_MAX;
     if (!l->ended)
@@ -53,8 +55,8 @@ static size_t next_of_table(const struct api_v2 *api, struct api_listing *l, con
 
 /* Writes the alert if it passes the filters. Returns the cost, which counts toward
  * API_SLICE_COST_MAX. */
-static size_t list(struct api_v2 *api, struct api_listing *l, const struct alert *a, struct now now,
-                   struct buf *b)
+static size_t write_if_matching(struct api_v2 *api, struct api_listing *l, const struct alert *a,
+                                struct now now, struct buf *b)
 {
     struct alert_status status;
 
@@ -72,7 +74,7 @@ static size_t list(struct api_v2 *api, struct api_listing *l, const struct alert
 }
 
 /* Rewinds the listing so that the next slice starts with `a`, which was fetched but not written. */
-static void put_back(struct api_listing *l, const struct alert *a)
+static void rewind_to(struct api_listing *l, const struct alert *a)
 {
     l->next_fp = a->fp;
     l->ended = false;
@@ -82,20 +84,20 @@ static void put_back(struct api_listing *l, const struct alert *a)
 
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
-    const struct alert *v[AT_ONCE];
+    const struct alert *v[BATCH_SIZE];
     size_t cost = 0, n;
 
-    while ((n = l->fps != NULL ? next_listed(api, l, v) : next_of_table(api, l, v)) > 0) {
+    while ((n = l->fps != NULL ? next_candidates(api, l, v) : next_from_table(api, l, v)) > 0) {
         for (size_t i = 0; i < n; i++)
             alert_prefetch(v[i]);
         for (size_t i = 0; i < n; i++)
             groups_prefetch_of(v[i]);
         for (size_t i = 0; i < n; i++) {
             if (b->n >= API_SLICE_BYTES || cost >= API_SLICE_COST_MAX) {
-                put_back(l, v[i]);
+                rewind_to(l, v[i]);
                 return false;
             }
-            cost += list(api, l, v[i], now, b);
+            cost += write_if_matching(api, l, v[i], now, b);
         }
     }
     return true;

@@ -59,14 +59,14 @@ static bool is_muted(const struct api_v2 *api, const struct group *group, struct
 static bool group_may_pass(const struct api_v2 *api, const struct api_filter *f,
                            const struct group *group, struct now now)
 {
-    struct labels own = group_labels(group);
+    struct labels labels = group_labels(group);
 
     if (!route_passes(f, group) || (!f->muted && is_muted(api, group, now, NULL)))
         return false;
     for (size_t i = 0; i < f->labels.n; i++) {
         struct matchers one = {.v = &f->labels.v[i], .n = 1};
 
-        if (labels_get(own, f->labels.v[i].name).n > 0 && !api_filter_labels(&one, own))
+        if (labels_get(labels, f->labels.v[i].name).n > 0 && !api_filter_labels(&one, labels))
             return false;
     }
     return true;
@@ -90,8 +90,8 @@ static bool passes(const struct api_v2 *api, const struct api_filter *f, const s
 
 /* Stores the group's alerts that pass the filters in l->fps, in sorted order. Returns true if there
  * is at least one. */
-static bool choose(const struct api_v2 *api, struct api_listing *l, const struct group *group,
-                   struct now now, size_t *cost)
+static bool select_alerts(const struct api_v2 *api, struct api_listing *l,
+                          const struct group *group, struct now now, size_t *cost)
 {
     struct sorted *all, **v;
     size_t n = 0;
@@ -137,8 +137,8 @@ static size_t receivers_of(const struct api_filter *f, const struct alert *a, st
     return k;
 }
 
-static void add_one(const struct api_v2 *api, struct api_listing *l, const struct alert *a,
-                    const struct group *group, struct now now, struct buf *b)
+static void add_alert(const struct api_v2 *api, struct api_listing *l, const struct alert *a,
+                      const struct group *group, struct now now, struct buf *b)
 {
     struct str_list muted_by = {0};
     struct arena *scratch = api->scratch;
@@ -171,7 +171,7 @@ static bool fill_group(const struct api_v2 *api, struct api_listing *l, const st
         l->fps_at++;
         if (a == NULL || !a->firing || group == NULL)
             continue; /* the alert has resolved since the listing reached this group */
-        add_one(api, l, a, group, now, b);
+        add_alert(api, l, a, group, now, b);
         *cost += API_COST_STATUS;
     }
     return l->fps_at == l->fps_n;
@@ -237,14 +237,15 @@ static bool is_wanted(const struct api_listing *l, const struct group *group)
 }
 
 /* Starts writing the group, if any of its alerts pass the filters. */
-static void enter(const struct api_v2 *api, struct api_listing *l, const struct group *group,
-                  struct now now, struct buf *b, size_t *cost)
+static void begin_group(const struct api_v2 *api, struct api_listing *l, const struct group *group,
+                        struct now now, struct buf *b, size_t *cost)
 {
     *cost += 2;
     if (!is_wanted(l, group))
         return;
     *cost += 3;
-    l->inside = group_may_pass(api, &l->filter, group, now) && choose(api, l, group, now, cost);
+    l->inside =
+        group_may_pass(api, &l->filter, group, now) && select_alerts(api, l, group, now, cost);
     if (!l->inside)
         return;
     buf_add_str(b, l->comma ? STR(",{\"alerts\":[") : STR("{\"alerts\":["));
@@ -280,7 +281,7 @@ static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, stru
             next = group_next(group);
             if (next != NULL)
                 group_prefetch(next);
-            enter(api, l, group, now, b, &cost);
+            begin_group(api, l, group, now, b, &cost);
             prefetch_first_alerts(next);
         } else if (fill_group(api, l, group, now, b, &cost)) {
             close_group(api, l, group, now, b, &cost);

@@ -30,7 +30,7 @@ bool api_filter_labels(const struct matchers *m, struct labels l)
 
 /* Returns true if the alert fails an equality matcher. This fast path reads the packed strings
  * directly, because most filters consist of equalities and most alerts fail them. */
-static bool unequal(const struct matchers *filter, const struct alert *a)
+static bool fails_equality(const struct matchers *filter, const struct alert *a)
 {
     for (size_t i = 0; i < filter->n; i++) {
         const struct matcher *m = &filter->v[i];
@@ -43,7 +43,7 @@ static bool unequal(const struct matchers *filter, const struct alert *a)
 
 bool api_filter_alert(const struct api_filter *f, const struct alert *a, struct arena *scratch)
 {
-    if (!a->firing || unequal(&f->labels, a))
+    if (!a->firing || fails_equality(&f->labels, a))
         return false;
     return f->labels.n == 0 || api_filter_labels(&f->labels, alert_labels(a, scratch));
 }
@@ -249,8 +249,8 @@ void api_v2_free(struct api_v2 *api)
 }
 
 /* Returns the text of the next slice, and sets *ret_done if it is the last one. */
-static struct str slice(struct api_v2 *api, struct api_listing *l, bool first, struct now now,
-                        struct arena *a, bool *ret_done)
+static struct str next_slice(struct api_v2 *api, struct api_listing *l, bool first, struct now now,
+                             struct arena *a, bool *ret_done)
 {
     struct buf *b = &api->slice;
     struct str text;
@@ -268,7 +268,7 @@ static struct str slice(struct api_v2 *api, struct api_listing *l, bool first, s
     return text;
 }
 
-static void too_many(const struct engine_request *r, struct out *out)
+static void reply_too_many(const struct engine_request *r, struct out *out)
 {
     struct engine_reply reply = {
         .request_id = r->id,
@@ -294,7 +294,7 @@ void api_listing_begin(struct api_v2 *api, const struct engine_request *r, enum 
     bool done;
 
     if (HASH_COUNT(api->by_request) >= API_LISTINGS_MAX) {
-        too_many(r, out);
+        reply_too_many(r, out);
         return;
     }
     l = xcalloc(1, sizeof(*l));
@@ -309,7 +309,7 @@ void api_listing_begin(struct api_v2 *api, const struct engine_request *r, enum 
         prepare(api, l);
     reply = api_make_reply(a, r, 200, STR_EMPTY);
     reply.content_type = "application/json";
-    reply.body = slice(api, l, true, now, a, &done);
+    reply.body = next_slice(api, l, true, now, a, &done);
     reply.more = !done;
     out_reply(out, &reply);
     if (done)
@@ -334,7 +334,7 @@ bool api_v2_more(struct api_v2 *api, uint64_t request_id, struct now now, struct
 
     if (l == NULL)
         return false;
-    reply.body = slice(api, l, false, now, out_arena(out), &done);
+    reply.body = next_slice(api, l, false, now, out_arena(out), &done);
     reply.more = !done;
     out_reply(out, &reply);
     if (done)

@@ -47,8 +47,8 @@ struct reader {
 };
 
 /* Records an error and returns -EINVAL. Only the first error is reported. */
-static int refuse(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
-static int refuse(struct reader *r, int status, int code, const char *fmt, ...)
+static int reject(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
+static int reject(struct reader *r, int status, int code, const char *fmt, ...)
 {
     struct buf b = BUF_UP_TO(KIB(4));
     va_list ap;
@@ -78,7 +78,7 @@ static int decode_text(struct reader *r, const char *key, struct str *ret)
     *ret = STR_EMPTY;
     json_reader_skip(&r->json);
     if (kind != JSON_NULL && kind != JSON_END)
-        return refuse(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
     return 0;
 }
 
@@ -93,7 +93,7 @@ static int decode_time(struct reader *r, const char *key, int64_t *ret)
     if (kind != JSON_STRING) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return refuse(r, 400, 400, NOT_DECODED "%s: a time is wanted", key);
+            return reject(r, 400, 400, NOT_DECODED "%s: a time is wanted", key);
         return 0;
     }
     text = json_reader_str(&r->json, NULL);
@@ -104,7 +104,7 @@ static int decode_time(struct reader *r, const char *key, int64_t *ret)
         return 0;
     }
     if (time_parse(text, ret, &err) < 0)
-        return refuse(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
+        return reject(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
     if (text.p != r->json.text.p) { /* do not cache a string in the reader's temporary buffer */
         r->time[which].text = text;
         r->time[which].wall_ms = *ret;
@@ -114,7 +114,7 @@ static int decode_time(struct reader *r, const char *key, int64_t *ret)
 
 /* Copies a key if it is in the reader's temporary buffer, which reading the value would
  * overwrite. */
-static struct str keep(struct reader *r, struct str key)
+static struct str copy_key(struct reader *r, struct str key)
 {
     return key.p == r->json.text.p ? arena_str(r->a, key) : key;
 }
@@ -133,18 +133,18 @@ static void decode_plain_pairs(struct reader *r)
 }
 
 static int decode_map(struct reader *r, const char *name, struct label **ret, size_t *ret_n,
-                      bool *ret_there)
+                      bool *ret_present)
 {
     enum json_kind kind = json_reader_kind(&r->json);
     struct str key;
     int result = 0;
 
     *ret_n = 0;
-    *ret_there = kind == JSON_OBJECT;
+    *ret_present = kind == JSON_OBJECT;
     if (kind != JSON_OBJECT) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return refuse(r, 400, 400, NOT_DECODED "%s: an object of strings is wanted", name);
+            return reject(r, 400, 400, NOT_DECODED "%s: an object of strings is wanted", name);
         return 0;
     }
     r->labels.n = 0;
@@ -152,7 +152,7 @@ static int decode_map(struct reader *r, const char *name, struct label **ret, si
     while (decode_plain_pairs(r), json_reader_key(&r->json, &key)) {
         struct label *l = VEC_PUSH(&r->labels);
 
-        l->name = keep(r, key);
+        l->name = copy_key(r, key);
         if (decode_text(r, name, &l->value) < 0)
             result = -EINVAL;
     }
@@ -170,12 +170,12 @@ static inline bool is_key(struct str key, struct str name)
 
 static int decode_member(struct reader *r, struct str key, struct posted *p)
 {
-    bool there;
+    bool present;
 
     if (is_key(key, STR("labels")))
         return decode_map(r, "labels", &p->labels, &p->labels_n, &p->has_labels);
     if (is_key(key, STR("annotations")))
-        return decode_map(r, "annotations", &p->annotations, &p->annotations_n, &there);
+        return decode_map(r, "annotations", &p->annotations, &p->annotations_n, &present);
     if (is_key(key, STR("startsAt")))
         return decode_time(r, "startsAt", &p->starts_wall_ms);
     if (is_key(key, STR("endsAt")))
@@ -199,7 +199,7 @@ static void decode_one(struct reader *r)
     if (kind != JSON_OBJECT) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            (void)refuse(r, 400, 400, NOT_DECODED "an alert is no object");
+            (void)reject(r, 400, 400, NOT_DECODED "an alert is no object");
         return;
     }
     for (json_reader_open(&r->json); json_reader_key(&r->json, &key);) {
@@ -226,13 +226,13 @@ static int decode(struct reader *r, struct str body)
     if (kind != JSON_ARRAY) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return refuse(r, 400, 400, NOT_DECODED "a list of alerts is wanted");
+            return reject(r, 400, 400, NOT_DECODED "a list of alerts is wanted");
     } else {
         for (json_reader_open(&r->json); json_reader_more(&r->json);)
             decode_one(r);
     }
     if (r->json.fault != NULL)
-        (void)refuse(r, 400, 400, NOT_DECODED "invalid JSON at byte %zu: %s",
+        (void)reject(r, 400, 400, NOT_DECODED "invalid JSON at byte %zu: %s",
                      (size_t)(r->json.at - body.p), r->json.fault);
     return kind == JSON_ARRAY || r->error->status == 0 ? 0 : -EINVAL;
 }
@@ -266,7 +266,7 @@ static bool has_control(struct str s)
     return false;
 }
 
-static bool escapes_whole(struct str s)
+static bool escapes_valid(struct str s)
 {
     for (size_t i = str_find_char(s, '%'); i < s.n; i++) {
         if (s.p[i] == '%' && (i + 2 >= s.n || !is_hex(s.p[i + 1]) || !is_hex(s.p[i + 2])))
@@ -291,7 +291,7 @@ static bool is_uri(struct str s)
             return str_eq_c(s, "*");
         rest = str_sub(rest, colon + 1, rest.n);
     }
-    return !str_starts(rest, STR("/")) || escapes_whole(rest);
+    return !str_starts(rest, STR("/")) || escapes_valid(rest);
 }
 
 /* Checks the required fields and generatorURL. An alert with an invalid generatorURL is kept
@@ -304,15 +304,15 @@ static void check_schema(struct reader *r, struct posted *v, size_t n)
         bool checked = i > 0 && str_eq(url, v[i - 1].generator_url);
 
         if (v[i].is_null)
-            (void)refuse(r, 422, 602, "%zu in body is required", i);
+            (void)reject(r, 422, 602, "%zu in body is required", i);
         if (url.n > 0 && !checked && !is_uri(url)) {
-            (void)refuse(r, 422, 601,
+            (void)reject(r, 422, 601,
                          "%zu.generatorURL in body must be of type uri: \"" STR_FMT "\"", i,
                          STR_ARG(url));
             v[i].generator_url = STR_EMPTY;
         }
         if (!v[i].is_null && !v[i].has_labels)
-            (void)refuse(r, 422, 602, "%zu.labels in body is required", i);
+            (void)reject(r, 422, 602, "%zu.labels in body is required", i);
     }
 }
 
@@ -361,7 +361,8 @@ static bool check_rules(const struct alert_input *in, bool fits, bool classic_na
 
 /* Returns true if invalid annotation names are the alert's only problem, and removes those
  * annotations so that the alert is not lost. */
-static bool is_saved(struct alert_input *in, bool fits, bool classic_names, struct arena *a)
+static bool drop_invalid_annotations(struct alert_input *in, bool fits, bool classic_names,
+                                     struct arena *a)
 {
     struct label *v;
     size_t n = 0;
@@ -431,7 +432,7 @@ static void apply_rules(struct posted *v, size_t n, const struct api_post_rules 
         if (v[i].is_null || v[i].unreadable || !v[i].has_labels)
             continue;
         in = to_input(&v[i], rules->resolve_timeout_ms, now);
-        fits = api_cut(&in, a, &cut);
+        fits = api_truncate_alert(&in, a, &cut);
         ret->cut += cut;
         if (in.ends_wall_ms > now.wall_ms)
             ret->received_firing++;
@@ -442,7 +443,7 @@ static void apply_rules(struct posted *v, size_t n, const struct api_post_rules 
             ret->v[ret->n++] = in;
         } else {
             ret->invalid++;
-            if (is_saved(&in, fits, rules->classic_names, a))
+            if (drop_invalid_annotations(&in, fits, rules->classic_names, a))
                 ret->v[ret->n++] = in;
         }
     }
@@ -462,7 +463,7 @@ int api_post_parse(const struct engine_request *r, const struct api_post_rules *
     if (api_check_media(r, a, ret_error) < 0)
         return -EINVAL;
     if (http_body_blank(r->body))
-        return refuse(&reader, 422, 602, "alerts in body is required");
+        return reject(&reader, 422, 602, "alerts in body is required");
     result = decode(&reader, r->body);
     if (result == 0) {
         check_schema(&reader, reader.posted.v, reader.posted.n);

@@ -10,8 +10,8 @@ struct reader {
     struct api_error *error;
 };
 
-static int refuse(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
-static int refuse(struct reader *r, int status, int code, const char *fmt, ...)
+static int reject(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
+static int reject(struct reader *r, int status, int code, const char *fmt, ...)
 {
     struct buf b = BUF_UP_TO(KIB(4));
     va_list ap;
@@ -42,47 +42,47 @@ struct posted {
 };
 
 static int decode_text(struct reader *r, struct json_object *o, const char *key, struct str *ret,
-                       bool *ret_there)
+                       bool *ret_present)
 {
     struct json_object *v = json_find_nocase(o, key);
 
     if (v == NULL)
         return 0;
     if (!json_object_is_type(v, json_type_string))
-        return refuse(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
     *ret = arena_str(r->a, json_str(v));
-    if (ret_there != NULL)
-        *ret_there = true;
+    if (ret_present != NULL)
+        *ret_present = true;
     return 0;
 }
 
 static int decode_time(struct reader *r, struct json_object *o, const char *key, int64_t *ret,
-                       bool *ret_there)
+                       bool *ret_present)
 {
     struct str text = STR_EMPTY;
-    bool there = false;
+    bool present = false;
     struct err err;
 
-    if (decode_text(r, o, key, &text, &there) < 0)
+    if (decode_text(r, o, key, &text, &present) < 0)
         return -EINVAL;
-    if (there && time_parse(text, ret, &err) < 0)
-        return refuse(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
-    *ret_there = there;
+    if (present && time_parse(text, ret, &err) < 0)
+        return reject(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
+    *ret_present = present;
     return 0;
 }
 
 static int decode_bool(struct reader *r, struct json_object *o, const char *key, bool *ret,
-                       bool *ret_there)
+                       bool *ret_present)
 {
     struct json_object *v = json_find_nocase(o, key);
 
     if (v == NULL)
         return 0;
     if (!json_object_is_type(v, json_type_boolean))
-        return refuse(r, 400, 400, NOT_DECODED "%s: true or false is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: true or false is wanted", key);
     *ret = json_object_get_boolean(v);
-    if (ret_there != NULL)
-        *ret_there = true;
+    if (ret_present != NULL)
+        *ret_present = true;
     return 0;
 }
 
@@ -95,12 +95,12 @@ static int decode_annotations(struct reader *r, struct json_object *o, struct la
     if (map == NULL)
         return 0;
     if (!json_object_is_type(map, json_type_object))
-        return refuse(r, 400, 400, NOT_DECODED "annotations: an object of strings is wanted");
+        return reject(r, 400, 400, NOT_DECODED "annotations: an object of strings is wanted");
     v = ARENA_ARRAY(r->a, struct label, (size_t)json_object_object_length(map));
     json_object_object_foreach(map, key, value)
     {
         if (value != NULL && !json_object_is_type(value, json_type_string))
-            return refuse(r, 400, 400, NOT_DECODED "annotations: a string is wanted");
+            return reject(r, 400, 400, NOT_DECODED "annotations: a string is wanted");
         v[n].name = arena_str(r->a, str_from(key));
         v[n++].value = value != NULL ? arena_str(r->a, json_str(value)) : STR_EMPTY;
     }
@@ -117,14 +117,14 @@ static int decode_matcher(struct reader *r, struct json_object *o, struct matche
 
     *m = (struct matcher_in){.is_null = o == NULL, .equal = true};
     if (o != NULL && !json_object_is_type(o, json_type_object))
-        return refuse(r, 400, 400, NOT_DECODED "a matcher is no object");
+        return reject(r, 400, 400, NOT_DECODED "a matcher is no object");
     if (decode_text(r, o, "name", &m->name, &m->has_name) < 0 ||
         decode_text(r, o, "value", &m->value, &m->has_value) < 0 ||
         decode_bool(r, o, "isRegex", &m->regex, &m->has_regex) < 0 ||
         decode_bool(r, o, "isEqual", &m->equal, NULL) < 0)
         return -EINVAL;
     if (m->equal && misnamed_check(o, &is_equal, 1, &err) < 0)
-        return refuse(r, 400, 400, NOT_DECODED "%s", err.text);
+        return reject(r, 400, 400, NOT_DECODED "%s", err.text);
     return 0;
 }
 
@@ -135,7 +135,7 @@ static int decode_matchers(struct reader *r, struct json_object *o, struct poste
     if (list == NULL)
         return 0;
     if (!json_object_is_type(list, json_type_array))
-        return refuse(r, 400, 400, NOT_DECODED "matchers: a list is wanted");
+        return reject(r, 400, 400, NOT_DECODED "matchers: a list is wanted");
     p->has_matchers = true;
     p->matchers_n = json_object_array_length(list);
     p->matchers = ARENA_ARRAY(r->a, struct matcher_in, p->matchers_n);
@@ -149,7 +149,7 @@ static int decode_matchers(struct reader *r, struct json_object *o, struct poste
 static int decode(struct reader *r, struct json_object *o, struct posted *p)
 {
     if (o != NULL && !json_object_is_type(o, json_type_object))
-        return refuse(r, 400, 400, NOT_DECODED "a silence is no object");
+        return reject(r, 400, 400, NOT_DECODED "a silence is no object");
     if (decode_annotations(r, o, &p->annotations) < 0 ||
         decode_text(r, o, "comment", &p->comment, &p->has_comment) < 0 ||
         decode_text(r, o, "createdBy", &p->created_by, &p->has_created_by) < 0 ||
@@ -165,20 +165,20 @@ static int decode(struct reader *r, struct json_object *o, struct posted *p)
 static int check_matchers(struct reader *r, const struct posted *p)
 {
     if (!p->has_matchers)
-        return refuse(r, 422, 602, "matchers in body is required");
+        return reject(r, 422, 602, "matchers in body is required");
     if (p->matchers_n == 0)
-        return refuse(r, 422, 612, "matchers in body should have at least 1 items");
+        return reject(r, 422, 612, "matchers in body should have at least 1 items");
     for (size_t i = 0; i < p->matchers_n; i++) {
         const struct matcher_in *m = &p->matchers[i];
 
         if (m->is_null) /* Alertmanager's handler crashes on a null matcher */
-            return refuse(r, 422, 602, "matchers.%zu in body is required", i);
+            return reject(r, 422, 602, "matchers.%zu in body is required", i);
         if (!m->has_regex)
-            return refuse(r, 422, 602, "matchers.%zu.isRegex in body is required", i);
+            return reject(r, 422, 602, "matchers.%zu.isRegex in body is required", i);
         if (!m->has_name)
-            return refuse(r, 422, 602, "matchers.%zu.name in body is required", i);
+            return reject(r, 422, 602, "matchers.%zu.name in body is required", i);
         if (!m->has_value)
-            return refuse(r, 422, 602, "matchers.%zu.value in body is required", i);
+            return reject(r, 422, 602, "matchers.%zu.value in body is required", i);
     }
     return 0;
 }
@@ -186,15 +186,15 @@ static int check_matchers(struct reader *r, const struct posted *p)
 static int check_schema(struct reader *r, const struct posted *p)
 {
     if (!p->has_comment)
-        return refuse(r, 422, 602, "comment in body is required");
+        return reject(r, 422, 602, "comment in body is required");
     if (!p->has_created_by)
-        return refuse(r, 422, 602, "createdBy in body is required");
+        return reject(r, 422, 602, "createdBy in body is required");
     if (!p->has_ends)
-        return refuse(r, 422, 602, "endsAt in body is required");
+        return reject(r, 422, 602, "endsAt in body is required");
     if (check_matchers(r, p) < 0)
         return -EINVAL;
     if (!p->has_starts)
-        return refuse(r, 422, 602, "startsAt in body is required");
+        return reject(r, 422, 602, "startsAt in body is required");
     return 0;
 }
 
@@ -229,7 +229,7 @@ static int check_request(struct reader *r, const struct engine_request *q)
     if (api_check_media(q, r->a, r->error) < 0)
         return -EINVAL;
     if (http_body_blank(q->body))
-        return refuse(r, 422, 602, "silence in body is required");
+        return reject(r, 422, 602, "silence in body is required");
     return 0;
 }
 
@@ -246,7 +246,7 @@ int api_silence_parse(const struct engine_request *r, struct arena *a, struct si
     if (rc < 0)
         return rc;
     if (json_parse(r->body, opt, &o, &err) < 0)
-        return refuse(&reader, 400, 400, NOT_DECODED "%s", err.text);
+        return reject(&reader, 400, 400, NOT_DECODED "%s", err.text);
     rc = decode(&reader, o, &p);
     if (rc == 0)
         rc = check_schema(&reader, &p);

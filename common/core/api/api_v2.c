@@ -41,7 +41,7 @@ bool api_media_fine(const struct engine_request *r, struct out *out)
 /* ---- responses ---- */
 
 /* Appends a newline to the JSON, as Go's encoder does. */
-static struct str line(struct arena *a, struct str json)
+static struct str with_newline(struct arena *a, struct str json)
 {
     return arena_fmt(a, STR_FMT "\n", STR_ARG(json));
 }
@@ -52,7 +52,7 @@ struct engine_reply api_make_reply(struct arena *a, const struct engine_request 
     struct engine_reply reply = {.request_id = r->id,
                                  .status = status,
                                  .content_type = json.n > 0 ? "application/json" : NULL,
-                                 .body = json.n > 0 ? line(a, json) : STR_EMPTY};
+                                 .body = json.n > 0 ? with_newline(a, json) : STR_EMPTY};
 
     reply.headers[0] = (struct engine_header){.name = "Cache-Control", .value = STR("no-store")};
     reply.headers[1] = (struct engine_header){.name = "Vary", .value = STR("Origin")};

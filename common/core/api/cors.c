@@ -49,7 +49,7 @@ bool cors_same_origin(struct str origin, struct str host, struct str external_ur
     return str_eq_nocase(from, host) || str_eq_nocase(from, authority_of(external_url));
 }
 
-static bool only_reads(struct str method)
+static bool is_read_only(struct str method)
 {
     return str_eq_c(method, "GET") || str_eq_c(method, "HEAD") || str_eq_c(method, "OPTIONS");
 }
@@ -57,7 +57,7 @@ static bool only_reads(struct str method)
 bool cors_refuses(struct str method, struct str origin, struct str host, struct str external_url,
                   bool allow_writes)
 {
-    return !allow_writes && origin.n > 0 && !only_reads(method) &&
+    return !allow_writes && origin.n > 0 && !is_read_only(method) &&
            !cors_same_origin(origin, host, external_url);
 }
 

@@ -5,7 +5,7 @@
 struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t version,
                     struct now now, struct arena *a)
 {
-    uint64_t h = hash_mix(version, (uint64_t)(now.mono_ms / POLL_OLD_MS));
+    uint64_t h = hash_mix(version, (uint64_t)(now.mono_ms / ETAG_MAX_AGE_MS));
 
     /* The tag depends on the user because a response may contain the user's name. */
     return arena_fmt(a, "\"" STR_FMT "-%016lx\"", STR_ARG(boot),

@@ -7,7 +7,7 @@
 
 /* Tags change at least this often, which limits how stale unversioned data can be (for example,
  * which node is paging, or elapsed times). */
-#define POLL_OLD_MS (15 * MS_PER_S)
+#define ETAG_MAX_AGE_MS (15 * MS_PER_S)
 
 /* Returns the ETag, allocated in the arena. `version` must change whenever the response may have
  * changed. */

@@ -40,14 +40,14 @@ struct str http_param_get(const struct http_params *q, const char *name)
 
 bool http_param_bool(const struct http_params *q, const char *name, bool fallback)
 {
-    static const char *const truths[] = {"true", "1",        "yes",     "ok", "y",
-                                         "on",   "selected", "checked", "t",  "enabled"};
+    static const char *const true_values[] = {"true", "1",        "yes",     "ok", "y",
+                                              "on",   "selected", "checked", "t",  "enabled"};
     struct str v = http_param_get(q, name);
 
     if (v.n == 0)
         return fallback;
-    for (size_t i = 0; i < ARRAY_SIZE(truths); i++) {
-        if (str_eq_nocase(v, str_from(truths[i])))
+    for (size_t i = 0; i < ARRAY_SIZE(true_values); i++) {
+        if (str_eq_nocase(v, str_from(true_values[i])))
             return true;
     }
     return false;
@@ -59,7 +59,7 @@ struct str http_media_type(struct str content_type)
 }
 
 /* Returns true if the media range has a quality of zero, such as "q=0" or "q=0.000". */
-static bool is_refused(struct str range)
+static bool has_zero_quality(struct str range)
 {
     struct str param;
 
@@ -85,7 +85,7 @@ bool http_accepts_json(struct str accept)
     while (str_split(&accept, ',', &one)) {
         struct str type = http_media_type(one);
 
-        if (!is_refused(one) &&
+        if (!has_zero_quality(one) &&
             (str_eq_nocase(type, STR("*/*")) || str_eq_nocase(type, STR("application/*")) ||
              str_eq_nocase(type, STR("application/json"))))
             return true;

@@ -4,26 +4,26 @@
 
 #include <stdlib.h>
 
-#define KEPT 64 /* cached results per matcher; a power of two */
+#define CACHE_SLOTS 64 /* cached results per matcher; a power of two */
 
-struct answer {
+struct cached_match {
     struct str value; /* borrowed from an alert */
     bool known, matches;
 };
 
 struct label_filter {
     const struct matchers *matchers;
-    struct answer kept[][KEPT];
+    struct cached_match cache[][CACHE_SLOTS];
 };
 
-static size_t bytes_kept(const struct matchers *m)
+static size_t cache_bytes(const struct matchers *m)
 {
-    return m->n * sizeof(((struct label_filter *)NULL)->kept[0]);
+    return m->n * sizeof(((struct label_filter *)NULL)->cache[0]);
 }
 
 struct label_filter *label_filter_new(const struct matchers *m)
 {
-    struct label_filter *f = xcalloc(1, sizeof(*f) + bytes_kept(m));
+    struct label_filter *f = xcalloc(1, sizeof(*f) + cache_bytes(m));
 
     f->matchers = m;
     return f;
@@ -34,14 +34,14 @@ void label_filter_free(struct label_filter *f)
     free(f);
 }
 
-void label_filter_forget(struct label_filter *f)
+void label_filter_clear_cache(struct label_filter *f)
 {
-    memset(f->kept, 0, bytes_kept(f->matchers));
+    memset(f->cache, 0, cache_bytes(f->matchers));
 }
 
 /* Returns the cache slot for a value. Only the length and both ends are hashed, because values
  * usually differ there. */
-static struct answer *place_of(struct answer *kept, struct str value)
+static struct cached_match *cache_slot(struct cached_match *cache, struct str value)
 {
     size_t n = value.n < sizeof(uint64_t) ? value.n : sizeof(uint64_t);
     uint64_t head = 0, tail = value.n;
@@ -50,15 +50,15 @@ static struct answer *place_of(struct answer *kept, struct str value)
         memcpy(&head, value.p, n);
         memcpy(&tail, value.p + value.n - n, n);
     }
-    return &kept[hash_mix(head + value.n, tail) & (KEPT - 1)];
+    return &cache[hash_mix(head + value.n, tail) & (CACHE_SLOTS - 1)];
 }
 
-static bool regex_says(const struct regex *r, struct answer *kept, struct str value)
+static bool regex_match_cached(const struct regex *r, struct cached_match *cache, struct str value)
 {
-    struct answer *a = place_of(kept, value);
+    struct cached_match *a = cache_slot(cache, value);
 
     if (!a->known || !str_eq(a->value, value))
-        *a = (struct answer){.value = value, .known = true, .matches = regex_match(r, value)};
+        *a = (struct cached_match){.value = value, .known = true, .matches = regex_match(r, value)};
     return a->matches;
 }
 
@@ -68,8 +68,8 @@ bool label_filter_passes(struct label_filter *f, const struct alert *a)
         const struct matcher *m = &f->matchers->v[i];
         struct str value = alert_label(a, m->name);
         bool negative = m->op == MATCH_NE || m->op == MATCH_NRE;
-        bool same =
-            m->regex != NULL ? regex_says(m->regex, f->kept[i], value) : str_eq(value, m->value);
+        bool same = m->regex != NULL ? regex_match_cached(m->regex, f->cache[i], value)
+                                     : str_eq(value, m->value);
 
         if (same == negative)
             return false;

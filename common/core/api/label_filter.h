@@ -12,5 +12,5 @@ struct label_filter;
 struct label_filter *label_filter_new(const struct matchers *m);
 void label_filter_free(struct label_filter *f);
 /* Clears the cache. Call it if alerts may have changed since the filter was last used. */
-void label_filter_forget(struct label_filter *f);
+void label_filter_clear_cache(struct label_filter *f);
 bool label_filter_passes(struct label_filter *f, const struct alert *a);

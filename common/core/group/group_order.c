@@ -17,7 +17,7 @@ static int place_cmp(const struct group *a, struct labels labels, struct str rec
     return c;
 }
 
-static const struct group *of_node(const struct skip_node *n)
+static const struct group *group_of_node(const struct skip_node *n)
 {
     return n == NULL ? NULL
                      : (const struct group *)(const void *)((const char *)n -
@@ -26,7 +26,7 @@ static const struct group *of_node(const struct skip_node *n)
 
 static int compare_sorted(const struct skip_node *a, const struct skip_node *b)
 {
-    const struct group *x = of_node(a), *y = of_node(b);
+    const struct group *x = group_of_node(a), *y = group_of_node(b);
 
     return place_cmp(x, y->labels, y->route->receiver->name, y->serial);
 }
@@ -35,31 +35,31 @@ static bool at_or_before(const struct skip_node *n, const void *place)
 {
     const struct group_place *p = place;
 
-    return place_cmp(of_node(n), p->labels, p->receiver, p->serial) <= 0;
+    return place_cmp(group_of_node(n), p->labels, p->receiver, p->serial) <= 0;
 }
 
 static bool before(const struct skip_node *n, const void *place)
 {
     const struct group_place *p = place;
 
-    return place_cmp(of_node(n), p->labels, p->receiver, p->serial) < 0;
+    return place_cmp(group_of_node(n), p->labels, p->receiver, p->serial) < 0;
 }
 
 const struct group *groups_behind(const struct groups *g, const struct group_place *place)
 {
-    return of_node(skip_find(&g->sorted, at_or_before, place));
+    return group_of_node(skip_find(&g->sorted, at_or_before, place));
 }
 
 const struct group *groups_at(const struct groups *g, const struct group_place *place)
 {
-    const struct group *found = of_node(skip_find(&g->sorted, before, place));
+    const struct group *found = group_of_node(skip_find(&g->sorted, before, place));
 
     return found != NULL && found->serial == place->serial ? found : NULL;
 }
 
 const struct group *group_next(const struct group *group)
 {
-    return of_node(skip_next(&group->sorted));
+    return group_of_node(skip_next(&group->sorted));
 }
 
 uint64_t group_serial(const struct group *group)

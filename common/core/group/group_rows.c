@@ -22,7 +22,7 @@ void group_touch(struct groups *g, struct group *group)
     group->dirty = true;
 }
 
-static void untouch(struct groups *g, struct group *group)
+static void clear_dirty(struct groups *g, struct group *group)
 {
     TAILQ_REMOVE(&g->dirty, group, dirty_link);
     g->dirty_n--;
@@ -40,7 +40,7 @@ void group_drop_row(struct groups *g, struct group *group)
 void group_forget(struct groups *g, struct group *group)
 {
     if (group->dirty)
-        untouch(g, group);
+        clear_dirty(g, group);
     group_drop_row(g, group);
 }
 
@@ -90,7 +90,7 @@ bool groups_write(struct groups *g, uint32_t kind, size_t rows_max, struct now n
         return false;
     VEC_CLEAR(&g->gone);
     for (; (group = TAILQ_FIRST(&g->dirty)) != NULL && rows_max > 0; rows_max--) {
-        untouch(g, group);
+        clear_dirty(g, group);
         if (!group->flushing) /* otherwise the row is written when the flush finishes */
             put_row(group, kind, now, out);
     }

@@ -28,7 +28,7 @@ struct places {
 /* Computes the stable ID (place) of a route and its descendants. The ID is a hash of the matchers
  * on the path from the root and, at each level, of the number of earlier siblings with the same
  * matchers. The recursion depth is limited by ROUTE_DEPTH_MAX. */
-static void walk(const struct route *r, uint64_t place, struct places *all)
+static void assign_places(const struct route *r, uint64_t place, struct places *all)
 {
     struct sibling *v;
     uint64_t nth = 0;
@@ -43,7 +43,7 @@ static void walk(const struct route *r, uint64_t place, struct places *all)
     qsort(v, r->children_n, sizeof(*v), compare_sibling);
     for (size_t i = 0; i < r->children_n; i++) {
         nth = i > 0 && v[i].key_hash == v[i - 1].key_hash ? nth + 1 : 0;
-        walk(v[i].route, hash_mix(hash_mix(place, v[i].key_hash), nth), all);
+        assign_places(v[i].route, hash_mix(hash_mix(place, v[i].key_hash), nth), all);
     }
     free(v);
 }
@@ -55,13 +55,13 @@ static int compare_place(const void *x, const void *y)
     return a->place < b->place ? -1 : a->place > b->place;
 }
 
-void groups_follow(struct groups *g, const struct route *root)
+void groups_set_tree(struct groups *g, const struct route *root)
 {
     struct places all = {0};
 
     free(g->places);
     free(g->place_of);
-    walk(root, 0, &all);
+    assign_places(root, 0, &all);
     g->root = root;
     g->places = all.v;
     g->places_n = all.n;
@@ -94,21 +94,22 @@ int64_t groups_route_hash(const struct route *r)
 }
 
 /* Returns true if both routes have the same receiver and grouping. Their intervals may differ. */
-static bool tells_alike(const struct route *a, const struct route *b)
+static bool same_receiver_and_grouping(const struct route *a, const struct route *b)
 {
-    bool alike = str_eq(a->receiver->name, b->receiver->name) &&
-                 a->group_by_all == b->group_by_all &&
-                 (a->group_by_all || a->group_by_n == b->group_by_n);
+    bool same = str_eq(a->receiver->name, b->receiver->name) &&
+                a->group_by_all == b->group_by_all &&
+                (a->group_by_all || a->group_by_n == b->group_by_n);
 
-    for (size_t i = 0; alike && !a->group_by_all && i < a->group_by_n; i++)
-        alike = str_eq(a->group_by[i], b->group_by[i]);
-    return alike;
+    for (size_t i = 0; same && !a->group_by_all && i < a->group_by_n; i++)
+        same = str_eq(a->group_by[i], b->group_by[i]);
+    return same;
 }
 
 /* Reschedules the next flush as if the new route's group_interval had always applied. */
-static void retime(struct groups *g, struct group *group, const struct route *twin, struct now now)
+static void reschedule(struct groups *g, struct group *group, const struct route *new_route,
+                       struct now now)
 {
-    int64_t longer_ms = twin->group_interval_ms - group->route->group_interval_ms;
+    int64_t longer_ms = new_route->group_interval_ms - group->route->group_interval_ms;
 
     if (!group->due)
         group_hasten(g, group, max_i64(group->timer.at_ms + longer_ms - now.mono_ms, 0), now);
@@ -119,23 +120,25 @@ void groups_retarget(struct groups *g, const struct route *root, struct now now,
 {
     struct group *group, *next;
 
-    groups_follow(g, root);
+    groups_set_tree(g, root);
     id_map_clear(&g->by_id); /* route indexes differ in the new tree */
     TAILQ_FOREACH_SAFE (group, &g->all, link, next) {
-        const struct route *twin = route_at(g, group->place);
-        bool there = !group->draining && twin != NULL && str_eq(twin->key, group->route->key);
-        bool same = there && groups_route_hash(twin) == groups_route_hash(group->route);
+        const struct route *new_route = route_at(g, group->place);
+        bool exists =
+            !group->draining && new_route != NULL && str_eq(new_route->key, group->route->key);
+        bool same = exists && groups_route_hash(new_route) == groups_route_hash(group->route);
 
-        if (!same && (!there || !group->flushing || !tells_alike(twin, group->route))) {
+        if (!same &&
+            (!exists || !group->flushing || !same_receiver_and_grouping(new_route, group->route))) {
             on_drop(group, arg);
             groups_drop(g, group);
             continue;
         }
         if (!same)
-            retime(g, group, twin, now);
-        group->route = twin;
-        group->id.route_index = twin->index;
-        groups_file(g, group);
+            reschedule(g, group, new_route, now);
+        group->route = new_route;
+        group->id.route_index = new_route->index;
+        groups_add_to_map(g, group);
     }
 }
 
@@ -147,12 +150,12 @@ int groups_regroup(struct groups *g, const struct route *root, struct alert *a,
 
     for (struct group_alert *m = a->groups, *next; m != NULL; m = next) {
         struct group *group = m->group;
-        bool own = false;
+        bool matches = false;
 
         next = m->next;
-        for (size_t i = 0; i < routes.n && !own; i++)
-            own = routes.v[i] == group->route;
-        if (own)
+        for (size_t i = 0; i < routes.n && !matches; i++)
+            matches = routes.v[i] == group->route;
+        if (matches)
             continue;
         groups_alert_remove(g, m);
         if (group->n == 0 && !group->flushing)

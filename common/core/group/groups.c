@@ -43,7 +43,7 @@ static struct group *group_find(const struct groups *g, const struct group_id *i
     return NULL;
 }
 
-void groups_file(struct groups *g, struct group *group)
+void groups_add_to_map(struct groups *g, struct group *group)
 {
     id_map_add(&g->by_id, id_hash(&group->id), (uintptr_t)group);
 }
@@ -53,19 +53,19 @@ static struct group *group_new(struct groups *g, const struct route *r, struct l
 {
     size_t labels_bytes = labels_copy_bytes(labels);
     struct group *group;
-    char *texts;
+    char *strings;
 
     group = xmalloc(sizeof(*group) + labels_bytes + key.n + 1);
-    texts = (char *)(group + 1);
-    texts[labels_bytes + key.n] = '\0';
+    strings = (char *)(group + 1);
+    strings[labels_bytes + key.n] = '\0';
     *group = (struct group){.id = *id,
                             .route = r,
                             .place = g->place_of[r->index],
-                            .labels = labels_copy_to(texts, labels),
-                            .key = {memcpy(texts + labels_bytes, key.p, key.n), key.n}};
+                            .labels = labels_copy_to(strings, labels),
+                            .key = {memcpy(strings + labels_bytes, key.p, key.n), key.n}};
     TAILQ_INIT(&group->alerts);
     TAILQ_INSERT_TAIL(&g->all, group, link);
-    groups_file(g, group);
+    groups_add_to_map(g, group);
     group_order_add(g, group);
     g->n++;
     return group;
@@ -208,11 +208,11 @@ static void arm(struct groups *g, struct group *group, int64_t delay_ms, struct 
 /* Returns the alert's group for one route, and creates it if necessary. Returns NULL if there are
  * too many groups. */
 static struct group *group_for(struct groups *g, const struct route *r, const struct alert *a,
-                               struct labels labels, bool news, struct now now,
+                               struct labels labels, bool is_new_alert, struct now now,
                                struct arena *scratch)
 {
-    struct labels own = route_group_labels(r, labels, scratch);
-    struct group_id id = {.route_index = r->index, .labels_fp = labels_fingerprint(own)};
+    struct labels route_labels = route_group_labels(r, labels, scratch);
+    struct group_id id = {.route_index = r->index, .labels_fp = labels_fingerprint(route_labels)};
     struct group *group = group_find(g, &id);
     struct buf key CLEARED = BUF_EMPTY;
     struct group_timer timer;
@@ -225,8 +225,8 @@ static struct group *group_for(struct groups *g, const struct route *r, const st
         return NULL;
     }
     buf_reserve(&key, 256);
-    route_add_group_key(&key, r, own);
-    group = group_new(g, r, own, buf_str(&key), &id);
+    route_add_group_key(&key, r, route_labels);
+    group = group_new(g, r, route_labels, buf_str(&key), &id);
     group->resumed = !g->started; /* a group created at startup without a row has lost that row */
     if (groups_take_timer(g, group, &timer)) {
         group->stored = true;
@@ -242,7 +242,8 @@ static struct group *group_for(struct groups *g, const struct route *r, const st
     /* The alert has been firing for longer than group_wait, so related alerts have already had time
      * to arrive. */
     if (a->starts_wall_ms + r->group_wait_ms < now.wall_ms)
-        delay_ms = news && g->late_delay != NULL ? g->late_delay(group, now, g->late_arg) : 0;
+        delay_ms =
+            is_new_alert && g->late_delay != NULL ? g->late_delay(group, now, g->late_arg) : 0;
     arm(g, group, delay_ms, now);
     group_touch(g, group);
     return group;
@@ -252,14 +253,14 @@ int groups_insert_all(struct groups *g, struct route_list routes, struct alert *
                       struct labels labels, struct group_wanted wanted, struct now now,
                       struct arena *scratch)
 {
-    bool everywhere = true;
+    bool in_all_groups = true;
     int result = 0;
 
     for (size_t i = 0; i < routes.n; i++) {
         struct group *group;
 
         if (wanted.ask != NULL && !wanted.ask(a, routes.v[i], labels, wanted.arg)) {
-            everywhere = false;
+            in_all_groups = false;
             continue;
         }
         group = group_for(g, routes.v[i], a, labels, wanted.ask == NULL, now, scratch);
@@ -268,7 +269,7 @@ int groups_insert_all(struct groups *g, struct route_list routes, struct alert *
         else if (member_find(a, group) == NULL)
             member_add(g, group, a);
     }
-    a->grouped = result == 0 && everywhere;
+    a->grouped = result == 0 && in_all_groups;
     count_alert(g, a);
     return result;
 }
@@ -290,7 +291,7 @@ int groups_insert(struct groups *g, const struct route *root, struct alert *a, s
         return 0;
     }
     if (g->root != root)
-        groups_follow(g, root);
+        groups_set_tree(g, root);
     labels = alert_labels(a, scratch);
     return groups_insert_all(g, route_match(root, labels, scratch), a, labels,
                              (struct group_wanted){0}, now, scratch);
@@ -334,7 +335,7 @@ static int compare(const void *x, const void *y)
     return a->item.group_alert->alert->fp < b->item.group_alert->alert->fp ? -1 : 1;
 }
 
-static void begin(struct group *group, struct now at, struct now now, struct arena *scratch)
+static void begin_flush(struct group *group, struct now at, struct now now, struct arena *scratch)
 {
     struct sorted *v = ARENA_ARRAY(scratch, struct sorted, group->n);
     struct flush *f = &group->flush;
@@ -382,7 +383,7 @@ struct flush *groups_next_due(struct groups *g, struct now now, struct arena *sc
             /* Set the timer before notifying, because the interval is measured from flush to flush
              * and not from the receiver's response. */
             arm(g, group, group->route->group_interval_ms, now);
-            begin(group, group->due ? group->due_at : now, now, scratch);
+            begin_flush(group, group->due ? group->due_at : now, now, scratch);
             group->due = false;
             return &group->flush;
         }

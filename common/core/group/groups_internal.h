@@ -94,7 +94,8 @@ struct groups {
     void *late_arg;
 };
 
-void groups_file(struct groups *g, struct group *group); /* Adds the group to the by_id map. */
+void groups_add_to_map(struct groups *g,
+                       struct group *group); /* Adds the group to the by_id map. */
 int groups_insert_all(struct groups *g, struct route_list routes, struct alert *a,
                       struct labels labels, struct group_wanted wanted, struct now now,
                       struct arena *scratch);
@@ -105,7 +106,7 @@ void groups_free_group(struct groups *g, struct group *group);
 
 /* ---- group_tree.c ---- */
 /* Computes the stable route IDs for a new routing tree. */
-void groups_follow(struct groups *g, const struct route *root);
+void groups_set_tree(struct groups *g, const struct route *root);
 /* Returns a hash of the route's receiver name, grouping and intervals. If the hash changes, the
  * route's groups start over. */
 int64_t groups_route_hash(const struct route *r);

@@ -9,11 +9,12 @@
 #include <assert.h>
 #include <errno.h>
 
-#define LATE_ROWS 20 /* a row is rewritten once it lags by the interval divided by this */
-#define LATE_ROW_MS_MAX MS_PER_MIN /* a row is rewritten once it lags by this much, at the latest \
-                                    */
-#define WORDS 8                    /* reports per interval, so that losing a few is harmless */
-#define WORD_MS_MAX (30 * MS_PER_S)
+#define ROW_LAG_DIVISOR 20 /* a row is rewritten once it lags by the interval divided by this */
+#define ROW_LAG_MAX_MS \
+    MS_PER_MIN                 /* a row is rewritten once it lags by this much, at the latest \
+                                */
+#define REPORTS_PER_INTERVAL 8 /* reports per interval, so that losing a few is harmless */
+#define REPORT_INTERVAL_MAX_MS (30 * MS_PER_S)
 
 void monitors_clear(struct monitors *m)
 {
@@ -29,20 +30,20 @@ struct monitor *monitors_find(const struct monitors *m, struct str name)
     return NULL;
 }
 
-static int64_t start_ms(const struct monitor *m)
+static int64_t grace_ms(const struct monitor *m)
 {
     return min_i64(m->every_ms, MONITOR_START_MS);
 }
 
 static struct monitor *add(struct monitors *m, struct str name, struct now now)
 {
-    struct monitor *of = VEC_PUSH(m);
+    struct monitor *monitor = VEC_PUSH(m);
 
     assert(name.n <= MONITOR_NAME_MAX);
-    *of = (struct monitor){
+    *monitor = (struct monitor){
         .since_mono_ms = now.mono_ms, .since_wall_ms = now.wall_ms, .own_mono_ms = TIME_NEVER};
-    memcpy(of->name, name.p, name.n);
-    return of;
+    memcpy(monitor->name, name.p, name.n);
+    return monitor;
 }
 
 /* Recomputes the deadline after the interval has changed. A missing monitor may become healthy, but
@@ -51,7 +52,7 @@ static void set_due(struct monitor *m, struct now now)
 {
     m->due_mono_ms = m->since_mono_ms + m->every_ms;
     if (!m->missing)
-        m->due_mono_ms = max_i64(m->due_mono_ms, now.mono_ms + start_ms(m));
+        m->due_mono_ms = max_i64(m->due_mono_ms, now.mono_ms + grace_ms(m));
 }
 
 void monitors_config(struct monitors *m, const struct monitor_rules *rules, struct now now)
@@ -59,14 +60,14 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
     for (size_t i = 0; i < m->n; i++)
         m->v[i].rule = NULL;
     for (size_t i = 0; i < rules->n; i++) {
-        struct monitor *of = monitors_find(m, rules->v[i].name);
+        struct monitor *monitor = monitors_find(m, rules->v[i].name);
 
-        if (of == NULL)
-            of = add(m, rules->v[i].name, now);
-        of->rule = &rules->v[i];
-        if (of->every_ms != of->rule->every_ms) {
-            of->every_ms = of->rule->every_ms;
-            set_due(of, now);
+        if (monitor == NULL)
+            monitor = add(m, rules->v[i].name, now);
+        monitor->rule = &rules->v[i];
+        if (monitor->every_ms != monitor->rule->every_ms) {
+            monitor->every_ms = monitor->rule->every_ms;
+            set_due(monitor, now);
         }
     }
     m->changed = m->n > 0;
@@ -90,7 +91,7 @@ static const struct json_field row_fields[] = {
 int monitors_restore(struct monitors *m, struct str key, struct str value, struct now now,
                      struct err *err)
 {
-    struct monitor *of = monitors_find(m, key);
+    struct monitor *monitor = monitors_find(m, key);
     struct monitor_row row = {0};
     struct json_object *o;
     int64_t ago_ms;
@@ -105,27 +106,28 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     json_object_put(o);
     if (r < 0)
         return r;
-    if (of == NULL) /* Add a monitor without a rule, so that monitors_put_rows deletes its row. */
-        of = add(m, key, now);
+    if (monitor ==
+        NULL) /* Add a monitor without a rule, so that monitors_put_rows deletes its row. */
+        monitor = add(m, key, now);
     ago_ms = max_i64(now.wall_ms - row.since_ms, 0);
-    of->since_wall_ms = of->stored_wall_ms = min_i64(row.since_ms, now.wall_ms);
-    of->since_mono_ms = now.mono_ms - ago_ms;
-    of->heard = row.heard;
-    of->missing = of->stored_missing = row.missing;
-    if (of->rule == NULL)
+    monitor->since_wall_ms = monitor->stored_wall_ms = min_i64(row.since_ms, now.wall_ms);
+    monitor->since_mono_ms = now.mono_ms - ago_ms;
+    monitor->heard = row.heard;
+    monitor->missing = monitor->stored_missing = row.missing;
+    if (monitor->rule == NULL)
         return 0;
-    if (of->heard && ago_ms > 0 && ago_ms < of->every_ms)
-        of->own_mono_ms = of->since_mono_ms;
-    of->due_mono_ms = of->since_mono_ms + of->every_ms;
+    if (monitor->heard && ago_ms > 0 && ago_ms < monitor->every_ms)
+        monitor->own_mono_ms = monitor->since_mono_ms;
+    monitor->due_mono_ms = monitor->since_mono_ms + monitor->every_ms;
     return 0;
 }
 
-static bool is_row_late(const struct monitor *m)
+static bool is_row_stale(const struct monitor *m)
 {
-    int64_t late_ms = min_i64(m->every_ms / LATE_ROWS, LATE_ROW_MS_MAX);
+    int64_t lag_ms = min_i64(m->every_ms / ROW_LAG_DIVISOR, ROW_LAG_MAX_MS);
 
     return m->stored_wall_ms == 0 || m->missing != m->stored_missing ||
-           m->since_wall_ms - m->stored_wall_ms > late_ms || m->since_wall_ms < m->stored_wall_ms;
+           m->since_wall_ms - m->stored_wall_ms > lag_ms || m->since_wall_ms < m->stored_wall_ms;
 }
 
 static void put_row(struct monitor *m, uint32_t kind, struct out *out)
@@ -150,7 +152,7 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out)
         if (m->v[i].rule == NULL) {
             out_delete(out, row_kind, str_from(m->v[i].name));
             VEC_REMOVE(m, i);
-        } else if (is_row_late(&m->v[i])) {
+        } else if (is_row_stale(&m->v[i])) {
             put_row(&m->v[i], row_kind, out);
         }
     }
@@ -162,35 +164,36 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out)
 void monitors_give_time(struct monitors *m, struct now now)
 {
     for (size_t i = 0; i < m->n; i++) {
-        struct monitor *of = &m->v[i];
+        struct monitor *monitor = &m->v[i];
 
-        if (of->rule != NULL && !of->missing)
-            of->due_mono_ms = max_i64(of->due_mono_ms, now.mono_ms + start_ms(of));
+        if (monitor->rule != NULL && !monitor->missing)
+            monitor->due_mono_ms = max_i64(monitor->due_mono_ms, now.mono_ms + grace_ms(monitor));
     }
 }
 
-void monitors_heard_ago(struct monitors *m, struct monitor *of, int64_t ago_ms, struct now now)
+void monitors_heard_ago(struct monitors *m, struct monitor *monitor, int64_t ago_ms, struct now now)
 {
     int64_t at_ms = now.mono_ms - ago_ms;
 
-    if (of->rule == NULL || ago_ms >= of->every_ms || (of->heard && at_ms <= of->since_mono_ms))
+    if (monitor->rule == NULL || ago_ms >= monitor->every_ms ||
+        (monitor->heard && at_ms <= monitor->since_mono_ms))
         return;
-    if (!of->heard)
-        of->stored_wall_ms = 0;
-    of->heard = true;
-    of->since_mono_ms = at_ms;
-    of->since_wall_ms = now.wall_ms - ago_ms;
-    of->due_mono_ms = max_i64(of->due_mono_ms, at_ms + of->every_ms);
+    if (!monitor->heard)
+        monitor->stored_wall_ms = 0;
+    monitor->heard = true;
+    monitor->since_mono_ms = at_ms;
+    monitor->since_wall_ms = now.wall_ms - ago_ms;
+    monitor->due_mono_ms = max_i64(monitor->due_mono_ms, at_ms + monitor->every_ms);
     m->changed = true;
-    if (of->missing)
+    if (monitor->missing)
         m->run_mono_ms = now.mono_ms;
 }
 
-void monitors_heard(struct monitors *m, struct monitor *of, struct now now)
+void monitors_heard(struct monitors *m, struct monitor *monitor, struct now now)
 {
-    monitors_heard_ago(m, of, 0, now);
-    of->own_mono_ms = now.mono_ms;
-    if (of->missing) /* report the recovery to the other nodes immediately */
+    monitors_heard_ago(m, monitor, 0, now);
+    monitor->own_mono_ms = now.mono_ms;
+    if (monitor->missing) /* report the recovery to the other nodes immediately */
         m->say_mono_ms = now.mono_ms;
 }
 
@@ -200,30 +203,32 @@ int64_t monitors_run(struct monitors *m, struct now now)
         return m->run_mono_ms;
     m->run_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->n; i++) {
-        struct monitor *of = &m->v[i];
-        bool missing = of->rule != NULL && of->due_mono_ms <= now.mono_ms;
+        struct monitor *monitor = &m->v[i];
+        bool missing = monitor->rule != NULL && monitor->due_mono_ms <= now.mono_ms;
 
-        m->changed = m->changed || missing != of->missing;
-        of->missing = missing;
-        if (of->rule != NULL && !missing)
-            m->run_mono_ms = min_i64(m->run_mono_ms, of->due_mono_ms);
+        m->changed = m->changed || missing != monitor->missing;
+        monitor->missing = missing;
+        if (monitor->rule != NULL && !missing)
+            m->run_mono_ms = min_i64(m->run_mono_ms, monitor->due_mono_ms);
     }
     return m->run_mono_ms;
 }
 
 /* ---- cluster messages ---- */
 
-enum { SAID_SITE = 1, SAID_MONITOR = 2 };
+enum { REPORT_SITE = 1, REPORT_MONITOR = 2 };
 enum { MONITOR_NAME = 1, MONITOR_AGO = 2 };
 
-static void say_again(struct monitors *m, struct now now)
+static void schedule_report(struct monitors *m, struct now now)
 {
     m->say_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->n; i++) {
-        const struct monitor *of = &m->v[i];
-        int64_t pause_ms = of->rule != NULL ? of->every_ms / WORDS : WORD_MS_MAX;
+        const struct monitor *monitor = &m->v[i];
+        int64_t pause_ms = monitor->rule != NULL ? monitor->every_ms / REPORTS_PER_INTERVAL
+                                                 : REPORT_INTERVAL_MAX_MS;
 
-        m->say_mono_ms = min_i64(m->say_mono_ms, now.mono_ms + min_i64(pause_ms, WORD_MS_MAX));
+        m->say_mono_ms =
+            min_i64(m->say_mono_ms, now.mono_ms + min_i64(pause_ms, REPORT_INTERVAL_MAX_MS));
     }
 }
 
@@ -233,34 +238,34 @@ bool monitors_say(struct monitors *m, struct str site, struct now now, struct bu
 
     if (now.mono_ms < m->say_mono_ms)
         return false;
-    pb_put_bytes(b, SAID_SITE, site);
+    pb_put_bytes(b, REPORT_SITE, site);
     for (size_t i = 0; i < m->n; i++) {
-        const struct monitor *of = &m->v[i];
+        const struct monitor *monitor = &m->v[i];
         size_t opened;
 
-        if (of->rule == NULL || of->own_mono_ms == TIME_NEVER ||
-            now.mono_ms - of->own_mono_ms >= of->every_ms)
+        if (monitor->rule == NULL || monitor->own_mono_ms == TIME_NEVER ||
+            now.mono_ms - monitor->own_mono_ms >= monitor->every_ms)
             continue;
-        opened = pb_open(b, SAID_MONITOR);
-        pb_put_bytes(b, MONITOR_NAME, str_from(of->name));
-        pb_put_u64(b, MONITOR_AGO, (uint64_t)(now.mono_ms - of->own_mono_ms));
+        opened = pb_open(b, REPORT_MONITOR);
+        pb_put_bytes(b, MONITOR_NAME, str_from(monitor->name));
+        pb_put_u64(b, MONITOR_AGO, (uint64_t)(now.mono_ms - monitor->own_mono_ms));
         pb_close(b, opened);
         any = true;
     }
-    say_again(m, now);
+    schedule_report(m, now);
     return any;
 }
 
-struct said {
+struct report {
     struct str name;
     uint64_t ago_ms;
 };
 
-static void read_said(struct pb_reader r, struct said *ret)
+static void read_report(struct pb_reader r, struct report *ret)
 {
     struct pb_field f;
 
-    *ret = (struct said){.name = STR_EMPTY};
+    *ret = (struct report){.name = STR_EMPTY};
     while (pb_next(&r, &f)) {
         if (f.number == MONITOR_NAME)
             (void)pb_get_text(&r, &f, &ret->name);
@@ -274,21 +279,22 @@ int monitors_take(struct monitors *m, struct str site, struct str data, struct n
 {
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
-    struct str of_site = STR_EMPTY;
+    struct str sender_site = STR_EMPTY;
     struct pb_field f;
 
     while (pb_next(&r, &f)) { /* the site field precedes the monitors */
-        struct monitor *of;
-        struct said said;
+        struct monitor *monitor;
+        struct report report;
 
-        if (f.number == SAID_SITE)
-            (void)pb_get_text(&r, &f, &of_site);
-        if (f.number != SAID_MONITOR || f.type != PB_BYTES)
+        if (f.number == REPORT_SITE)
+            (void)pb_get_text(&r, &f, &sender_site);
+        if (f.number != REPORT_MONITOR || f.type != PB_BYTES)
             continue;
-        read_said(pb_within(&r, &f), &said);
-        of = fault.why == NULL && str_eq(site, of_site) ? monitors_find(m, said.name) : NULL;
-        if (of != NULL && said.ago_ms < (uint64_t)of->every_ms)
-            monitors_heard_ago(m, of, (int64_t)said.ago_ms, now);
+        read_report(pb_within(&r, &f), &report);
+        monitor =
+            fault.why == NULL && str_eq(site, sender_site) ? monitors_find(m, report.name) : NULL;
+        if (monitor != NULL && report.ago_ms < (uint64_t)monitor->every_ms)
+            monitors_heard_ago(m, monitor, (int64_t)report.ago_ms, now);
     }
     return pb_result(&fault, "message about heartbeats", err);
 }
@@ -304,19 +310,19 @@ void monitors_add_json(const struct monitors *m, struct json_writer *w)
 {
     json_open_array(w);
     for (size_t i = 0; i < m->n; i++) {
-        const struct monitor *of = &m->v[i];
+        const struct monitor *monitor = &m->v[i];
         struct buf every;
 
-        if (of->rule == NULL)
+        if (monitor->rule == NULL)
             continue;
         buf_init(&every, 0);
-        duration_add(&every, of->every_ms);
+        duration_add(&every, monitor->every_ms);
         json_open_object(w);
-        json_put_str(w, "name", str_from(of->name));
-        json_put_str(w, "state", str_from(monitor_state(of)));
+        json_put_str(w, "name", str_from(monitor->name));
+        json_put_str(w, "state", str_from(monitor_state(monitor)));
         json_put_str(w, "every", buf_str(&every));
-        if (of->heard)
-            json_put_time(w, "last", of->since_wall_ms);
+        if (monitor->heard)
+            json_put_time(w, "last", monitor->since_wall_ms);
         json_close_object(w);
         buf_clear(&every);
     }

@@ -62,9 +62,10 @@ void monitors_give_time(struct monitors *m, struct now now);
 /* Returns the monitor with this name, or NULL. */
 struct monitor *monitors_find(const struct monitors *m, struct str name);
 /* Records a heartbeat that this node has received. */
-void monitors_heard(struct monitors *m, struct monitor *of, struct now now);
+void monitors_heard(struct monitors *m, struct monitor *monitor, struct now now);
 /* Records a heartbeat that another node received ago_ms ago. */
-void monitors_heard_ago(struct monitors *m, struct monitor *of, int64_t ago_ms, struct now now);
+void monitors_heard_ago(struct monitors *m, struct monitor *monitor, int64_t ago_ms,
+                        struct now now);
 
 /* Updates which monitors are missing. Returns the monotonic time at which to call it again. */
 int64_t monitors_run(struct monitors *m, struct now now);

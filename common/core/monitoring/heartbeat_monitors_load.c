@@ -47,18 +47,18 @@ static bool name_valid(struct str name)
 
 static void check_labels(struct config_loader *l, int line, struct labels labels)
 {
-    static const char *const own[] = {"alertname", "name", "severity", "site"};
+    static const char *const reserved[] = {"alertname", "name", "severity", "site"};
 
     LABELS_EACH (&labels, it) {
         if (!config_label_name_valid(l, it->name))
             config_mistake(l, line, "invalid label name \"" STR_FMT "\"",
                            STR_ARG(str_sub(it->name, 0, 100)));
-        for (size_t i = 0; i < ARRAY_SIZE(own); i++) {
-            if (str_eq_c(it->name, own[i]))
+        for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
+            if (str_eq_c(it->name, reserved[i]))
                 config_mistake(l, line,
                                "labels of a heartbeat must not have %s: " MONITOR_ALERTNAME
                                " has one of its own",
-                               own[i]);
+                               reserved[i]);
         }
     }
 }

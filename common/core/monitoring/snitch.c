@@ -2,8 +2,8 @@
 
 #include "common/core/metrics/metrics.h"
 
-#define ATTEMPT_MS (10 * MS_PER_S)
-#define AGAIN 4 /* a failed ping is retried after the interval divided by this */
+#define REQUEST_TIMEOUT_MS (10 * MS_PER_S)
+#define RETRY_DIVISOR 4 /* a failed ping is retried after the interval divided by this */
 
 #define KEYS_OF struct snitch_config
 static const struct config_field fields[] = {
@@ -17,7 +17,7 @@ static const struct config_field fields[] = {
 };
 const struct config_section snitch_section = {"snitch", KEYS(fields)};
 
-static void set_why(struct snitch *s, const char *why, struct out *out)
+static void set_unhealthy_reason(struct snitch *s, const char *why, struct out *out)
 {
     if (why == s->why)
         return;
@@ -43,18 +43,18 @@ int64_t snitch_run(struct snitch *s, const struct snitch_config *c, const struct
 {
     s->last_mono_ms = now.mono_ms;
     s->again_mono_ms = 0;
-    set_why(s, why, out);
+    set_unhealthy_reason(s, why, out);
     if (why != NULL) {
         s->withheld++;
         return now.mono_ms + c->every_ms;
     }
-    s->send_id =
-        out_send(out, &(struct engine_send){.way = SEND_RECEIVER,
-                                            .queue = STR("snitch"),
-                                            .method = "GET",
-                                            .url = c->url,
-                                            .http = http,
-                                            .timeout_ms = min_i64(c->every_ms, ATTEMPT_MS)});
+    s->send_id = out_send(
+        out, &(struct engine_send){.way = SEND_RECEIVER,
+                                   .queue = STR("snitch"),
+                                   .method = "GET",
+                                   .url = c->url,
+                                   .http = http,
+                                   .timeout_ms = min_i64(c->every_ms, REQUEST_TIMEOUT_MS)});
     return TIME_NEVER;
 }
 
@@ -68,7 +68,7 @@ bool snitch_delivered(struct snitch *s, const struct snitch_config *c,
     s->send_id = 0;
     *(accepted ? &s->accepted : &s->failed) += 1;
     if (!accepted)
-        s->again_mono_ms = now.mono_ms + c->every_ms / AGAIN;
+        s->again_mono_ms = now.mono_ms + c->every_ms / RETRY_DIVISOR;
     if (accepted == s->failing) {
         s->failing = !accepted;
         if (accepted)

@@ -7,15 +7,15 @@
 #include <assert.h>
 #include <errno.h>
 
-#define SAID_MAX 10 /* failure log lines per integration per minute */
-#define SILENCE_MS MS_PER_MIN
+#define FAILURE_LOGS_PER_MIN 10 /* failure log lines per integration per minute */
+#define FIRST_RESPONSE_TIMEOUT_MS MS_PER_MIN
 
 void attempts_init(struct attempts *m, const char *component, const char *about_key,
                    struct rand *rand)
 {
     *m = (struct attempts){.component = component, .about_key = about_key, .rand = rand};
     slots_init(&m->slots);
-    m->late_mail = mail_again_new(component);
+    m->mail_retry = mail_again_new(component);
 }
 
 void attempts_clear(struct attempts *m)
@@ -23,50 +23,50 @@ void attempts_clear(struct attempts *m)
     assert(m->by_send == NULL);
     slots_clear(&m->slots);
     outages_clear(&m->outages);
-    mail_again_free(m->late_mail);
+    mail_again_free(m->mail_retry);
 }
 
 /* ---- logging ---- */
 
 /* Applies the rate limit for failure log lines, and returns true if a line may be logged.
  * Suppressed failures are still counted in the metrics, and the next line reports their number. */
-static bool may_say(struct entry *e, struct now now, uint64_t *ret_left_out)
+static bool may_log(struct entry *e, struct now now, uint64_t *ret_left_out)
 {
-    if (e->said.n > 0 && now.mono_ms - e->said.since_mono_ms >= MS_PER_MIN)
-        e->said.n = 0;
-    if (e->said.n == 0)
-        e->said.since_mono_ms = now.mono_ms;
-    if (e->said.n == SAID_MAX) {
-        e->said.left_out++;
+    if (e->log_limit.n > 0 && now.mono_ms - e->log_limit.since_mono_ms >= MS_PER_MIN)
+        e->log_limit.n = 0;
+    if (e->log_limit.n == 0)
+        e->log_limit.since_mono_ms = now.mono_ms;
+    if (e->log_limit.n == FAILURE_LOGS_PER_MIN) {
+        e->log_limit.left_out++;
         return false;
     }
-    e->said.n++;
-    *ret_left_out = e->said.left_out;
-    e->said.left_out = 0;
+    e->log_limit.n++;
+    *ret_left_out = e->log_limit.left_out;
+    e->log_limit.left_out = 0;
     return true;
 }
 
-static void say(struct attempts *m, const struct attempt *a, enum log_level level, const char *msg,
-                struct now now, struct out *out)
+static void log_attempt(struct attempts *m, const struct attempt *a, enum log_level level,
+                        const char *msg, struct now now, struct out *out)
 {
     uint64_t left_out;
 
-    if (!may_say(slots_entry(&m->slots, a->entry), now, &left_out))
+    if (!may_log(slots_entry(&m->slots, a->entry), now, &left_out))
         return;
     OUT_LOG(out, level, m->component, msg, KV("integration", a->entry), KV(m->about_key, a->about),
-            KV("attempts", a->tries), KV("err", attempt_why(a, now, out_arena(out))),
+            KV("attempts", a->tries), KV("err", attempt_describe_failure(a, now, out_arena(out))),
             KV("lines_left_out", left_out));
 }
 
-static void say_failed(struct attempts *m, struct attempt *a, struct now now, struct out *out)
+static void log_failure(struct attempts *m, struct attempt *a, struct now now, struct out *out)
 {
     if (strcmp(a->said_error, a->error) == 0)
         return; /* do not log the same error twice in a row */
     memcpy(a->said_error, a->error, sizeof(a->said_error));
-    say(m, a, LOG_WARN, "Notify attempt failed, will retry later", now, out);
+    log_attempt(m, a, LOG_WARN, "Notify attempt failed, will retry later", now, out);
 }
 
-struct str attempt_why(const struct attempt *a, struct now now, struct arena *arena)
+struct str attempt_describe_failure(const struct attempt *a, struct now now, struct arena *arena)
 {
     int64_t s = (now.mono_ms - a->began_mono_ms) / MS_PER_S;
 
@@ -80,12 +80,12 @@ struct str attempt_why(const struct attempt *a, struct now now, struct arena *ar
 void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
                       struct out *out)
 {
-    say(m, a, LOG_ERROR, msg, now, out);
+    log_attempt(m, a, LOG_ERROR, msg, now, out);
 }
 
 /* Logs warnings about a message that was accepted in a degraded form, for example truncated. */
-static void say_flaws(const struct attempts *m, const struct attempt *a, const struct judgement *j,
-                      struct out *out)
+static void log_degraded(const struct attempts *m, const struct attempt *a,
+                         const struct judgement *j, struct out *out)
 {
     const struct integration_call *c = a->call;
 
@@ -106,24 +106,25 @@ static void say_flaws(const struct attempts *m, const struct attempt *a, const s
 
 /* ---- email retries for deferred recipients ---- */
 
-static struct str late_name(struct str about, struct str entry, struct out *out)
+static struct str mail_retry_key(struct str about, struct str entry, struct out *out)
 {
     return arena_fmt(out_arena(out), STR_FMT "\n" STR_FMT, STR_ARG(about), STR_ARG(entry));
 }
 
-void attempts_forget(struct attempts *m, struct str about, struct str entry, struct out *out)
+void attempts_cancel_mail_retry(struct attempts *m, struct str about, struct str entry,
+                                struct out *out)
 {
-    mail_again_drop(m->late_mail, late_name(about, entry, out), out);
+    mail_again_drop(m->mail_retry, mail_retry_key(about, entry, out), out);
 }
 
 struct str attempts_forget_late(struct attempts *m, struct str about, struct out *out)
 {
-    return mail_again_drop_one(m->late_mail, late_name(about, STR_EMPTY, out), out);
+    return mail_retry_cancel_by_prefix(m->mail_retry, mail_retry_key(about, STR_EMPTY, out), out);
 }
 
 void attempts_tick(struct attempts *m, struct now now, struct out *out)
 {
-    mail_again_tick(m->late_mail, now, out);
+    mail_again_tick(m->mail_retry, now, out);
 }
 
 /* ---- sending and retrying ---- */
@@ -145,7 +146,7 @@ int64_t attempt_open_ms(const struct attempt *a)
 
 bool attempt_waits(const struct attempt *a)
 {
-    return a->slot.entry != NULL && a->slot.state == SLOT_AWAITED;
+    return a->slot.entry != NULL && a->slot.state == SLOT_WAITING;
 }
 
 bool attempt_ask(struct attempts *m, struct attempt *a, struct now now)
@@ -166,7 +167,7 @@ struct attempt *attempts_next(struct attempts *m, struct now now)
 
 int64_t attempts_next_ms(const struct attempts *m)
 {
-    return min_i64(slots_next_ms(&m->slots), mail_again_next_ms(m->late_mail));
+    return min_i64(slots_next_ms(&m->slots), mail_again_next_ms(m->mail_retry));
 }
 
 void attempts_metrics(const struct attempts *m, struct metrics *to)
@@ -174,14 +175,14 @@ void attempts_metrics(const struct attempts *m, struct metrics *to)
     metrics_gauge(to, "tocsin_receivers_awaited",
                   "Notifications and pages that wait for a place at their receiver.",
                   (int64_t)m->slots.awaited);
-    mail_again_metrics(m->late_mail, to);
+    mail_retry_metrics(m->mail_retry, to);
 }
 
 /* Returns a copy of the mail settings whose SMTP timeout doubles with each retry. A mail server may
  * take minutes for each reply (RFC 5321 §4.5.3.2), for example if its name server is down. The
  * first try uses a short timeout because a new connection may reach a healthier server. */
-static const struct engine_mail *more_patient(const struct engine_mail *mail, unsigned tries,
-                                              struct arena *a)
+static const struct engine_mail *with_longer_timeout(const struct engine_mail *mail, unsigned tries,
+                                                     struct arena *a)
 {
     struct engine_mail *ret = ARENA_NEW(a, struct engine_mail);
 
@@ -195,7 +196,7 @@ static const struct engine_mail *more_patient(const struct engine_mail *mail, un
  * long, because one server behind an address may hang while another one works. However, a timeout
  * causes a duplicate if the receiver is only slow. The timeout therefore doubles with each retry,
  * and a request that must not be sent twice waits until the deadline. */
-static int64_t answer_ms(const struct attempt *a)
+static int64_t response_timeout_ms(const struct attempt *a)
 {
     const struct integration *in = a->to->integration;
 
@@ -203,22 +204,22 @@ static int64_t answer_ms(const struct attempt *a)
         return a->answer_ms;
     if (in->is_final_unanswered != NULL && in->is_final_unanswered(a->call))
         return TIME_NEVER;
-    return SILENCE_MS << clamp_i64((int64_t)a->tries - 1, 0, 20);
+    return FIRST_RESPONSE_TIMEOUT_MS << clamp_i64((int64_t)a->tries - 1, 0, 20);
 }
 
 /* Queues the request for sending. Its strings are copied to the step's arena because the attempt
  * may be freed before the request is sent. */
-static void send(struct attempts *m, struct attempt *a, const struct engine_send *built,
-                 struct now now, struct out *out)
+static void send_request(struct attempts *m, struct attempt *a, const struct engine_send *built,
+                         struct now now, struct out *out)
 {
     struct engine_send s = integration_copy_send(built, out_arena(out));
 
     s.way = SEND_RECEIVER;
     s.queue = arena_str(out_arena(out), a->entry);
     if (s.mail != NULL)
-        s.mail = more_patient(s.mail, a->tries, out_arena(out));
+        s.mail = with_longer_timeout(s.mail, a->tries, out_arena(out));
     if (s.timeout_ms <= 0)
-        s.timeout_ms = answer_ms(a);
+        s.timeout_ms = response_timeout_ms(a);
     if (a->deadline_mono_ms != TIME_NEVER)
         s.timeout_ms = clamp_i64(s.timeout_ms, 1, max_i64(a->deadline_mono_ms - now.mono_ms, 1));
     a->send_id = out_send(out, &s);
@@ -232,8 +233,8 @@ static void set_error(struct attempt *a, const char *failure, struct str text)
                    (int)min_i64((int64_t)text.n, (int64_t)sizeof(a->error) - 1), text.p);
 }
 
-static enum attempt_state failed(struct attempts *m, struct attempt *a, int64_t delay_ms,
-                                 struct now now, struct out *out)
+static enum attempt_state handle_failure(struct attempts *m, struct attempt *a, int64_t delay_ms,
+                                         struct now now, struct out *out)
 {
     struct entry *e = a->slot.entry;
 
@@ -241,21 +242,21 @@ static enum attempt_state failed(struct attempts *m, struct attempt *a, int64_t 
     entry_failed(&m->slots, e);
     outages_failed(&m->outages, a->entry, a->error, now);
     a->again_mono_ms = retry_at_ms(m->rand, a->tries, a->began_mono_ms, now.mono_ms, delay_ms);
-    say_failed(m, a, now, out);
+    log_failure(m, a, now, out);
     return ATTEMPT_FAILED;
 }
 
-static enum attempt_state accepted(struct attempts *m, struct attempt *a)
+static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a)
 {
     struct entry *e = a->slot.entry;
 
     slot_leave(&m->slots, &a->slot);
     entry_accepted(&m->slots, e);
-    outages_over(&m->outages, a->entry);
+    outages_recovered(&m->outages, a->entry);
     return ATTEMPT_ACCEPTED;
 }
 
-static enum attempt_state refused(struct attempts *m, struct attempt *a, struct now now)
+static enum attempt_state handle_rejected(struct attempts *m, struct attempt *a, struct now now)
 {
     slot_leave(&m->slots, &a->slot);
     outages_failed(&m->outages, a->entry, a->error, now);
@@ -264,16 +265,16 @@ static enum attempt_state refused(struct attempts *m, struct attempt *a, struct 
 
 /* Returns how many alerts to omit so that the message has no more than fit last time. This is
  * recomputed because the number of firing alerts in a page can change between tries. */
-static size_t left_out(const struct attempt *a)
+static size_t alerts_to_omit(const struct attempt *a)
 {
     size_t n = a->call->notice->alerts_n;
 
-    return a->room > 0 && n > a->room ? n - a->room : 0;
+    return a->alerts_fit > 0 && n > a->alerts_fit ? n - a->alerts_fit : 0;
 }
 
-static void remember_room(struct attempt *a)
+static void remember_alerts_fit(struct attempt *a)
 {
-    a->room = a->call->left_out > 0 ? a->call->notice->alerts_n - a->call->left_out : 0;
+    a->alerts_fit = a->call->left_out > 0 ? a->call->notice->alerts_n - a->call->left_out : 0;
 }
 
 enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct now now,
@@ -283,7 +284,7 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     struct err err = {0};
     int r;
 
-    assert(a->slot.entry != NULL && a->slot.state != SLOT_AWAITED && a->send_id == 0);
+    assert(a->slot.entry != NULL && a->slot.state != SLOT_WAITING && a->send_id == 0);
     a->tries++;
     a->began_mono_ms = now.mono_ms;
     a->unanswered = false;
@@ -292,20 +293,20 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->env->files = m->files;
     a->env->memory = &a->slot.entry->m;
     a->call->flow = NULL;
-    a->call->left_out = left_out(a);
+    a->call->left_out = alerts_to_omit(a);
     r = integration_build(a->to->integration, a->call, &s, &err);
     if (r == 0) {
-        remember_room(a);
-        send(m, a, &s, now, out);
+        remember_alerts_fit(a);
+        send_request(m, a, &s, now, out);
         return ATTEMPT_UNDER_WAY;
     }
     if (r > 0) /* the integration has nothing to send */
-        return accepted(m, a);
+        return handle_accepted(m, a);
     set_error(a, "other", str_from(err.text));
-    return r == -EAGAIN ? failed(m, a, 0, now, out) : refused(m, a, now);
+    return r == -EAGAIN ? handle_failure(m, a, 0, now, out) : handle_rejected(m, a, now);
 }
 
-static void not_under_way(struct attempts *m, struct attempt *a)
+static void clear_in_flight(struct attempts *m, struct attempt *a)
 {
     HASH_DELETE(hh, m->by_send, a);
     a->send_id = 0;
@@ -320,41 +321,41 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
 
     HASH_FIND(hh, m->by_send, &d->send_id, sizeof(d->send_id), a);
     if (a == NULL) {
-        (void)mail_again_delivered(m->late_mail, d, now, out);
+        (void)mail_again_delivered(m->mail_retry, d, now, out);
         return ATTEMPT_UNKNOWN;
     }
     *ret = a;
-    not_under_way(m, a);
+    clear_in_flight(m, a);
     a->env->files = m->files; /* the files used to build the request may have been freed */
     j = integration_judge(a->to->integration, a->call, d, &next);
-    remember_room(a);
+    remember_alerts_fit(a);
     if (j.verdict == VERDICT_NEXT) {
-        send(m, a, &next, now, out);
+        send_request(m, a, &next, now, out);
         return ATTEMPT_UNDER_WAY;
     }
     if (j.verdict == VERDICT_SENT) {
-        say_flaws(m, a, &j, out);
-        mail_again_sent(m->late_mail, late_name(a->about, a->entry, out), a->entry, &j, &next, now,
-                        out);
-        return accepted(m, a);
+        log_degraded(m, a, &j, out);
+        mail_again_sent(m->mail_retry, mail_retry_key(a->about, a->entry, out), a->entry, &j, &next,
+                        now, out);
+        return handle_accepted(m, a);
     }
     a->unanswered = d->outcome == SEND_AMBIGUOUS;
     a->unsure |= a->unanswered;
     set_error(a, j.reason, j.error);
     if (j.verdict == VERDICT_RETRY || (a->must_arrive && d->outcome != SEND_ANSWERED))
-        return failed(m, a, j.delay_ms, now, out);
-    return refused(m, a, now);
+        return handle_failure(m, a, j.delay_ms, now, out);
+    return handle_rejected(m, a, now);
 }
 
 bool attempt_stop(struct attempts *m, struct attempt *a, struct out *out)
 {
-    bool under_way = a->send_id != 0;
+    bool in_flight = a->send_id != 0;
 
-    if (under_way) {
+    if (in_flight) {
         if (out != NULL)
             out_send(out, &(struct engine_send){.id = a->send_id, .cancel = true});
-        not_under_way(m, a);
+        clear_in_flight(m, a);
     }
     slot_leave(&m->slots, &a->slot);
-    return under_way;
+    return in_flight;
 }

@@ -32,7 +32,7 @@ struct attempts { /* Shared by all attempts of one engine. Their owners may read
     const char *about_key; /* log field name for attempt.about; a string constant */
     struct slots slots;
     struct outages outages;
-    struct mail_again *late_mail;
+    struct mail_again *mail_retry;
     struct attempt *by_send;
     struct rand *rand;                /* borrowed */
     const struct secret_files *files; /* borrowed; the owner replaces it when the files change */
@@ -67,7 +67,7 @@ struct attempt {
     /* Private to attempt.c. */
     uint64_t send_id; /* 0 if no request is in flight */
     struct slot slot;
-    size_t room;          /* number of alerts that fit into the last message; 0 if all did */
+    size_t alerts_fit;    /* number of alerts that fit into the last message; 0 if all did */
     char said_error[200]; /* the last error that was logged */
     UT_hash_handle hh;    /* in attempts.by_send */
 };
@@ -115,14 +115,15 @@ int64_t attempt_open_ms(const struct attempt *a);
 
 /* Cancels the retry for deferred recipients of the last email that integration `entry` sent about
  * the subject `about`, because that email is obsolete. */
-void attempts_forget(struct attempts *m, struct str about, struct str entry, struct out *out);
+void attempts_cancel_mail_retry(struct attempts *m, struct str about, struct str entry,
+                                struct out *out);
 /* Cancels one pending email retry about the subject `about`, for any integration. Returns the name
  * of that integration, or "" if no retry is left. */
 struct str attempts_forget_late(struct attempts *m, struct str about, struct out *out);
 
 /* Returns a description, for the log, of why the message has not been accepted yet. This is the
  * last error or, if there is none, how long the attempt has been waiting. */
-struct str attempt_why(const struct attempt *a, struct now now, struct arena *arena);
+struct str attempt_describe_failure(const struct attempt *a, struct now now, struct arena *arena);
 /* Logs that the message has been given up without being delivered. */
 void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
                       struct out *out);

@@ -15,5 +15,5 @@ int64_t retry_at_ms(struct rand *r, unsigned attempts, int64_t began_mono_ms, in
 {
     int64_t at = began_mono_ms + retry_delay_ms(r, attempts);
 
-    return max_i64(at, now_mono_ms + clamp_i64(at_least_ms, 0, RETRY_WISH_MAX_MS));
+    return max_i64(at, now_mono_ms + clamp_i64(at_least_ms, 0, RETRY_AFTER_MAX_MS));
 }

@@ -8,12 +8,12 @@
 
 #include <stdlib.h>
 
-#define FIRST_MS (5 * MS_PER_S) /* first retry delay; it triples with each retry */
-#define LONGEST_MS (20 * MS_PER_MIN)
-#define WHOLE_MS (60 * MS_PER_MIN) /* total time after which an email is given up */
-#define BYTES_MAX MIB(64)          /* limit on the total size of all queued emails */
+#define FIRST_DELAY_MS (5 * MS_PER_S) /* first retry delay; it triples with each retry */
+#define MAX_DELAY_MS (20 * MS_PER_MIN)
+#define GIVE_UP_MS (60 * MS_PER_MIN) /* total time after which an email is given up */
+#define BYTES_MAX MIB(64)            /* limit on the total size of all queued emails */
 
-struct late {
+struct deferred_mail {
     struct heap_node next; /* in the `waiting` heap until the next retry */
     UT_hash_handle hh;     /* keyed by `about` */
     UT_hash_handle sent;   /* keyed by send.id while the retry is in flight */
@@ -25,11 +25,11 @@ struct late {
 
 struct mail_again {
     const char *component;
-    struct late *all;
-    struct late *under_way;
+    struct deferred_mail *all;
+    struct deferred_mail *in_flight;
     struct heap waiting;
     size_t bytes;
-    uint64_t not_taken;
+    uint64_t partly_rejected;
 };
 
 struct mail_again *mail_again_new(const char *component)
@@ -41,16 +41,16 @@ struct mail_again *mail_again_new(const char *component)
     return m;
 }
 
-static void not_under_way(struct mail_again *m, struct late *l)
+static void clear_in_flight(struct mail_again *m, struct deferred_mail *l)
 {
     if (l->send.id != 0)
-        HASH_DELETE(sent, m->under_way, l);
+        HASH_DELETE(sent, m->in_flight, l);
     l->send.id = 0;
 }
 
-static void late_free(struct mail_again *m, struct late *l)
+static void deferred_mail_free(struct mail_again *m, struct deferred_mail *l)
 {
-    not_under_way(m, l);
+    clear_in_flight(m, l);
     HASH_DELETE(hh, m->all, l);
     heap_remove(&m->waiting, &l->next);
     m->bytes -= l->send.body.n;
@@ -63,7 +63,7 @@ void mail_again_free(struct mail_again *m)
     if (m == NULL)
         return;
     while (m->all != NULL)
-        late_free(m, m->all);
+        deferred_mail_free(m, m->all);
     heap_clear(&m->waiting);
     free(m);
 }
@@ -73,14 +73,14 @@ void mail_again_free(struct mail_again *m)
 static const struct tls_config *copy_tls(const struct tls_config *from, struct arena *a)
 {
     struct tls_config *ret = ARENA_NEW(a, struct tls_config);
-    struct str *const texts[] = {&ret->ca,          &ret->cert,        &ret->key,
-                                 &ret->ca_file,     &ret->cert_file,   &ret->key_file,
-                                 &ret->ca_ref,      &ret->cert_ref,    &ret->key_ref,
-                                 &ret->server_name, &ret->min_version, &ret->max_version};
+    struct str *const strings[] = {&ret->ca,          &ret->cert,        &ret->key,
+                                   &ret->ca_file,     &ret->cert_file,   &ret->key_file,
+                                   &ret->ca_ref,      &ret->cert_ref,    &ret->key_ref,
+                                   &ret->server_name, &ret->min_version, &ret->max_version};
 
     *ret = *from;
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        *texts[i] = arena_str(a, *texts[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        *strings[i] = arena_str(a, *strings[i]);
     return ret;
 }
 
@@ -102,31 +102,31 @@ static struct engine_send copy_send(const struct engine_send *s, struct str entr
     return ret;
 }
 
-static void keep(struct mail_again *m, struct str about, struct str entry_name,
-                 const struct engine_send *rest, struct now now)
+static void enqueue(struct mail_again *m, struct str about, struct str entry_name,
+                    const struct engine_send *rest, struct now now)
 {
-    struct late *l = xcalloc(1, sizeof(*l));
+    struct deferred_mail *l = xcalloc(1, sizeof(*l));
 
     l->arena = arena_new(0);
     l->send = copy_send(rest, entry_name, l->arena);
     l->send.way = SEND_RECEIVER;
     l->about = arena_str(l->arena, about);
     l->since_mono_ms = now.mono_ms;
-    l->delay_ms = FIRST_MS;
+    l->delay_ms = FIRST_DELAY_MS;
     m->bytes += l->send.body.n;
     HASH_ADD_KEYPTR(hh, m->all, l->about.p, l->about.n, l);
     heap_set(&m->waiting, &l->next, now.mono_ms + l->delay_ms);
 }
 
-static void say_refused(struct mail_again *m, struct str entry_name, struct str who,
-                        struct out *out)
+static void log_rejected(struct mail_again *m, struct str entry_name, struct str recipients,
+                         struct out *out)
 {
-    m->not_taken++;
+    m->partly_rejected++;
     OUT_LOG(out, LOG_WARN, m->component, "some recipients were refused",
-            KV("integration", entry_name), KV("err", who));
+            KV("integration", entry_name), KV("err", recipients));
 }
 
-static struct str names(const struct engine_mail *mail, struct arena *a)
+static struct str format_recipients(const struct engine_mail *mail, struct arena *a)
 {
     struct str ret = STR_EMPTY;
 
@@ -142,37 +142,39 @@ void mail_again_sent(struct mail_again *m, struct str about, struct str entry_na
 {
     mail_again_drop(m, about, out);
     if (j->partly.n > 0)
-        say_refused(m, entry_name, j->partly, out);
+        log_rejected(m, entry_name, j->partly, out);
     if (rest->mail == NULL)
         return;
     if (m->bytes + rest->body.n > BYTES_MAX) {
-        say_refused(m, entry_name, names(rest->mail, out_arena(out)), out);
+        log_rejected(m, entry_name, format_recipients(rest->mail, out_arena(out)), out);
         return;
     }
     OUT_LOG(out, LOG_INFO, m->component, "mail was put off for some recipients",
-            KV("integration", entry_name), KV("recipients", names(rest->mail, out_arena(out))));
-    keep(m, about, entry_name, rest, now);
+            KV("integration", entry_name),
+            KV("recipients", format_recipients(rest->mail, out_arena(out))));
+    enqueue(m, about, entry_name, rest, now);
 }
 
-static void drop(struct mail_again *m, struct late *l, struct out *out)
+static void drop(struct mail_again *m, struct deferred_mail *l, struct out *out)
 {
     if (l->send.id != 0)
         out_send(out, &(struct engine_send){.id = l->send.id, .cancel = true});
-    late_free(m, l);
+    deferred_mail_free(m, l);
 }
 
 void mail_again_drop(struct mail_again *m, struct str about, struct out *out)
 {
-    struct late *l;
+    struct deferred_mail *l;
 
     HASH_FIND(hh, m->all, about.p, about.n, l);
     if (l != NULL)
         drop(m, l, out);
 }
 
-struct str mail_again_drop_one(struct mail_again *m, struct str about_start, struct out *out)
+struct str mail_retry_cancel_by_prefix(struct mail_again *m, struct str about_start,
+                                       struct out *out)
 {
-    struct late *l = m->all;
+    struct deferred_mail *l = m->all;
     struct str entry_name;
 
     while (l != NULL && !str_starts(l->about, about_start))
@@ -191,12 +193,12 @@ void mail_again_tick(struct mail_again *m, struct now now, struct out *out)
     struct heap_node *first;
 
     while ((first = heap_first(&m->waiting)) != NULL && first->at_ms <= now.mono_ms) {
-        struct late *l = CONTAINER_OF(first, struct late, next);
+        struct deferred_mail *l = CONTAINER_OF(first, struct deferred_mail, next);
         struct engine_send s = copy_send(&l->send, l->send.queue, out_arena(out));
 
         heap_remove(&m->waiting, first);
         l->send.id = out_send(out, &s);
-        HASH_ADD(sent, m->under_way, send.id, sizeof(l->send.id), l);
+        HASH_ADD(sent, m->in_flight, send.id, sizeof(l->send.id), l);
     }
 }
 
@@ -206,18 +208,19 @@ int64_t mail_again_next_ms(const struct mail_again *m)
 }
 
 /* Returns the mail settings with the recipients that still need a retry, or NULL if none do. */
-static const struct engine_mail *left(struct mail_again *m, struct late *l,
-                                      const struct engine_delivery *d, struct out *out)
+static const struct engine_mail *remaining_recipients(struct mail_again *m, struct deferred_mail *l,
+                                                      const struct engine_delivery *d,
+                                                      struct out *out)
 {
     struct email_answer answer;
-    struct str refused;
+    struct str rejected;
 
     if (d->outcome != SEND_ANSWERED)
         return l->send.mail;
     answer = email_answer_read(d, l->send.mail->to_n, l->arena);
-    refused = email_refused(l->send.mail, &answer, out_arena(out));
-    if (refused.n > 0)
-        say_refused(m, l->send.queue, refused, out);
+    rejected = email_refused(l->send.mail, &answer, out_arena(out));
+    if (rejected.n > 0)
+        log_rejected(m, l->send.queue, rejected, out);
     if (d->status / 100 != 2 && answer.refused_n < l->send.mail->to_n)
         return l->send.mail;
     return email_put_off(l->send.mail, &answer, l->arena);
@@ -226,29 +229,30 @@ static const struct engine_mail *left(struct mail_again *m, struct late *l,
 bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
                           struct out *out)
 {
-    struct late *l;
+    struct deferred_mail *l;
 
-    HASH_FIND(sent, m->under_way, &d->send_id, sizeof(d->send_id), l);
+    HASH_FIND(sent, m->in_flight, &d->send_id, sizeof(d->send_id), l);
     if (l == NULL)
         return false;
-    not_under_way(m, l);
-    l->send.mail = left(m, l, d, out);
-    l->delay_ms = min_i64(3 * l->delay_ms, LONGEST_MS);
-    if (l->send.mail != NULL && now.mono_ms + l->delay_ms <= l->since_mono_ms + WHOLE_MS) {
+    clear_in_flight(m, l);
+    l->send.mail = remaining_recipients(m, l, d, out);
+    l->delay_ms = min_i64(3 * l->delay_ms, MAX_DELAY_MS);
+    if (l->send.mail != NULL && now.mono_ms + l->delay_ms <= l->since_mono_ms + GIVE_UP_MS) {
         heap_set(&m->waiting, &l->next, now.mono_ms + l->delay_ms);
         return true;
     }
     if (l->send.mail != NULL)
-        say_refused(m, l->send.queue, names(l->send.mail, out_arena(out)), out);
-    late_free(m, l);
+        log_rejected(m, l->send.queue, format_recipients(l->send.mail, out_arena(out)), out);
+    deferred_mail_free(m, l);
     return true;
 }
 
-void mail_again_metrics(const struct mail_again *m, struct metrics *to)
+void mail_retry_metrics(const struct mail_again *m, struct metrics *to)
 {
     metrics_gauge(to, "tocsin_mails_put_off",
                   "Mails that are sent again to those recipients who were refused for now.",
                   (int64_t)HASH_COUNT(m->all));
     metrics_counter(to, "tocsin_notifications_partly_refused_total",
-                    "Messages that were taken, but not for all of their recipients.", m->not_taken);
+                    "Messages that were taken, but not for all of their recipients.",
+                    m->partly_rejected);
 }

@@ -29,11 +29,12 @@ void mail_again_sent(struct mail_again *m, struct str about, struct str entry_na
 void mail_again_drop(struct mail_again *m, struct str about, struct out *out);
 /* Cancels one pending retry whose key starts with about_start. Returns the name of its integration,
  * or "" if there is no such retry. */
-struct str mail_again_drop_one(struct mail_again *m, struct str about_start, struct out *out);
+struct str mail_retry_cancel_by_prefix(struct mail_again *m, struct str about_start,
+                                       struct out *out);
 
 /* Handles the result of a request. Returns true if the request was an email retry. */
 bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
                           struct out *out);
 void mail_again_tick(struct mail_again *m, struct now now, struct out *out);
 int64_t mail_again_next_ms(const struct mail_again *m);
-void mail_again_metrics(const struct mail_again *m, struct metrics *to);
+void mail_retry_metrics(const struct mail_again *m, struct metrics *to);

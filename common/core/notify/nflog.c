@@ -13,7 +13,7 @@
 
 #define LEFT_OUT_MAX 1000 /* limit on an entry's left_out list; the most recent are kept */
 
-struct logged {
+struct stored_entry {
     UT_hash_handle hh;
     struct nflog_entry entry;
     uint64_t *hashes;   /* the firing, resolved and left_out hashes, in that order */
@@ -21,19 +21,19 @@ struct logged {
     uint64_t *waived;   /* has capacity for all firing alerts; NULL if none is waived */
     struct arena *kept; /* holds entry.kept and entry.unread; NULL if both are empty */
     size_t bytes;       /* approximate total size of the entry */
-    TAILQ_ENTRY(logged) late_link;
-    bool late; /* the row has yet to be written, and the entry is in the dirty list */
+    TAILQ_ENTRY(stored_entry) dirty_link;
+    bool dirty; /* the row has yet to be written, and the entry is in the dirty list */
     size_t key_n;
     char key[];
 };
 
 struct nflog {
-    struct logged *by_key;
-    TAILQ_HEAD(, logged) late;
-    size_t late_n;
+    struct stored_entry *by_key;
+    TAILQ_HEAD(, stored_entry) dirty;
+    size_t dirty_n;
     bool postponed; /* mark rows dirty instead of writing them */
-    struct owed_ends *owed;
-    bool owed_lost; /* the database has lost the pending-resolved rows */
+    struct pending_resolved *owed;
+    bool pending_rows_lost; /* the database has lost the pending-resolved rows */
     uint32_t row_kind;
     int64_t retention_ms;
     size_t bytes, bytes_max; /* total size of all entries, and its limit */
@@ -48,31 +48,31 @@ struct nflog *nflog_new(uint32_t row_kind, int64_t retention_ms, size_t bytes_ma
 {
     struct nflog *l = xcalloc(1, sizeof(*l));
 
-    TAILQ_INIT(&l->late);
+    TAILQ_INIT(&l->dirty);
     l->row_kind = row_kind;
-    l->owed = owed_ends_new(row_kind);
+    l->owed = pending_resolved_new(row_kind);
     l->retention_ms = retention_ms;
     l->bytes_max = bytes_max > 0 ? bytes_max : NFLOG_BYTES_MAX;
     return l;
 }
 
-static void set_late(struct nflog *l, struct logged *e, bool late)
+static void set_dirty(struct nflog *l, struct stored_entry *e, bool dirty)
 {
-    if (late == e->late)
+    if (dirty == e->dirty)
         return;
-    e->late = late;
-    if (late) {
-        TAILQ_INSERT_TAIL(&l->late, e, late_link);
-        l->late_n++;
+    e->dirty = dirty;
+    if (dirty) {
+        TAILQ_INSERT_TAIL(&l->dirty, e, dirty_link);
+        l->dirty_n++;
     } else {
-        TAILQ_REMOVE(&l->late, e, late_link);
-        l->late_n--;
+        TAILQ_REMOVE(&l->dirty, e, dirty_link);
+        l->dirty_n--;
     }
 }
 
-static void drop(struct nflog *l, struct logged *e)
+static void drop(struct nflog *l, struct stored_entry *e)
 {
-    set_late(l, e, false);
+    set_dirty(l, e, false);
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks e before it is freed */
     HASH_DELETE(hh, l->by_key, e);
     l->bytes -= e->bytes;
@@ -85,13 +85,13 @@ static void drop(struct nflog *l, struct logged *e)
 
 void nflog_free(struct nflog *l)
 {
-    struct logged *e, *next;
+    struct stored_entry *e, *next;
 
     if (l == NULL)
         return;
     HASH_ITER (hh, l->by_key, e, next)
         drop(l, e);
-    owed_ends_free(l->owed);
+    pending_resolved_free(l->owed);
     free(l);
 }
 
@@ -109,7 +109,7 @@ void nflog_add_key(struct buf *b, struct str group_key, struct str receiver,
 
 /* Returns the position after the closing brace of the first unquoted "}:" at or after `at`, or
  * key.n. In a key, this sequence ends the route's matchers and the group labels. */
-static size_t set_end(struct str key, size_t at)
+static size_t label_set_end(struct str key, size_t at)
 {
     bool quoted = false;
 
@@ -135,7 +135,8 @@ static size_t last_slash(struct str s)
 
 bool nflog_key_split(struct str key, struct nflog_key *ret)
 {
-    size_t route = set_end(key, 0), group = route < key.n ? set_end(key, route + 1) : key.n;
+    size_t route = label_set_end(key, 0),
+           group = route < key.n ? label_set_end(key, route + 1) : key.n;
     size_t index = last_slash(key), integration;
     uint64_t i;
 
@@ -151,9 +152,9 @@ bool nflog_key_split(struct str key, struct nflog_key *ret)
     return true;
 }
 
-static struct logged *find(const struct nflog *l, struct str key)
+static struct stored_entry *find(const struct nflog *l, struct str key)
 {
-    struct logged *e;
+    struct stored_entry *e;
 
     HASH_FIND(hh, l->by_key, key.p, key.n, e);
     return e;
@@ -161,7 +162,7 @@ static struct logged *find(const struct nflog *l, struct str key)
 
 const struct nflog_entry *nflog_find(const struct nflog *l, struct str key)
 {
-    const struct logged *e = find(l, key);
+    const struct stored_entry *e = find(l, key);
 
     return e != NULL ? &e->entry : NULL;
 }
@@ -184,36 +185,36 @@ static int compare(const void *x, const void *y)
     return a < b ? -1 : a > b;
 }
 
-static bool has(const uint64_t *v, size_t n, uint64_t hash)
+static bool contains(const uint64_t *v, size_t n, uint64_t hash)
 {
     return n > 0 && bsearch(&hash, v, n, sizeof(hash), compare) != NULL;
 }
 
 bool nflog_names_firing(const struct nflog_entry *entry, uint64_t alert_hash)
 {
-    return has(entry->firing, entry->firing_n, alert_hash);
+    return contains(entry->firing, entry->firing_n, alert_hash);
 }
 
 bool nflog_names_resolved(const struct nflog_entry *entry, uint64_t alert_hash)
 {
-    return has(entry->resolved, entry->resolved_n, alert_hash);
+    return contains(entry->resolved, entry->resolved_n, alert_hash);
 }
 
 bool nflog_knows_firing(const struct nflog_entry *entry, uint64_t alert_hash)
 {
-    return has(entry->firing, entry->firing_n, alert_hash) &&
-           !has(entry->doubted, entry->doubted_n, alert_hash) &&
-           !has(entry->waived, entry->waived_n, alert_hash);
+    return contains(entry->firing, entry->firing_n, alert_hash) &&
+           !contains(entry->doubted, entry->doubted_n, alert_hash) &&
+           !contains(entry->waived, entry->waived_n, alert_hash);
 }
 
 bool nflog_sent_firing(const struct nflog_entry *entry, uint64_t alert_hash)
 {
-    return (has(entry->firing, entry->firing_n, alert_hash) &&
-            !has(entry->waived, entry->waived_n, alert_hash)) ||
-           has(entry->left_out, entry->left_out_n, alert_hash);
+    return (contains(entry->firing, entry->firing_n, alert_hash) &&
+            !contains(entry->waived, entry->waived_n, alert_hash)) ||
+           contains(entry->left_out, entry->left_out_n, alert_hash);
 }
 
-static void forget_marks(struct logged *e)
+static void forget_marks(struct stored_entry *e)
 {
     free(e->doubted);
     free(e->waived);
@@ -224,71 +225,71 @@ static void forget_marks(struct logged *e)
 
 /* Stores in *ret a new array of the entry's firing alerts that are in `v` or in `marked`, and
  * returns its length. */
-static size_t mark(const struct nflog_entry *entry, const uint64_t *v, size_t n,
-                   const uint64_t *marked, size_t marked_n, uint64_t **ret)
+static size_t merge_marks(const struct nflog_entry *entry, const uint64_t *v, size_t n,
+                          const uint64_t *marked, size_t marked_n, uint64_t **ret)
 {
     uint64_t *all = xcalloc(entry->firing_n + 1, sizeof(*all));
     size_t all_n = 0;
 
     for (size_t i = 0; i < entry->firing_n; i++) {
-        if (has(v, n, entry->firing[i]) || has(marked, marked_n, entry->firing[i]))
+        if (contains(v, n, entry->firing[i]) || contains(marked, marked_n, entry->firing[i]))
             all[all_n++] = entry->firing[i];
     }
     *ret = all;
     return all_n;
 }
 
-static void doubt(struct nflog *l, struct logged *e, const uint64_t *alerts, size_t n)
+static void doubt(struct nflog *l, struct stored_entry *e, const uint64_t *alerts, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
     size_t before = entry->doubted_n;
     uint64_t *v;
 
-    entry->doubted_n = mark(entry, alerts, n, entry->doubted, before, &v);
+    entry->doubted_n = merge_marks(entry, alerts, n, entry->doubted, before, &v);
     free(e->doubted);
     entry->doubted = e->doubted = v;
     if (entry->doubted_n > before)
-        set_late(l, e, true);
+        set_dirty(l, e, true);
 }
 
 void nflog_doubt(struct nflog *l, struct str key, const uint64_t *alerts, size_t n)
 {
-    struct logged *e = find(l, key);
+    struct stored_entry *e = find(l, key);
 
     if (e != NULL && e->entry.firing_n > 0 && n > 0)
         doubt(l, e, alerts, n);
 }
 
 /* Removes the alerts in `v` from the entry's left_out list. Returns true if any was removed. */
-static bool drop_left_out(struct logged *e, const uint64_t *v, size_t n)
+static bool drop_left_out(struct stored_entry *e, const uint64_t *v, size_t n)
 {
     uint64_t *left_out = e->hashes + e->entry.firing_n + e->entry.resolved_n;
     size_t before = e->entry.left_out_n;
 
     e->entry.left_out_n = 0;
     for (size_t i = 0; i < before; i++) {
-        if (!has(v, n, left_out[i]))
+        if (!contains(v, n, left_out[i]))
             left_out[e->entry.left_out_n++] = left_out[i];
     }
     return e->entry.left_out_n < before;
 }
 
-static void waive(struct nflog *l, struct logged *e, const uint64_t *alerts, size_t n)
+static void waive(struct nflog *l, struct stored_entry *e, const uint64_t *alerts, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
     size_t before = entry->waived_n;
     uint64_t *v;
 
-    entry->waived_n = mark(entry, alerts, n, entry->waived, before, &v);
+    entry->waived_n = merge_marks(entry, alerts, n, entry->waived, before, &v);
     free(e->waived);
     entry->waived = e->waived = v;
     if (drop_left_out(e, alerts, n) || entry->waived_n > before)
-        set_late(l, e, true);
+        set_dirty(l, e, true);
 }
 
 void nflog_waive(struct nflog *l, struct str key, const uint64_t *alerts, size_t n)
 {
-    struct logged *e = find(l, key);
+    struct stored_entry *e = find(l, key);
 
     if (e != NULL && n > 0)
         waive(l, e, alerts, n);
@@ -296,13 +297,13 @@ void nflog_waive(struct nflog *l, struct str key, const uint64_t *alerts, size_t
 
 /* Moves these alerts from `waived` to `doubted`. They need a resolved notification again, and are
  * still notified again if they fire. */
-static void unwaive(struct nflog *l, struct logged *e, const uint64_t *alerts, size_t n)
+static void unwaive(struct nflog *l, struct stored_entry *e, const uint64_t *alerts, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
     size_t kept = 0;
 
     for (size_t i = 0; i < entry->waived_n; i++) {
-        if (has(alerts, n, e->waived[i]))
+        if (contains(alerts, n, e->waived[i]))
             doubt(l, e, &e->waived[i], 1);
         else
             e->waived[kept++] = e->waived[i];
@@ -310,9 +311,9 @@ static void unwaive(struct nflog *l, struct logged *e, const uint64_t *alerts, s
     entry->waived_n = kept;
 }
 
-static struct logged *find_or_add(struct nflog *l, struct str key)
+static struct stored_entry *find_or_add(struct nflog *l, struct str key)
 {
-    struct logged *e = find(l, key);
+    struct stored_entry *e = find(l, key);
 
     if (e != NULL)
         return e;
@@ -324,7 +325,7 @@ static struct logged *find_or_add(struct nflog *l, struct str key)
 }
 
 /* Adds alerts to the entry's left_out list, except those that it already lists as firing. */
-static void add_left_out(struct nflog *l, struct logged *e, const uint64_t *v, size_t n)
+static void add_left_out(struct nflog *l, struct stored_entry *e, const uint64_t *v, size_t n)
 {
     struct nflog_entry *entry = &e->entry;
     size_t named = entry->firing_n + entry->resolved_n, before = entry->left_out_n;
@@ -337,7 +338,7 @@ static void add_left_out(struct nflog *l, struct logged *e, const uint64_t *v, s
     entry->resolved = e->hashes + entry->firing_n;
     entry->left_out = left_out;
     for (size_t i = 0; i < n; i++) {
-        if (has(entry->firing, entry->firing_n, v[i]) || has(left_out, before, v[i]))
+        if (contains(entry->firing, entry->firing_n, v[i]) || contains(left_out, before, v[i]))
             continue;
         if (entry->left_out_n < room)
             left_out[entry->left_out_n++] = v[i];
@@ -352,7 +353,7 @@ static void add_left_out(struct nflog *l, struct logged *e, const uint64_t *v, s
 void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
                     struct now now)
 {
-    struct logged *e = find(l, key);
+    struct stored_entry *e = find(l, key);
 
     if (n == 0)
         return;
@@ -365,10 +366,10 @@ void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, siz
     }
     add_left_out(l, e, firing, n);
     unwaive(l, e, firing, n);
-    set_late(l, e, true);
+    set_dirty(l, e, true);
 }
 
-static void set_kept(struct logged *e, struct labels kept, struct str unread)
+static void set_integration_state(struct stored_entry *e, struct labels kept, struct str unread)
 {
     struct arena *old = e->kept;
 
@@ -380,13 +381,14 @@ static void set_kept(struct logged *e, struct labels kept, struct str unread)
 
 /* Appends to `ret` the alerts in `v` (taken from the old entry) that the new entry omits, unless
  * they are muted on this node or waived. */
-static void leave_out(struct nflog *l, struct nflog_entry *entry, const struct nflog_entry *old,
-                      const struct nflog_sent *t, const uint64_t *v, size_t n, uint64_t *ret)
+static void carry_over_omitted(struct nflog *l, struct nflog_entry *entry,
+                               const struct nflog_entry *old, const struct nflog_sent *t,
+                               const uint64_t *v, size_t n, uint64_t *ret)
 {
     for (size_t i = 0; i < n; i++) {
-        if (has(entry->firing, entry->firing_n, v[i]) ||
-            has(entry->resolved, entry->resolved_n, v[i]) || has(t->muted, t->muted_n, v[i]) ||
-            has(old->waived, old->waived_n, v[i]))
+        if (contains(entry->firing, entry->firing_n, v[i]) ||
+            contains(entry->resolved, entry->resolved_n, v[i]) ||
+            contains(t->muted, t->muted_n, v[i]) || contains(old->waived, old->waived_n, v[i]))
             continue;
         if (entry->left_out_n < LEFT_OUT_MAX)
             ret[entry->left_out_n++] = v[i];
@@ -397,14 +399,15 @@ static void leave_out(struct nflog *l, struct nflog_entry *entry, const struct n
 
 static size_t bytes_of(size_t key_n, const struct nflog_sent *t)
 {
-    size_t n = sizeof(struct logged) + key_n + (t->firing_n + t->resolved_n) * sizeof(uint64_t);
+    size_t n =
+        sizeof(struct stored_entry) + key_n + (t->firing_n + t->resolved_n) * sizeof(uint64_t);
 
     LABELS_EACH (&t->kept, it)
         n += sizeof(*it) + it->name.n + it->value.n;
     return n + t->unread.n;
 }
 
-static void set_sent(struct nflog *l, struct logged *e, const struct nflog_sent *t)
+static void set_sent(struct nflog *l, struct stored_entry *e, const struct nflog_sent *t)
 {
     struct nflog_entry old = e->entry;
     size_t named = t->firing_n + t->resolved_n;
@@ -423,8 +426,8 @@ static void set_sent(struct nflog *l, struct logged *e, const struct nflog_sent 
     e->entry.resolved_n = t->resolved_n;
     e->entry.left_out = v + named;
     e->entry.left_out_n = 0;
-    leave_out(l, &e->entry, &old, t, old.firing, old.firing_n, v + named);
-    leave_out(l, &e->entry, &old, t, old.left_out, old.left_out_n, v + named);
+    carry_over_omitted(l, &e->entry, &old, t, old.firing, old.firing_n, v + named);
+    carry_over_omitted(l, &e->entry, &old, t, old.left_out, old.left_out_n, v + named);
     qsort(v + named, e->entry.left_out_n, sizeof(*v), compare);
     forget_marks(e);
     free(e->hashes);
@@ -432,12 +435,12 @@ static void set_sent(struct nflog *l, struct logged *e, const struct nflog_sent 
     l->bytes -= e->bytes;
     e->bytes = bytes_of(e->key_n, t) + e->entry.left_out_n * sizeof(*v);
     l->bytes += e->bytes;
-    set_kept(e, t->kept, t->unread);
+    set_integration_state(e, t->kept, t->unread);
 }
 
 /* ---- persistence ---- */
 
-static void row_key(const struct logged *e, char ret[2 * SHA256_BYTES + 1])
+static void row_key(const struct stored_entry *e, char ret[2 * SHA256_BYTES + 1])
 {
     sha256_hex(e->key, e->key_n, ret);
 }
@@ -474,7 +477,7 @@ static void put_value(struct nflog *l, const char *key, struct str value, struct
             KV("bytes", value.n));
 }
 
-static void write_row(struct nflog *l, const struct logged *e, struct out *out)
+static void write_row(struct nflog *l, const struct stored_entry *e, struct out *out)
 {
     char key[2 * SHA256_BYTES + 1];
     struct buf b;
@@ -498,12 +501,12 @@ static void write_row(struct nflog *l, const struct logged *e, struct out *out)
     write_unread(&w, e->entry.unread);
     put_value(l, key, json_end(&w), out);
     buf_clear(&b);
-    owed_ends_over(l->owed, (struct str){.p = e->key, .n = e->key_n}, out);
+    pending_resolved_delete(l->owed, (struct str){.p = e->key, .n = e->key_n}, out);
 }
 
-static void put_row(struct nflog *l, struct logged *e, struct out *out)
+static void put_row(struct nflog *l, struct stored_entry *e, struct out *out)
 {
-    set_late(l, e, l->postponed);
+    set_dirty(l, e, l->postponed);
     if (!l->postponed)
         write_row(l, e, out);
 }
@@ -511,9 +514,9 @@ static void put_row(struct nflog *l, struct logged *e, struct out *out)
 void nflog_set(struct nflog *l, struct str key, const struct nflog_sent *sent, int64_t expiry_ms,
                struct now now, struct out *out)
 {
-    const struct logged *old = find(l, key);
+    const struct stored_entry *old = find(l, key);
     int64_t at = old != NULL ? max_i64(now.wall_ms, old->entry.at_wall_ms + 1) : now.wall_ms;
-    struct logged *e = find_or_add(l, key);
+    struct stored_entry *e = find_or_add(l, key);
     int64_t lifetime = l->retention_ms;
 
     if (expiry_ms > 0 && expiry_ms < lifetime)
@@ -527,21 +530,21 @@ void nflog_set(struct nflog *l, struct str key, const struct nflog_sent *sent, i
         l->on_set(key, &e->entry, l->on_set_arg);
 }
 
-void nflog_owe_end(struct nflog *l, struct str key, uint64_t alert_hash, bool under_way,
-                   struct out *out)
+void nflog_persist_pending_resolved(struct nflog *l, struct str key, uint64_t alert_hash,
+                                    bool in_flight, struct out *out)
 {
-    const struct logged *e = find(l, key);
+    const struct stored_entry *e = find(l, key);
 
-    if (under_way || (e != NULL && e->late && nflog_names_firing(&e->entry, alert_hash)))
-        owed_ends_add(l->owed, key, alert_hash, out);
+    if (in_flight || (e != NULL && e->dirty && nflog_names_firing(&e->entry, alert_hash)))
+        pending_resolved_add(l->owed, key, alert_hash, out);
 }
 
 void nflog_not_sent(struct nflog *l, struct str key, struct out *out)
 {
-    const struct logged *e = find(l, key);
+    const struct stored_entry *e = find(l, key);
 
-    if (e == NULL || !e->late)
-        owed_ends_over(l->owed, key, out);
+    if (e == NULL || !e->dirty)
+        pending_resolved_delete(l->owed, key, out);
 }
 
 void nflog_watch(struct nflog *l,
@@ -556,7 +559,7 @@ void nflog_each(const struct nflog *l,
                 void (*on_entry)(struct str key, const struct nflog_entry *entry, void *arg),
                 void *arg)
 {
-    for (const struct logged *e = l->by_key; e != NULL; e = e->hh.next)
+    for (const struct stored_entry *e = l->by_key; e != NULL; e = e->hh.next)
         on_entry((struct str){.p = e->key, .n = e->key_n}, &e->entry, arg);
 }
 
@@ -607,10 +610,10 @@ static int64_t age_ms(int64_t at_wall_ms, struct now now)
     return max_i64(now.wall_ms - at_wall_ms, 0);
 }
 
-static struct logged *restore_entry(struct nflog *l, struct str key, int64_t at_wall_ms,
-                                    int64_t at_mono_ms, int64_t lifetime_ms, struct now now)
+static struct stored_entry *restore_entry(struct nflog *l, struct str key, int64_t at_wall_ms,
+                                          int64_t at_mono_ms, int64_t lifetime_ms, struct now now)
 {
-    struct logged *e = find_or_add(l, key);
+    struct stored_entry *e = find_or_add(l, key);
 
     e->entry.at_wall_ms = at_wall_ms;
     e->entry.at_mono_ms = at_mono_ms;
@@ -625,7 +628,7 @@ enum nflog_merge nflog_merge(struct nflog *l, struct str key, const struct nflog
     int64_t at = max_i64(sent->at_wall_ms, 0), age = sent->just_now ? 0 : age_ms(at, now);
     int64_t lifetime = sent->expires_wall_ms - at;
     size_t bytes = bytes_of(key.n, sent);
-    struct logged *e = find(l, key);
+    struct stored_entry *e = find(l, key);
 
     if (lifetime <= age)
         return NFLOG_GONE;
@@ -639,8 +642,8 @@ enum nflog_merge nflog_merge(struct nflog *l, struct str key, const struct nflog
     return NFLOG_MERGED;
 }
 
-static int restore_owed(struct nflog *l, struct json_object *o, struct arena *a, struct now now,
-                        struct err *err)
+static int restore_pending_resolved(struct nflog *l, struct json_object *o, struct arena *a,
+                                    struct now now, struct err *err)
 {
     struct str key = STR_EMPTY;
     const uint64_t *owed;
@@ -653,7 +656,7 @@ static int restore_owed(struct nflog *l, struct json_object *o, struct arena *a,
     if (key.n == 0)
         return err_set(err, -EINVAL, "no key");
     for (size_t i = 0; i < n; i++)
-        owed_ends_restore(l->owed, key, owed[i]);
+        pending_resolved_restore(l->owed, key, owed[i]);
     nflog_may_fire(l, key, owed, n, now);
     return 0;
 }
@@ -666,7 +669,7 @@ static int restore(struct nflog *l, struct json_object *o, struct arena *a, stru
     int64_t at = -1, lifetime = 0;
     const uint64_t *left_out, *waived, *doubted;
     size_t left_out_n, waived_n, doubted_n;
-    struct logged *e;
+    struct stored_entry *e;
     int r;
 
     if ((r = JSON_GET(o, err, INTO("key", &key), INTO("at_ms", &at), INTO("lifetime_ms", &lifetime),
@@ -689,7 +692,7 @@ static int restore(struct nflog *l, struct json_object *o, struct arena *a, stru
         waive(l, e, waived, waived_n);
     if (doubted_n > 0)
         doubt(l, e, doubted, doubted_n);
-    set_late(l, e, false); /* the entry was just read from its row, so it is not dirty */
+    set_dirty(l, e, false); /* the entry was just read from its row, so it is not dirty */
     return 0;
 }
 
@@ -700,7 +703,7 @@ int nflog_restore(struct nflog *l, struct str value, struct now now, struct err 
     int r = json_parse_object(value, &o, err);
 
     if (r == 0)
-        r = json_object_object_get_ex(o, "owed", NULL) ? restore_owed(l, o, a, now, err)
+        r = json_object_object_get_ex(o, "owed", NULL) ? restore_pending_resolved(l, o, a, now, err)
                                                        : restore(l, o, a, now, err);
     json_object_put(o);
     arena_free(a);
@@ -709,36 +712,36 @@ int nflog_restore(struct nflog *l, struct str value, struct now now, struct err 
 
 /* Returns when the entry may be removed. An entry with firing alerts is kept for the full
  * retention, so that the receiver gets a resolved notification even if it comes late. */
-static int64_t kept_until_ms(const struct nflog *l, const struct logged *e)
+static int64_t kept_until_ms(const struct nflog *l, const struct stored_entry *e)
 {
-    bool owes = e->entry.firing_n > e->entry.waived_n || e->entry.left_out_n > 0;
+    bool needs_resolved = e->entry.firing_n > e->entry.waived_n || e->entry.left_out_n > 0;
 
-    return owes ? e->entry.at_mono_ms + l->retention_ms : e->entry.expires_mono_ms;
+    return needs_resolved ? e->entry.at_mono_ms + l->retention_ms : e->entry.expires_mono_ms;
 }
 
-static void forget_kept(struct nflog *l, struct logged *e)
+static void clear_integration_state(struct nflog *l, struct stored_entry *e)
 {
     if (e->entry.kept.n == 0)
         return;
-    set_kept(e, (struct labels){0}, e->entry.unread);
-    set_late(l, e, true);
+    set_integration_state(e, (struct labels){0}, e->entry.unread);
+    set_dirty(l, e, true);
 }
 
 void nflog_sweep(struct nflog *l, struct now now, struct out *out)
 {
-    struct logged *e, *next;
+    struct stored_entry *e, *next;
     char key[2 * SHA256_BYTES + 1];
 
     HASH_ITER (hh, l->by_key, e, next) {
         if (e->entry.expires_mono_ms > now.mono_ms)
             continue;
         if (kept_until_ms(l, e) > now.mono_ms) {
-            forget_kept(l, e);
+            clear_integration_state(l, e);
             continue;
         }
         row_key(e, key);
         out_delete(out, l->row_kind, str_from(key));
-        owed_ends_over(l->owed, (struct str){.p = e->key, .n = e->key_n}, out);
+        pending_resolved_delete(l->owed, (struct str){.p = e->key, .n = e->key_n}, out);
         drop(l, e);
     }
     if (l->left_out_dropped > l->left_out_warned)
@@ -755,14 +758,14 @@ void nflog_postpone(struct nflog *l, bool on)
 bool nflog_write(struct nflog *l, size_t rows_max, size_t bytes_max, struct out *out)
 {
     uint64_t end = out_row_bytes(out) + bytes_max;
-    struct logged *e;
+    struct stored_entry *e;
 
-    if (l->owed_lost)
-        owed_ends_put_again(l->owed, out);
-    l->owed_lost = false;
-    for (; (e = TAILQ_FIRST(&l->late)) != NULL && rows_max > 0 && out_row_bytes(out) < end;
+    if (l->pending_rows_lost)
+        pending_resolved_rewrite(l->owed, out);
+    l->pending_rows_lost = false;
+    for (; (e = TAILQ_FIRST(&l->dirty)) != NULL && rows_max > 0 && out_row_bytes(out) < end;
          rows_max--) {
-        set_late(l, e, false);
+        set_dirty(l, e, false);
         write_row(l, e, out);
     }
     return e == NULL;
@@ -770,14 +773,14 @@ bool nflog_write(struct nflog *l, size_t rows_max, size_t bytes_max, struct out 
 
 size_t nflog_unwritten(const struct nflog *l)
 {
-    return l->late_n;
+    return l->dirty_n;
 }
 
 void nflog_touch_all(struct nflog *l)
 {
-    for (struct logged *e = l->by_key; e != NULL; e = e->hh.next)
-        set_late(l, e, true);
-    l->owed_lost = true;
+    for (struct stored_entry *e = l->by_key; e != NULL; e = e->hh.next)
+        set_dirty(l, e, true);
+    l->pending_rows_lost = true;
 }
 
 size_t nflog_count(const struct nflog *l)
@@ -799,7 +802,7 @@ uint64_t nflog_digest(const struct nflog *l)
 {
     uint64_t sum = 0;
 
-    for (const struct logged *e = l->by_key; e != NULL; e = e->hh.next) {
+    for (const struct stored_entry *e = l->by_key; e != NULL; e = e->hh.next) {
         uint64_t h =
             hash_mix(fnv1a_64(FNV1A_64_BASIS, e->key, e->key_n), (uint64_t)e->entry.at_wall_ms);
 
@@ -814,7 +817,7 @@ uint64_t nflog_digest(const struct nflog *l)
 /* ---- deciding whether to notify ---- */
 
 /* Returns true if `a` is a subset of `b`. Both must be sorted and may contain duplicates. */
-static bool subset(const uint64_t *a, size_t an, const uint64_t *b, size_t bn)
+static bool is_subset(const uint64_t *a, size_t an, const uint64_t *b, size_t bn)
 {
     size_t j = 0;
 
@@ -830,7 +833,7 @@ static bool subset(const uint64_t *a, size_t an, const uint64_t *b, size_t bn)
 static bool any_left_out(const struct nflog_entry *entry, const uint64_t *v, size_t n)
 {
     for (size_t i = 0; i < n && entry->left_out_n > 0; i++) {
-        if (has(entry->left_out, entry->left_out_n, v[i]))
+        if (contains(entry->left_out, entry->left_out_n, v[i]))
             return true;
     }
     return false;
@@ -842,7 +845,7 @@ enum notify_reason nflog_decide(const struct nflog_entry *entry, const uint64_t 
 {
     if (entry == NULL)
         return firing_n > 0 ? NOTIFY_FIRST : NOTIFY_NONE;
-    if (!subset(firing, firing_n, entry->firing, entry->firing_n))
+    if (!is_subset(firing, firing_n, entry->firing, entry->firing_n))
         return entry->firing_n == 0 ? NOTIFY_FIRST : NOTIFY_NEW_ALERTS;
     for (size_t i = 0; i < firing_n && entry->doubted_n + entry->waived_n > 0; i++) {
         if (!nflog_knows_firing(entry, firing[i]))
@@ -852,7 +855,7 @@ enum notify_reason nflog_decide(const struct nflog_entry *entry, const uint64_t 
         return entry->firing_n > 0 || any_left_out(entry, resolved, resolved_n)
                    ? NOTIFY_ALL_RESOLVED
                    : NOTIFY_NONE;
-    if (send_resolved && (!subset(resolved, resolved_n, entry->resolved, entry->resolved_n) ||
+    if (send_resolved && (!is_subset(resolved, resolved_n, entry->resolved, entry->resolved_n) ||
                           any_left_out(entry, resolved, resolved_n)))
         return NOTIFY_SOME_RESOLVED;
     return now.mono_ms - entry->at_mono_ms > repeat_interval_ms ? NOTIFY_REPEAT : NOTIFY_NONE;

@@ -126,13 +126,13 @@ void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, siz
                     struct now now);
 
 /* Call this when an alert's resolution is about to be committed. If a firing notification for the
- * alert is in flight (under_way) or the entry's row is dirty, a crash would lose the fact that a
+ * alert is in flight (in_flight) or the entry's row is dirty, a crash would lose the fact that a
  * resolved notification is needed. In that case the fact is written immediately
  * (pending_resolved.h). */
-void nflog_owe_end(struct nflog *l, struct str key, uint64_t alert_hash, bool under_way,
-                   struct out *out);
+void nflog_persist_pending_resolved(struct nflog *l, struct str key, uint64_t alert_hash,
+                                    bool in_flight, struct out *out);
 /* Records that the in-flight notification for this key was not accepted. Deletes the rows that
- * nflog_owe_end wrote for it, unless the entry's row is still dirty. */
+ * nflog_persist_pending_resolved wrote for it, unless the entry's row is still dirty. */
 void nflog_not_sent(struct nflog *l, struct str key, struct out *out);
 
 enum nflog_merge {

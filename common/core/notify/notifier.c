@@ -37,7 +37,7 @@ static void job_wait_until(struct notifier *n, struct job *j, int64_t at_mono_ms
     heap_set(&n->waits, &j->wait, at_mono_ms);
 }
 
-static void job_wait_over(struct notifier *n, struct job *j)
+static void job_end_wait(struct notifier *n, struct job *j)
 {
     if (heap_has(&j->wait))
         HASH_DEL(n->waiting, j);
@@ -46,7 +46,7 @@ static void job_wait_over(struct notifier *n, struct job *j)
 
 /* Binds the job to the configuration that the group's route currently belongs to. The job takes a
  * reference because a reload may replace the configuration. */
-static void job_take_config(struct notifier *n, struct job *j, void *config)
+static void job_bind_config(struct notifier *n, struct job *j, void *config)
 {
     j->config = config;
     j->receiver = group_route(j->flush->group)->receiver;
@@ -62,14 +62,14 @@ static void job_free(struct notifier *n, struct job *j)
         assert(j->v[i].attempt.slot.entry == NULL);
         arena_free(j->v[i].call.arena);
     }
-    job_wait_over(n, j);
+    job_end_wait(n, j);
     TAILQ_REMOVE(&n->jobs, j, link);
     n->options.config_unref(j->config, n->options.arg);
     arena_free(j->arena);
     free(j);
 }
 
-struct entry *notification_memory(struct notifier *n, const struct notification *t)
+struct entry *notification_integration_state(struct notifier *n, const struct notification *t)
 {
     return slots_entry(&n->attempts.slots, t->entry_name);
 }
@@ -80,11 +80,11 @@ void job_announce(struct notifier *n, const struct job *j, enum turn_event event
         n->options.announce(j->turn_group, event, n->options.arg);
 }
 
-static void job_take_back(struct notifier *n, struct job *j)
+static void job_retract_announcement(struct notifier *n, struct job *j)
 {
-    if (j->promised)
+    if (j->announced_early)
         job_announce(n, j, TURN_DONE);
-    j->promised = false;
+    j->announced_early = false;
 }
 
 static void job_finish(struct notifier *n, struct job *j, struct now now)
@@ -92,7 +92,7 @@ static void job_finish(struct notifier *n, struct job *j, struct now now)
     struct flush *f = j->flush;
     bool success = !j->failed;
 
-    job_take_back(n, j);
+    job_retract_announcement(n, j);
     job_free(n, j);
     f->job = NULL;
     n->options.on_done(f, success, now, n->options.arg);
@@ -124,17 +124,17 @@ static const struct nflog_entry *job_entry(const struct notifier *n, const struc
 
 /* Returns true if the fallback receiver was notified of firing alerts, in which case it also needs
  * a resolved notification. */
-static bool job_owes_fallback(const struct notifier *n, const struct job *j)
+static bool fallback_needs_resolved(const struct notifier *n, const struct job *j)
 {
     const struct receiver *to = j->fallback.to;
-    bool owed = false;
+    bool needed = false;
 
-    for (size_t i = 0; to != NULL && i < to->n && !owed; i++) {
+    for (size_t i = 0; to != NULL && i < to->n && !needed; i++) {
         const struct nflog_entry *entry = job_entry(n, j, to, i);
 
-        owed = entry != NULL && entry->firing_n + entry->left_out_n > 0;
+        needed = entry != NULL && entry->firing_n + entry->left_out_n > 0;
     }
-    return owed;
+    return needed;
 }
 
 /* ---- building notifications ---- */
@@ -156,7 +156,7 @@ static void notification_prepare(struct notification *t, struct job *j, const st
 
 /* Returns true if this is the first notification of an incident. An entry without a timestamp only
  * records an unconfirmed message, so it does not count. */
-static bool is_first(const struct notification *t, const struct nflog_entry *entry)
+static bool is_first_notification(const struct notification *t, const struct nflog_entry *entry)
 {
     return t->reason == NOTIFY_FIRST || entry == NULL || entry->at_wall_ms == 0;
 }
@@ -165,20 +165,20 @@ static bool is_first(const struct notification *t, const struct nflog_entry *ent
  * integration may use the same key at the same service. The key is left unchanged while an
  * Alertmanager is in the cluster, because that peer may send the resolved notification and only
  * knows the standard key. */
-static bool must_be_apart(const struct notifier *n, const struct notification *t,
-                          const struct nflog_entry *entry)
+static bool needs_distinct_key(const struct notifier *n, const struct notification *t,
+                               const struct nflog_entry *entry)
 {
     const struct turns *turns = n->options.turns;
 
-    return t->to->integration->has_shared_keys && is_first(t, entry) &&
+    return t->to->integration->has_shared_keys && is_first_notification(t, entry) &&
            (t->to->index > 0 || route_repeats_key(group_route(t->job->flush->group))) &&
            (turns == NULL || !turns_shared(turns));
 }
 
 /* Builds the notice and the attempt that will deliver it. `entry` is the notification log entry, or
  * NULL. */
-static void ready(struct notifier *n, struct notification *t, const struct nflog_entry *entry,
-                  struct now now)
+static void build_notice_and_attempt(struct notifier *n, struct notification *t,
+                                     const struct nflog_entry *entry, struct now now)
 {
     const struct group *group = t->job->flush->group;
     const struct content *c = t->content;
@@ -192,7 +192,7 @@ static void ready(struct notifier *n, struct notification *t, const struct nflog
                                 .resolved = c->firing_n == 0,
                                 .external_url = n->options.external_url,
                                 .reason = str_from(notify_reason_text(t->reason))};
-    if (must_be_apart(n, t, entry))
+    if (needs_distinct_key(n, t, entry))
         t->notice.apart = t->entry_name;
     t->notice.order = dedup_order(&t->notice, entry, t->to->integration->is_itemized, a);
     t->notice.common_labels = notice_common_labels(t->notice.alerts, t->notice.alerts_n, a);
@@ -205,7 +205,7 @@ static void ready(struct notifier *n, struct notification *t, const struct nflog
                                       .host = n->options.host,
                                       .aws = n->options.aws,
                                       .rand = &n->rand,
-                                      .memory = &notification_memory(n, t)->m};
+                                      .memory = &notification_integration_state(n, t)->m};
     /* Copy the labels because the route may belong to a newer configuration than the one that the
      * job references. */
     t->env.route_labels =
@@ -260,12 +260,13 @@ static void notification_start(struct notifier *n, struct notification *t, struc
         /* The integration does not want resolved notifications. Update the log anyway, so that the
          * alert is notified if it fires again. */
         t->call.kept = t->kept;
-        attempts_forget(&n->attempts, group_key(t->job->flush->group), t->entry_name, out);
+        attempts_cancel_mail_retry(&n->attempts, group_key(t->job->flush->group), t->entry_name,
+                                   out);
         notification_log(n, t, now, out);
         notification_finish(n, t, now);
     } else {
         n->possible_duplicates[t->job->cause]++;
-        ready(n, t, entry, now);
+        build_notice_and_attempt(n, t, entry, now);
         notification_attempt(n, t, now, out);
     }
 }
@@ -291,12 +292,12 @@ void job_notify_fallback(struct notifier *n, struct job *j, struct now now, stru
 
 static struct turn turn_of(const struct notifier *n, const struct job *j, struct now now)
 {
-    struct turn_asked asked = {.group = j->turn_group,
+    struct turn_asked query = {.group = j->turn_group,
                                .due_mono_ms = j->flushed_mono_ms,
                                .said_mono_ms = j->said_mono_ms,
                                .asked_mono_ms = j->asked_mono_ms};
 
-    return turns_of(n->options.turns, &asked, now);
+    return turns_of(n->options.turns, &query, now);
 }
 
 /* Returns true if the log shows that no integration needs a notification for this flush. */
@@ -308,7 +309,7 @@ static bool is_sent(const struct notifier *n, struct job *j)
     bool sent;
 
     content_read(j->flush, a, &all);
-    sent = !(all.firing_n == 0 && job_owes_fallback(n, j));
+    sent = !(all.firing_n == 0 && fallback_needs_resolved(n, j));
     for (size_t i = 0; i < r->n && sent; i++)
         sent = dedup_is_sent(n, j, &r->v[i], &all, job_entry(n, j, r, i), a);
     arena_free(a);
@@ -335,7 +336,7 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
         }
         if (turn.say_mono_ms <= now.mono_ms) {
             j->said_mono_ms = now.mono_ms;
-            j->promised = true;
+            j->announced_early = true;
             job_announce(n, j, TURN_BEGUN);
         }
         turn = turn_of(n, j, now);
@@ -351,13 +352,13 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
                 KV("group_key", group_key(j->flush->group)),
                 KV("waited_ms", now.mono_ms - j->flushed_mono_ms),
                 KV("cause", turn_cause_text(turn.cause)));
-        job_wait_over(n, j);
+        job_end_wait(n, j);
     }
     j->cause = turn.cause;
     return false;
 }
 
-void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct out *out)
+void job_begin_if_turn(struct notifier *n, struct job *j, struct now now, struct out *out)
 {
     const struct receiver *r = j->receiver;
     struct content *c;
@@ -381,7 +382,7 @@ void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct
         notification_prepare(&j->v[i], j, r, i);
     for (size_t i = 0; i < r->n; i++)
         notification_start(n, &j->v[i], now, out);
-    if (j->content->firing_n == 0 && job_owes_fallback(n, j))
+    if (j->content->firing_n == 0 && fallback_needs_resolved(n, j))
         job_notify_fallback(n, j, now, out);
     if (--j->pending == 0) /* NOLINT(clang-analyzer-unix.Malloc): the extra count keeps j alive */
         job_finish(n, j, now);
@@ -393,11 +394,11 @@ void notifier_flush(struct notifier *n, struct flush *f, void *config, struct no
     struct job *j = xcalloc(1, sizeof(*j));
 
     *j = (struct job){.flush = f, .arena = arena_new(0), .flushed_mono_ms = now.mono_ms};
-    job_take_config(n, j, config);
+    job_bind_config(n, j, config);
     j->turn_group = turns_group(group_key(f->group), j->receiver->name);
     TAILQ_INSERT_TAIL(&n->jobs, j, link);
     f->job = j;
-    job_begin_if_ours(n, j, now, out);
+    job_begin_if_turn(n, j, now, out);
 }
 
 void notifier_turns_changed(struct notifier *n, struct now now, struct out *out)
@@ -407,14 +408,14 @@ void notifier_turns_changed(struct notifier *n, struct now now, struct out *out)
 
     TAILQ_FOREACH_SAFE (j, &n->jobs, link, next) {
         if (heap_has(&j->wait))
-            job_begin_if_ours(n, j, now, out);
+            job_begin_if_turn(n, j, now, out);
     }
     if (n->taken_over > before)
         OUT_LOG(out, LOG_INFO, "notify", "a member before us is gone: it is our turn",
                 KV("notifications", n->taken_over - before), KV("still_waiting", n->waits.n));
 }
 
-static struct job *waiting_for(const struct notifier *n, uint64_t turn_group)
+static struct job *find_waiting_job(const struct notifier *n, uint64_t turn_group)
 {
     struct job *j;
 
@@ -424,16 +425,16 @@ static struct job *waiting_for(const struct notifier *n, uint64_t turn_group)
 
 void notifier_turn_event(struct notifier *n, uint64_t turn_group, struct now now, struct out *out)
 {
-    struct job *j = waiting_for(n, turn_group);
+    struct job *j = find_waiting_job(n, turn_group);
 
     if (j != NULL)
-        job_begin_if_ours(n, j, now, out);
+        job_begin_if_turn(n, j, now, out);
 }
 
 void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str receiver,
                            struct now now, struct out *out)
 {
-    struct job *j = waiting_for(n, turns_group(group_key, receiver));
+    struct job *j = find_waiting_job(n, turns_group(group_key, receiver));
     struct content all;
 
     if (j == NULL || !is_sent(n, j))
@@ -441,15 +442,15 @@ void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str 
     n->sent_by_others++;
     content_read(j->flush, j->arena, &all);
     for (size_t i = 0; i < j->receiver->n; i++) {
-        unsaid_tell(j, i, job_entry(n, j, j->receiver, i), true, now, out);
-        content_tell_ledger(
+        skipped_add_ledger_rows(j, i, job_entry(n, j, j->receiver, i), true, now, out);
+        content_add_ledger_row(
             &all,
             &(struct ledger_row){.verdict = LEDGER_LEFT,
                                  .target = notifier_entry_name(j->receiver, i, out_arena(out)),
                                  .what = group_key},
             out);
     }
-    job_wait_over(n, j);
+    job_end_wait(n, j);
     job_finish(n, j, now);
 }
 
@@ -460,8 +461,9 @@ static bool is_sending_firing(const struct notification *t, uint64_t alert_hash)
     return t->attempt.send_id != 0 && t->to->send_resolved && content_fires(t->content, alert_hash);
 }
 
-static void owe_written_later(struct notifier *n, const struct group *group,
-                              const struct receiver *r, uint64_t alert_hash, struct out *out)
+static void persist_resolved_if_dirty(struct notifier *n, const struct group *group,
+                                      const struct receiver *r, uint64_t alert_hash,
+                                      struct out *out)
 {
     for (size_t i = 0; r != NULL && i < r->n; i++) {
         struct buf key CLEARED = BUF_EMPTY;
@@ -469,7 +471,7 @@ static void owe_written_later(struct notifier *n, const struct group *group,
         if (!r->v[i].send_resolved)
             continue;
         nflog_add_key(&key, group_key(group), r->name, r->v[i].integration->name, r->v[i].index);
-        nflog_owe_end(n->log, buf_str(&key), alert_hash, false, out);
+        nflog_persist_pending_resolved(n->log, buf_str(&key), alert_hash, false, out);
     }
 }
 
@@ -486,14 +488,15 @@ void notifier_alert_ended(struct notifier *n, const struct alert *a, void *confi
 
         for (size_t i = 0; j != NULL && i < j->n; i++) {
             if (is_sending_firing(&j->v[i], hash))
-                nflog_owe_end(n->log, j->v[i].log_key, hash, true, out);
+                nflog_persist_pending_resolved(n->log, j->v[i].log_key, hash, true, out);
         }
         if (nflog_unwritten(n->log) > 0) {
             const struct receiver *r = group_route(m->group)->receiver;
 
-            owe_written_later(n, m->group, r, hash, out);
+            persist_resolved_if_dirty(n, m->group, r, hash, out);
             if (n->options.config_fallback != NULL)
-                owe_written_later(n, m->group, n->options.config_fallback(config, r).to, hash, out);
+                persist_resolved_if_dirty(n, m->group, n->options.config_fallback(config, r).to,
+                                          hash, out);
         }
     }
 }
@@ -535,7 +538,7 @@ void notifier_set_config(struct notifier *n, void *config, struct now now)
                 job_outdate(n, j, now);
             continue;
         }
-        job_take_config(n, j, config);
+        job_bind_config(n, j, config);
         n->options.config_unref(old, n->options.arg);
     }
 }
@@ -557,16 +560,16 @@ void notifier_cancel(struct notifier *n, struct group *group, struct out *out)
         notification_counters(n, t)
             ->failed[t->attempt.failure != NULL ? failure_reason_index(t->attempt.failure)
                                                 : REASON_CANCELED]++;
-        content_tell_ledger(t->content,
-                            &(struct ledger_row){.verdict = LEDGER_NOTIFY_FAILED,
-                                                 .target = t->entry_name,
-                                                 .what = group_key(group),
-                                                 .cause = STR("contextCanceled")},
-                            out);
+        content_add_ledger_row(t->content,
+                               &(struct ledger_row){.verdict = LEDGER_NOTIFY_FAILED,
+                                                    .target = t->entry_name,
+                                                    .what = group_key(group),
+                                                    .cause = STR("contextCanceled")},
+                               out);
     }
     if (j->trying_n > 0)
         job_announce(n, j, TURN_HAS_FAILED);
-    job_take_back(n, j);
+    job_retract_announcement(n, j);
     f->job = NULL;
     job_free(n, j);
 }

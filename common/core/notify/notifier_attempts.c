@@ -7,9 +7,9 @@
 
 #include <assert.h>
 
-#define LOOK_AGAIN_MS MS_PER_S /* recheck interval while another peer is sending */
+#define PEER_RECHECK_MS MS_PER_S /* recheck interval while another peer is sending */
 /* An outage is forgotten this long after the last failed try. */
-#define OUTAGE_KNOWN_MS (10 * MS_PER_MIN)
+#define OUTAGE_EXPIRY_MS (10 * MS_PER_MIN)
 
 static void stop_trying(struct notification *t)
 {
@@ -37,15 +37,15 @@ static void set_failing(struct notifier *n, struct notification *t, bool failing
 
 /* ---- fallback receivers ---- */
 
-void notification_note_outage_over(struct notifier *n, const struct notification *t,
-                                   const struct nflog_entry *entry, struct now now)
+void notification_update_outage(struct notifier *n, const struct notification *t,
+                                const struct nflog_entry *entry, struct now now)
 {
-    struct entry *m = notification_memory(n, t);
+    struct entry *m = notification_integration_state(n, t);
 
     if (m->failing_since_mono_ms == TIME_NEVER)
         return;
     if ((entry != NULL && entry->at_wall_ms > 0 && entry->at_mono_ms > m->failing_since_mono_ms) ||
-        now.mono_ms - m->failed_mono_ms > OUTAGE_KNOWN_MS)
+        now.mono_ms - m->failed_mono_ms > OUTAGE_EXPIRY_MS)
         m->failing_since_mono_ms = TIME_NEVER;
 }
 
@@ -58,8 +58,8 @@ static bool has_fallback(const struct notification *t)
  * TIME_NEVER if there is no fallback to notify. */
 static int64_t fallback_due_ms(struct notifier *n, const struct notification *t)
 {
-    int64_t since =
-        min_i64(notification_memory(n, t)->failing_since_mono_ms, t->attempt.began_mono_ms);
+    int64_t since = min_i64(notification_integration_state(n, t)->failing_since_mono_ms,
+                            t->attempt.began_mono_ms);
 
     return has_fallback(t) ? since + t->job->fallback.after_ms : TIME_NEVER;
 }
@@ -68,7 +68,7 @@ static int64_t fallback_due_ms(struct notifier *n, const struct notification *t)
  * counter records each use in between. */
 static void fall_back(struct notifier *n, struct notification *t, struct now now, struct out *out)
 {
-    struct entry *m = notification_memory(n, t);
+    struct entry *m = notification_integration_state(n, t);
 
     if (!has_fallback(t))
         return;
@@ -78,15 +78,15 @@ static void fall_back(struct notifier *n, struct notification *t, struct now now
         OUT_LOG(out, LOG_WARN, "notify", "receiver fails, telling its fallback",
                 KV("integration", t->entry_name), KV("fallback", t->job->fallback.to->name),
                 KV("group_key", group_key(t->job->flush->group)),
-                KV("err", attempt_why(&t->attempt, now, out_arena(out))));
+                KV("err", attempt_describe_failure(&t->attempt, now, out_arena(out))));
     }
     job_notify_fallback(n, t->job, now, out);
 }
 
-static void say_accepts_again(struct notifier *n, const struct notification *t, struct now now,
-                              struct out *out)
+static void log_recovery(struct notifier *n, const struct notification *t, struct now now,
+                         struct out *out)
 {
-    struct entry *m = notification_memory(n, t);
+    struct entry *m = notification_integration_state(n, t);
 
     if (m->fallbacks.n == 0)
         return;
@@ -99,7 +99,7 @@ static void say_accepts_again(struct notifier *n, const struct notification *t, 
 static void note_failure(struct notifier *n, struct notification *t, bool gives_up, struct now now,
                          struct out *out)
 {
-    struct entry *m = notification_memory(n, t);
+    struct entry *m = notification_integration_state(n, t);
 
     m->failing_since_mono_ms = min_i64(m->failing_since_mono_ms, t->attempt.began_mono_ms);
     m->failed_mono_ms = now.mono_ms;
@@ -110,28 +110,29 @@ static void note_failure(struct notifier *n, struct notification *t, bool gives_
 /* ---- handling results ---- */
 
 /* Returns why the notification may be a duplicate, or "" if it cannot be one. */
-static const char *why_twice(const struct notification *t)
+static const char *duplicate_cause(const struct notification *t)
 {
-    if (t->lost_answer)
+    if (t->lost_response)
         return "lost_answer";
     return t->job->cause != TURN_OURS ? turn_cause_text(t->job->cause) : "";
 }
 
-static void tell_ledger(const struct notification *t, enum ledger_verdict verdict,
-                        const char *cause, struct out *out)
+static void add_ledger_row(const struct notification *t, enum ledger_verdict verdict,
+                           const char *cause, struct out *out)
 {
-    content_tell_ledger(t->content,
-                        &(struct ledger_row){.verdict = verdict,
-                                             .target = t->entry_name,
-                                             .what = group_key(t->job->flush->group),
-                                             .cause = str_from(cause),
-                                             .reason = str_from(why_twice(t)),
-                                             .sending = {t->job->flushed_mono_ms,
-                                                         t->job->begun_mono_ms, t->attempt.tries}},
-                        out);
+    content_add_ledger_row(
+        t->content,
+        &(struct ledger_row){
+            .verdict = verdict,
+            .target = t->entry_name,
+            .what = group_key(t->job->flush->group),
+            .cause = str_from(cause),
+            .reason = str_from(duplicate_cause(t)),
+            .sending = {t->job->flushed_mono_ms, t->job->begun_mono_ms, t->attempt.tries}},
+        out);
 }
 
-static void say_accepted(const struct notifier *n, const struct notification *t)
+static void call_on_accepted(const struct notifier *n, const struct notification *t)
 {
     const struct content *c = t->content;
     struct notifier_accepted accepted = {.group = t->job->flush->group,
@@ -151,12 +152,12 @@ static void succeed(struct notifier *n, struct notification *t, struct now now, 
 {
     set_failing(n, t, false, now);
     notification_log(n, t, now, out);
-    tell_ledger(t, LEDGER_NOTIFIED, notify_reason_text(t->reason), out);
-    say_accepted(n, t);
+    add_ledger_row(t, LEDGER_NOTIFIED, notify_reason_text(t->reason), out);
+    call_on_accepted(n, t);
     OUT_LOG(out, LOG_INFO, "notify", "notify success", KV("receiver", t->receiver->name),
             KV("integration", t->entry_name), KV("group_key", group_key(t->job->flush->group)),
             KV("alerts", t->notice.alerts_n), KV("attempts", t->attempt.tries));
-    say_accepts_again(n, t, now, out);
+    log_recovery(n, t, now, out);
     notification_finish(n, t, now);
 }
 
@@ -181,7 +182,7 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
     t->job->flush->refused_by = t->job->outdated
                                     ? SETTINGS_GONE
                                     : n->options.config_settings(t->job->config, t->job->receiver);
-    tell_ledger(t, LEDGER_NOTIFY_FAILED, failure_reasons[reason], out);
+    add_ledger_row(t, LEDGER_NOTIFY_FAILED, failure_reasons[reason], out);
     attempt_say_lost(&n->attempts, &t->attempt, msg, now, out);
     /* The fallback is notified within this job, so start it before notification_finish, which may
      * free the job. */
@@ -192,11 +193,12 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
     notification_finish(n, t, now);
 }
 
-static void try_later(struct notifier *n, struct notification *t, struct now now, struct out *out)
+static void schedule_retry(struct notifier *n, struct notification *t, struct now now,
+                           struct out *out)
 {
     int64_t at = t->job->outdated ? now.mono_ms : t->attempt.again_mono_ms;
 
-    t->lost_answer |= t->attempt.unanswered;
+    t->lost_response |= t->attempt.unanswered;
     note_failure(n, t, false, now, out);
     nflog_doubt(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
     set_failing(n, t, true, now);
@@ -204,7 +206,7 @@ static void try_later(struct notifier *n, struct notification *t, struct now now
 }
 
 /* Sets the timer of a notification that is waiting for a slot or a response. */
-static void set_watch(struct notifier *n, struct notification *t, struct now now)
+static void set_wait_timer(struct notifier *n, struct notification *t, struct now now)
 {
     int64_t at = min_i64(t->job->flush->deadline_mono_ms, fallback_due_ms(n, t));
 
@@ -217,29 +219,31 @@ static void set_watch(struct notifier *n, struct notification *t, struct now now
  * receiver keeps accepting the messages ahead in the queue, TURN_BEGUN is announced again. If the
  * receiver accepts nothing from this node, the announcement expires so that another peer can
  * try. */
-static void watch(struct notifier *n, struct notification *t, struct now now, struct out *out)
+static void on_wait_timer(struct notifier *n, struct notification *t, struct now now,
+                          struct out *out)
 {
     if (fallback_due_ms(n, t) <= now.mono_ms)
         fall_back(n, t, now, out);
     if (attempt_waits(&t->attempt) && n->options.turns != NULL &&
-        notification_memory(n, t)->accepted_mono_ms + turns_claim_ms(n->options.turns) / 2 >
+        notification_integration_state(n, t)->accepted_mono_ms +
+                turns_claim_ms(n->options.turns) / 2 >
             now.mono_ms)
         job_announce(n, t->job, TURN_BEGUN);
-    set_watch(n, t, now);
+    set_wait_timer(n, t, now);
 }
 
-static void go_on(struct notifier *n, struct notification *t, enum attempt_state state,
-                  struct now now, struct out *out)
+static void handle_attempt_state(struct notifier *n, struct notification *t,
+                                 enum attempt_state state, struct now now, struct out *out)
 {
     if (state == ATTEMPT_UNDER_WAY) {
-        set_watch(n, t, now);
+        set_wait_timer(n, t, now);
         return;
     }
     stop_trying(t);
     if (state == ATTEMPT_ACCEPTED)
         succeed(n, t, now, out);
     else if (state == ATTEMPT_FAILED)
-        try_later(n, t, now, out);
+        schedule_retry(n, t, now, out);
     else
         fail(n, t, true, "notify retry canceled due to unrecoverable error", now, out);
 }
@@ -249,7 +253,8 @@ static void go_on(struct notifier *n, struct notification *t, enum attempt_state
 /* Finishes the notification and returns true if it has become unnecessary. While it waited for a
  * retry or a slot, another peer may have sent it, or the alerts that it repeats may have
  * resolved. */
-static bool is_no_event(struct notifier *n, struct notification *t, struct now now, struct out *out)
+static bool finish_if_unnecessary(struct notifier *n, struct notification *t, struct now now,
+                                  struct out *out)
 {
     const struct nflog_entry *entry = nflog_find(n->log, t->log_key);
 
@@ -257,11 +262,11 @@ static bool is_no_event(struct notifier *n, struct notification *t, struct now n
         return false;
     if (entry->known_mono_ms >= t->job->begun_mono_ms) {
         n->sent_by_others++;
-        tell_ledger(t, LEDGER_LEFT, "", out);
+        add_ledger_row(t, LEDGER_LEFT, "", out);
         OUT_LOG(out, LOG_DEBUG, "notify", "told by another member meanwhile",
                 KV("integration", t->entry_name), KV("attempts", t->attempt.tries));
     }
-    notification_note_outage_over(n, t, entry, now);
+    notification_update_outage(n, t, entry, now);
     (void)attempt_stop(&n->attempts, &t->attempt, out);
     nflog_not_sent(n->log, t->log_key, out);
     stop_trying(t);
@@ -272,14 +277,14 @@ static bool is_no_event(struct notifier *n, struct notification *t, struct now n
 
 /* Postpones the retry and returns true if another peer is sending the notification or should get a
  * chance to. */
-static bool left_to_another(struct notifier *n, struct notification *t, struct now now)
+static bool yield_to_peer(struct notifier *n, struct notification *t, struct now now)
 {
     int64_t at;
 
     if (n->options.turns == NULL)
         return false;
     at = turns_busy(n->options.turns, t->job->turn_group, now)
-             ? now.mono_ms + LOOK_AGAIN_MS
+             ? now.mono_ms + PEER_RECHECK_MS
              : turns_again_ms(n->options.turns, t->job->turn_group);
     if (at <= now.mono_ms)
         return false;
@@ -295,21 +300,21 @@ void notification_attempt(struct notifier *n, struct notification *t, struct now
     bool has_waited = t->trying;
     enum attempt_state state;
 
-    if ((has_waited || t->attempt.tries > 0) && is_no_event(n, t, now, out))
+    if ((has_waited || t->attempt.tries > 0) && finish_if_unnecessary(n, t, now, out))
         return;
     /* A notification that has waited for a slot does not yield to other peers, because it has
      * already announced its start and they are waiting for it. */
-    if (!has_waited && t->attempt.tries > 0 && left_to_another(n, t, now))
+    if (!has_waited && t->attempt.tries > 0 && yield_to_peer(n, t, now))
         return;
     if (!has_waited) {
         /* The attempt counts as started from here, even if it has to wait for a slot. */
         t->trying = true;
-        t->job->promised = false;
+        t->job->announced_early = false;
         if (t->job->trying_n++ == 0)
             job_announce(n, t->job, TURN_BEGUN);
     }
     if (!attempt_ask(&n->attempts, &t->attempt, now)) {
-        set_watch(n, t, now);
+        set_wait_timer(n, t, now);
         return;
     }
     arena_reset(t->call.arena);
@@ -319,11 +324,11 @@ void notification_attempt(struct notifier *n, struct notification *t, struct now
     /* As in Alertmanager, a try counts as one request even if it consists of several. */
     if (state == ATTEMPT_UNDER_WAY)
         notification_counters(n, t)->requests++;
-    go_on(n, t, state, now, out);
+    handle_attempt_state(n, t, state, now, out);
 }
 
 /* Starts the notifications that were waiting for a slot and have been given one. */
-static void begin_waiting(struct notifier *n, struct now now, struct out *out)
+static void start_queued(struct notifier *n, struct now now, struct out *out)
 {
     struct attempt *a;
 
@@ -333,8 +338,8 @@ static void begin_waiting(struct notifier *n, struct now now, struct out *out)
 
 /* Updates the metrics for a try that was sent and has either received its final response or been
  * canceled. */
-static void count_end(struct notifier *n, const struct notification *t, bool accepted,
-                      struct now now)
+static void count_finished_try(struct notifier *n, const struct notification *t, bool accepted,
+                               struct now now)
 {
     struct integration_counters *c = notification_counters(n, t);
     int64_t ms = now.mono_ms - t->attempt.began_mono_ms;
@@ -367,27 +372,28 @@ bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, str
         return false;
     t = CONTAINER_OF(a, struct notification, attempt);
     if (state != ATTEMPT_UNDER_WAY)
-        count_end(n, t, state == ATTEMPT_ACCEPTED, now);
+        count_finished_try(n, t, state == ATTEMPT_ACCEPTED, now);
     if (a->unanswered)
         note_unanswered(n, t, now);
-    go_on(n, t, state, now, out);
+    handle_attempt_state(n, t, state, now, out);
     /* Start queued notifications here, because a shutdown lets them finish but does not call
      * notifier_tick. */
-    begin_waiting(n, now, out);
+    start_queued(n, now, out);
     return true;
 }
 
-static bool is_over(const struct notification *t, struct now now)
+static bool is_expired(const struct notification *t, struct now now)
 {
     return now.mono_ms >= t->job->flush->deadline_mono_ms ||
            (t->job->outdated && t->attempt.send_id == 0);
 }
 
-static void cut_off(struct notifier *n, struct notification *t, struct now now, struct out *out)
+static void abort_notification(struct notifier *n, struct notification *t, struct now now,
+                               struct out *out)
 {
     if (attempt_stop(&n->attempts, &t->attempt, out)) {
         note_unanswered(n, t, now);
-        count_end(n, t, false, now);
+        count_finished_try(n, t, false, now);
     }
     stop_trying(t);
     fail(n, t, false,
@@ -402,20 +408,20 @@ void notifier_tick(struct notifier *n, struct now now, struct out *out)
 
     attempts_tick(&n->attempts, now, out);
     while ((first = heap_first(&n->waits)) != NULL && first->at_ms <= now.mono_ms) {
-        job_begin_if_ours(n, CONTAINER_OF(first, struct job, wait), now, out);
+        job_begin_if_turn(n, CONTAINER_OF(first, struct job, wait), now, out);
     }
     while ((first = heap_first(&n->timers)) != NULL && first->at_ms <= now.mono_ms) {
         struct notification *t = CONTAINER_OF(first, struct notification, timer);
 
-        if (is_over(t, now)) {
-            cut_off(n, t, now, out);
+        if (is_expired(t, now)) {
+            abort_notification(n, t, now, out);
         } else if (t->trying) {
-            watch(n, t, now, out);
+            on_wait_timer(n, t, now, out);
         } else {
             notification_attempt(n, t, now, out);
         }
     }
-    begin_waiting(n, now, out);
+    start_queued(n, now, out);
 }
 
 /* ---- counters per integration type, or per receiver and integration type ---- */

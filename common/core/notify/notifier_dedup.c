@@ -5,7 +5,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define OVER_MAX 1000 /* limit on the resolved alerts announced to peers per flush */
+#define RESOLVED_ANNOUNCEMENTS_MAX \
+    1000 /* limit on the resolved alerts announced to peers per flush */
 
 /* ---- flush content ---- */
 
@@ -21,7 +22,7 @@ static void content_sort(uint64_t *hashes, size_t n)
     qsort(hashes, n, sizeof(*hashes), compare_hash);
 }
 
-static void begin(struct content *c, size_t n, struct arena *a)
+static void content_init(struct content *c, size_t n, struct arena *a)
 {
     *c = (struct content){.alerts = ARENA_ARRAY(a, struct notice_alert, n),
                           .firing = ARENA_ARRAY(a, struct notice_alert, n),
@@ -29,7 +30,7 @@ static void begin(struct content *c, size_t n, struct arena *a)
                           .resolved_hashes = ARENA_ARRAY(a, uint64_t, n)};
 }
 
-static void add(struct content *c, const struct notice_alert *alert, uint64_t hash)
+static void content_add(struct content *c, const struct notice_alert *alert, uint64_t hash)
 {
     c->alerts[c->n++] = *alert;
     if (alert->resolved) {
@@ -40,7 +41,7 @@ static void add(struct content *c, const struct notice_alert *alert, uint64_t ha
     }
 }
 
-static void end(struct content *c)
+static void content_finish(struct content *c)
 {
     content_sort(c->firing_hashes, c->firing_n);
     content_sort(c->resolved_hashes, c->resolved_n);
@@ -62,9 +63,9 @@ static struct notice_alert notice_of(const struct flush_item *item, struct arena
 
 void content_read(const struct flush *f, struct arena *a, struct content *c)
 {
-    begin(c, f->n, a);
+    content_init(c, f->n, a);
     c->muted_hashes = ARENA_ARRAY(a, uint64_t, f->n);
-    c->turned = ARENA_ARRAY(a, struct content_turned, f->n);
+    c->changed_alerts = ARENA_ARRAY(a, struct changed_alert, f->n);
     for (size_t i = 0; i < f->n; i++) {
         const struct flush_item *item = &f->v[i];
         struct notice_alert alert;
@@ -81,12 +82,12 @@ void content_read(const struct flush *f, struct arena *a, struct content *c)
         alert = notice_of(item, a);
         hash = labels_xxh64(alert.labels);
         if (item->group_alert->alert->firing == item->resolved)
-            c->turned[c->turned_n++] = (struct content_turned){
+            c->changed_alerts[c->changed_alerts_n++] = (struct changed_alert){
                 .at = c->n, .hash = hash, .since_mono_ms = item->since_mono_ms};
-        add(c, &alert, hash);
+        content_add(c, &alert, hash);
     }
     content_sort(c->muted_hashes, c->muted_n);
-    end(c);
+    content_finish(c);
 }
 
 /* Copies `c` to `ret` without the alerts at the given indices, which must be in ascending order. */
@@ -95,7 +96,7 @@ static void content_without(const struct content *c, const size_t *indices, size
 {
     size_t k = 0;
 
-    begin(ret, c->n, a);
+    content_init(ret, c->n, a);
     ret->muted_hashes = c->muted_hashes;
     ret->muted_n = c->muted_n;
     ret->left = c->left + n;
@@ -103,33 +104,33 @@ static void content_without(const struct content *c, const size_t *indices, size
         if (k < n && indices[k] == i)
             k++;
         else
-            add(ret, &c->alerts[i], labels_xxh64(c->alerts[i].labels));
+            content_add(ret, &c->alerts[i], labels_xxh64(c->alerts[i].labels));
     }
-    end(ret);
+    content_finish(ret);
 }
 
-static bool has(const uint64_t *sorted, size_t n, uint64_t alert_hash)
+static bool contains(const uint64_t *sorted, size_t n, uint64_t alert_hash)
 {
     return n > 0 && bsearch(&alert_hash, sorted, n, sizeof(alert_hash), compare_hash) != NULL;
 }
 
-static bool content_has_ended(const struct content *c, uint64_t alert_hash)
+static bool content_has_resolved(const struct content *c, uint64_t alert_hash)
 {
-    return has(c->resolved_hashes, c->resolved_n, alert_hash);
+    return contains(c->resolved_hashes, c->resolved_n, alert_hash);
 }
 
-void content_tell_ledger(const struct content *c, const struct ledger_row *row, struct out *out)
+void content_add_ledger_row(const struct content *c, const struct ledger_row *row, struct out *out)
 {
     size_t n = c != NULL ? c->n : 0, at = 0;
     uint64_t *fps = ARENA_ARRAY(out_arena(out), uint64_t, n);
     struct ledger_row full = *row;
 
-    for (int ended = 0; ended < 2; ended++) {
+    for (int resolved = 0; resolved < 2; resolved++) {
         for (size_t i = 0; i < n; i++) {
-            if (c->alerts[i].resolved == (ended != 0))
+            if (c->alerts[i].resolved == (resolved != 0))
                 fps[at++] = c->alerts[i].fp;
         }
-        if (ended == 0)
+        if (resolved == 0)
             full.firing_n = at;
     }
     full.fps = fps;
@@ -139,7 +140,7 @@ void content_tell_ledger(const struct content *c, const struct ledger_row *row, 
 
 bool content_fires(const struct content *c, uint64_t alert_hash)
 {
-    return has(c->firing_hashes, c->firing_n, alert_hash);
+    return contains(c->firing_hashes, c->firing_n, alert_hash);
 }
 
 /* ---- deduplication ---- */
@@ -156,21 +157,22 @@ static bool sent_since_flush(const struct job *j, const struct nflog_entry *entr
 }
 
 /* Returns true if a resolved notification has been sent for this firing of the alert. */
-static bool is_end_sent(const struct content_turned *t, const struct nflog_entry *entry)
+static bool is_resolved_sent(const struct changed_alert *t, const struct nflog_entry *entry)
 {
     return entry->known_mono_ms > t->since_mono_ms && nflog_names_resolved(entry, t->hash);
 }
 
-static bool is_left(const struct notifier *n, const struct job *j, const struct notice_alert *alert,
-                    const struct content_turned *t, const struct nflog_entry *entry)
+static bool is_left_to_next_flush(const struct notifier *n, const struct job *j,
+                                  const struct notice_alert *alert, const struct changed_alert *t,
+                                  const struct nflog_entry *entry)
 {
     if (sent_since_flush(j, entry))
         return true;
     if (alert->resolved)
         return false;
-    return (entry != NULL && (nflog_knows_firing(entry, t->hash) || is_end_sent(t, entry))) ||
+    return (entry != NULL && (nflog_knows_firing(entry, t->hash) || is_resolved_sent(t, entry))) ||
            (n->options.turns != NULL &&
-            turns_heard_over(n->options.turns, turn_alert(j, t->hash), t->since_mono_ms));
+            turns_peer_saw_resolved(n->options.turns, turn_alert(j, t->hash), t->since_mono_ms));
 }
 
 /* Returns the content `all` without the changed alerts that are left to the next flush, which will
@@ -181,20 +183,20 @@ static bool is_left(const struct notifier *n, const struct job *j, const struct 
  * if the receiver would otherwise never learn of it, because waiting for peers must not suppress a
  * notification. It is left out if the entry lists it as firing or resolved, or if another peer saw
  * it resolve before that peer's flush. */
-static const struct content *news_of(const struct notifier *n, const struct job *j,
-                                     const struct content *all, const struct nflog_entry *entry,
-                                     struct arena *a)
+static const struct content *content_to_send(const struct notifier *n, const struct job *j,
+                                             const struct content *all,
+                                             const struct nflog_entry *entry, struct arena *a)
 {
     struct content *ret;
     size_t *left, left_n = 0;
 
-    if (all->turned_n == 0)
+    if (all->changed_alerts_n == 0)
         return all;
-    left = ARENA_ARRAY(a, size_t, all->turned_n);
-    for (size_t i = 0; i < all->turned_n; i++) {
-        const struct content_turned *t = &all->turned[i];
+    left = ARENA_ARRAY(a, size_t, all->changed_alerts_n);
+    for (size_t i = 0; i < all->changed_alerts_n; i++) {
+        const struct changed_alert *t = &all->changed_alerts[i];
 
-        if (is_left(n, j, &all->alerts[t->at], t, entry))
+        if (is_left_to_next_flush(n, j, &all->alerts[t->at], t, entry))
             left[left_n++] = t->at;
     }
     if (left_n == 0)
@@ -206,15 +208,15 @@ static const struct content *news_of(const struct notifier *n, const struct job 
 
 /* Returns true if `c` would report the whole group as resolved although it omits an alert that is
  * firing or has resolved. The notification is then left to the next flush. */
-static bool says_too_much(const struct job *j, const struct content *c,
-                          const struct nflog_entry *entry)
+static bool resolves_group_too_early(const struct job *j, const struct content *c,
+                                     const struct nflog_entry *entry)
 {
     if (c->firing_n > 0 || c->n == 0)
         return false;
     if (c->left > 0)
         return true;
     for (size_t i = 0; sent_since_flush(j, entry) && i < entry->firing_n; i++) {
-        if (!content_has_ended(c, entry->firing[i]))
+        if (!content_has_resolved(c, entry->firing[i]))
             return true;
     }
     return false;
@@ -235,27 +237,27 @@ static enum notify_reason reason_of(const struct job *j, const struct receiver_i
 bool dedup_is_sent(const struct notifier *n, struct job *j, const struct receiver_integration *to,
                    const struct content *all, const struct nflog_entry *entry, struct arena *a)
 {
-    const struct content *c = news_of(n, j, all, entry, a);
+    const struct content *c = content_to_send(n, j, all, entry, a);
 
-    return !says_too_much(j, c, entry) && reason_of(j, to, c, entry) == NOTIFY_NONE;
+    return !resolves_group_too_early(j, c, entry) && reason_of(j, to, c, entry) == NOTIFY_NONE;
 }
 
 /* Announces to the other peers which alerts resolved before they were ever notified. A peer may
  * have flushed the group before it learned of the resolution. */
-static void announce_ended(struct notifier *n, const struct job *j, const struct content *c,
-                           const struct nflog_entry *entry)
+static void announce_resolved(struct notifier *n, const struct job *j, const struct content *c,
+                              const struct nflog_entry *entry)
 {
-    size_t said = 0;
+    size_t announced = 0;
 
     if (n->options.turns == NULL || !turns_announced(n->options.turns))
         return;
-    for (size_t i = 0; i < c->resolved_n && said < OVER_MAX; i++) {
+    for (size_t i = 0; i < c->resolved_n && announced < RESOLVED_ANNOUNCEMENTS_MAX; i++) {
         uint64_t hash = c->resolved_hashes[i];
 
         if (entry != NULL && (nflog_names_firing(entry, hash) || nflog_names_resolved(entry, hash)))
             continue;
         n->options.announce(turn_alert(j, hash), TURN_OVER, n->options.arg);
-        said++;
+        announced++;
     }
 }
 
@@ -269,16 +271,17 @@ enum notify_reason dedup_decide(struct notifier *n, struct notification *t, stru
     *ret_entry = entry;
     n->log_queries++;
     n->log_misses += entry == NULL;
-    notification_note_outage_over(n, t, entry, now);
-    t->content = news_of(n, j, j->content, entry, j->arena);
-    announce_ended(n, j, t->content, entry);
-    if (says_too_much(j, t->content, entry)) {
+    notification_update_outage(n, t, entry, now);
+    t->content = content_to_send(n, j, j->content, entry, j->arena);
+    announce_resolved(n, j, t->content, entry);
+    if (resolves_group_too_early(j, t->content, entry)) {
         j->failed = true; /* keeps the resolved alerts in the group for the next flush */
         return NOTIFY_NONE;
     }
     reason = reason_of(j, t->to, t->content, entry);
     if (!t->is_fallback)
-        unsaid_tell(j, (size_t)(t->to - t->receiver->v), entry, reason != NOTIFY_NONE, now, out);
+        skipped_add_ledger_rows(j, (size_t)(t->to - t->receiver->v), entry, reason != NOTIFY_NONE,
+                                now, out);
     return reason;
 }
 
@@ -299,7 +302,7 @@ bool notification_is_sent(const struct notifier *n, const struct notification *t
 }
 
 /* Returns true if the alert is newly firing, or has resolved after it was notified as firing. */
-static bool is_event(const struct nflog_entry *entry, const struct notice_alert *alert)
+static bool is_state_change(const struct nflog_entry *entry, const struct notice_alert *alert)
 {
     uint64_t hash = labels_xxh64(alert->labels);
 
@@ -308,13 +311,13 @@ static bool is_event(const struct nflog_entry *entry, const struct notice_alert 
     return entry == NULL || !nflog_knows_firing(entry, hash);
 }
 
-static size_t add_indices(const struct notice *notice, const bool *event, bool resolved,
-                          bool wants_event, size_t *ret)
+static size_t add_indices(const struct notice *notice, const bool *changed, bool resolved,
+                          bool wants_changed, size_t *ret)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < notice->alerts_n; i++) {
-        if (notice->alerts[i].resolved == resolved && event[i] == wants_event)
+        if (notice->alerts[i].resolved == resolved && changed[i] == wants_changed)
             ret[n++] = i;
     }
     return n;
@@ -324,37 +327,39 @@ const size_t *dedup_order(const struct notice *notice, const struct nflog_entry 
                           bool itemized, struct arena *a)
 {
     size_t *ret = ARENA_ARRAY(a, size_t, notice->alerts_n), n = 0;
-    size_t *fires = ARENA_ARRAY(a, size_t, notice->alerts_n), fires_n, begun_n, turns_n;
-    size_t *ends = ARENA_ARRAY(a, size_t, notice->alerts_n), ends_n;
-    bool *event = ARENA_ARRAY(a, bool, notice->alerts_n);
-    bool ends_lead;
+    size_t *firing_order = ARENA_ARRAY(a, size_t, notice->alerts_n), firing_count, new_count,
+           interleaved_count;
+    size_t *resolved_order = ARENA_ARRAY(a, size_t, notice->alerts_n), resolved_count;
+    bool *changed = ARENA_ARRAY(a, bool, notice->alerts_n);
+    bool resolved_first;
 
     for (size_t i = 0; i < notice->alerts_n; i++)
-        event[i] = is_event(entry, &notice->alerts[i]);
-    begun_n = add_indices(notice, event, false, true, fires);
-    fires_n = begun_n + add_indices(notice, event, false, false, fires + begun_n);
-    ends_n = add_indices(notice, event, true, true, ends);
+        changed[i] = is_state_change(entry, &notice->alerts[i]);
+    new_count = add_indices(notice, changed, false, true, firing_order);
+    firing_count = new_count + add_indices(notice, changed, false, false, firing_order + new_count);
+    resolved_count = add_indices(notice, changed, true, true, resolved_order);
     /* If only one alert fits into the message, a resolved alert takes precedence over a repeated
      * one. */
-    ends_lead = itemized && begun_n == 0;
-    turns_n = !itemized || fires_n == 0 ? fires_n : (size_t)max_i64((int64_t)begun_n, 1);
-    for (size_t i = 0; i < turns_n || i < ends_n; i++) {
-        if (i < turns_n && !ends_lead)
-            ret[n++] = fires[i];
-        if (i < ends_n)
-            ret[n++] = ends[i];
-        if (i < turns_n && ends_lead)
-            ret[n++] = fires[i];
+    resolved_first = itemized && new_count == 0;
+    interleaved_count =
+        !itemized || firing_count == 0 ? firing_count : (size_t)max_i64((int64_t)new_count, 1);
+    for (size_t i = 0; i < interleaved_count || i < resolved_count; i++) {
+        if (i < interleaved_count && !resolved_first)
+            ret[n++] = firing_order[i];
+        if (i < resolved_count)
+            ret[n++] = resolved_order[i];
+        if (i < interleaved_count && resolved_first)
+            ret[n++] = firing_order[i];
     }
-    for (size_t i = turns_n; i < fires_n; i++)
-        ret[n++] = fires[i];
-    n += add_indices(notice, event, true, false, ret + n);
+    for (size_t i = interleaved_count; i < firing_count; i++)
+        ret[n++] = firing_order[i];
+    n += add_indices(notice, changed, true, false, ret + n);
     assert(n == notice->alerts_n);
     return ret;
 }
 
 /* Returns one flag per alert of the notice, which is true if the alert was in the last message. */
-static const bool *said_in(const struct notification *t)
+static const bool *included_alerts(const struct notification *t)
 {
     return notice_chosen(&t->notice, t->notice.alerts_n - t->call.left_out, t->job->arena);
 }
@@ -362,17 +367,17 @@ static const bool *said_in(const struct notification *t)
 const uint64_t *dedup_sent_firing(const struct notification *t, size_t *ret_n)
 {
     const struct notice *notice = &t->notice;
-    const bool *said;
+    const bool *included;
     uint64_t *ret;
 
     *ret_n = t->content->firing_n;
     if (t->call.left_out == 0 || !t->to->integration->is_itemized)
         return t->content->firing_hashes;
-    said = said_in(t);
+    included = included_alerts(t);
     ret = ARENA_ARRAY(t->job->arena, uint64_t, notice->alerts_n);
     *ret_n = 0;
     for (size_t i = 0; i < notice->alerts_n; i++) {
-        if (said[i] && !notice->alerts[i].resolved)
+        if (included[i] && !notice->alerts[i].resolved)
             ret[(*ret_n)++] = labels_xxh64(notice->alerts[i].labels);
     }
     content_sort(ret, *ret_n);
@@ -385,22 +390,22 @@ bool dedup_leave_out(const struct notifier *n, const struct notification *t,
     const struct nflog_entry *entry = nflog_find(n->log, t->log_key);
     const struct notice *notice = &t->notice;
     struct arena *a = t->job->arena;
-    const bool *said = said_in(t);
+    const bool *included = included_alerts(t);
     uint64_t *firing = ARENA_ARRAY(a, uint64_t, notice->alerts_n);
     uint64_t *resolved = ARENA_ARRAY(a, uint64_t, notice->alerts_n);
     size_t firing_n = 0, resolved_n = 0;
-    bool owes = false;
+    bool has_unsent_resolved = false;
 
     for (size_t i = 0; i < notice->alerts_n; i++) {
         const struct notice_alert *alert = &notice->alerts[i];
         uint64_t hash = labels_xxh64(alert->labels);
-        bool left = !said[i] && is_event(entry, alert);
+        bool left = !included[i] && is_state_change(entry, alert);
 
         if (!left && alert->resolved)
             resolved[resolved_n++] = hash;
         else if (!left || (entry != NULL && nflog_knows_firing(entry, hash)))
             firing[firing_n++] = hash;
-        owes = owes || (left && alert->resolved);
+        has_unsent_resolved = has_unsent_resolved || (left && alert->resolved);
     }
     sent->firing = firing;
     sent->firing_n = firing_n;
@@ -408,5 +413,5 @@ bool dedup_leave_out(const struct notifier *n, const struct notification *t,
         sent->resolved = resolved;
         sent->resolved_n = resolved_n;
     }
-    return owes;
+    return has_unsent_resolved;
 }

@@ -6,7 +6,7 @@
 #include "common/core/notify/notifier_internal.h"
 
 /* An alert that has resolved or started firing while the flush waited for other peers. */
-struct content_turned {
+struct changed_alert {
     size_t at;             /* index in content.alerts */
     uint64_t hash;         /* hash used by the notification log */
     int64_t since_mono_ms; /* when the alert entered the state that it had at the flush */
@@ -21,8 +21,8 @@ struct content {
     size_t firing_n, resolved_n;
     uint64_t *muted_hashes;
     size_t muted_n;
-    struct content_turned *turned; /* sorted by index in `alerts` */
-    size_t turned_n;
+    struct changed_alert *changed_alerts; /* sorted by index in `alerts` */
+    size_t changed_alerts_n;
     size_t left; /* number of alerts that are left to the next flush */
 };
 
@@ -30,7 +30,7 @@ struct content {
  * while the notification is being sent. */
 void content_read(const struct flush *f, struct arena *a, struct content *c);
 /* Adds `row` to the ledger with the fingerprints of the alerts in `c`, which may be NULL. */
-void content_tell_ledger(const struct content *c, const struct ledger_row *row, struct out *out);
+void content_add_ledger_row(const struct content *c, const struct ledger_row *row, struct out *out);
 bool content_fires(const struct content *c, uint64_t alert_hash);
 
 /* Returns the reason to notify the integration, or NOTIFY_NONE, based on the log and the current
@@ -45,10 +45,11 @@ enum notify_reason dedup_decide(struct notifier *n, struct notification *t, stru
  * `Receiver/webhook[0]`. */
 struct str notifier_entry_name(const struct receiver *r, size_t i, struct arena *a);
 /* Adds ledger rows for the alerts of the flush that will not be sent to the integration as firing,
- * because they resolved before a notification was due or were already notified. has_news is true if
- * a notification follows. */
-void unsaid_tell(const struct job *j, size_t integration, const struct nflog_entry *entry,
-                 bool has_news, struct now now, struct out *out);
+ * because they resolved before a notification was due or were already notified. will_notify is true
+ * if a notification follows. */
+void skipped_add_ledger_rows(const struct job *j, size_t integration,
+                             const struct nflog_entry *entry, bool will_notify, struct now now,
+                             struct out *out);
 
 /* ---- notifier_dedup.c ---- */
 

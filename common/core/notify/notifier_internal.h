@@ -66,7 +66,7 @@ struct notification {
     const struct content *content; /* the alerts to send and then record in the log */
     struct labels kept;            /* integration state saved by the previous notification */
     bool failing;                  /* the last try failed */
-    bool lost_answer;              /* an earlier try got no response and may have been delivered */
+    bool lost_response;            /* an earlier try got no response and may have been delivered */
 };
 
 /* The notifier's state for one flush. It is freed when the last integration has finished. */
@@ -77,7 +77,7 @@ struct job {
     uint64_t turn_group;
     enum turn_cause cause; /* why it is this node's turn */
     int64_t said_mono_ms;  /* when the start was announced in advance; 0 if it was not */
-    bool promised;         /* the start was announced in advance, and no attempt has followed yet */
+    bool announced_early;  /* the start was announced in advance, and no attempt has followed yet */
     int64_t asked_mono_ms; /* when Alertmanager peers were asked what they have sent; 0 if never */
     unsigned trying_n;     /* number of integrations waiting for a slot or a response */
     unsigned failing_n;    /* number of integrations whose last try failed */
@@ -121,7 +121,7 @@ struct notifier {
 
 /* ---- notifier.c ---- */
 
-struct entry *notification_memory(struct notifier *n, const struct notification *t);
+struct entry *notification_integration_state(struct notifier *n, const struct notification *t);
 /* Records the notification in the log, after it was sent or turned out not to need a message. */
 void notification_log(struct notifier *n, const struct notification *t, struct now now,
                       struct out *out);
@@ -129,7 +129,7 @@ void notification_log(struct notifier *n, const struct notification *t, struct n
  * job. */
 void notification_finish(struct notifier *n, struct notification *t, struct now now);
 
-void job_begin_if_ours(struct notifier *n, struct job *j, struct now now, struct out *out);
+void job_begin_if_turn(struct notifier *n, struct job *j, struct now now, struct out *out);
 void job_announce(struct notifier *n, const struct job *j,
                   enum turn_event event); /* Announces an event of the job to the other peers. */
 void job_notify_fallback(struct notifier *n, struct job *j, struct now now, struct out *out);
@@ -142,8 +142,8 @@ size_t failure_reason_index(const char *reason);
 /* Clears the integration's outage if a notification was logged after the outage began, or if the
  * last failure is too old. Call it before notifying, or after a peer has sent the notification.
  * `entry` is the log entry, or NULL. */
-void notification_note_outage_over(struct notifier *n, const struct notification *t,
-                                   const struct nflog_entry *entry, struct now now);
+void notification_update_outage(struct notifier *n, const struct notification *t,
+                                const struct nflog_entry *entry, struct now now);
 
 struct integration_counters *notification_counters(struct notifier *n,
                                                    const struct notification *t);

@@ -44,8 +44,8 @@ static struct rows rows_of(const struct notifier *n)
     return rows;
 }
 
-static void family(struct rows rows, struct metrics *m, const char *name, const char *help,
-                   size_t offset)
+static void write_counter_family(struct rows rows, struct metrics *m, const char *name,
+                                 const char *help, size_t offset)
 {
     metrics_family(m, name, "counter", help);
     for (size_t i = 0; i < rows.n; i++) {
@@ -56,7 +56,7 @@ static void family(struct rows rows, struct metrics *m, const char *name, const 
     }
 }
 
-static void failures(struct rows rows, struct metrics *m)
+static void write_failures(struct rows rows, struct metrics *m)
 {
     metrics_family(m, "alertmanager_notifications_failed_total", "counter",
                    "The total number of failed notifications.");
@@ -71,7 +71,7 @@ static void failures(struct rows rows, struct metrics *m)
     }
 }
 
-static void latencies(struct rows rows, struct metrics *m)
+static void write_latencies(struct rows rows, struct metrics *m)
 {
     static const char name[] = "alertmanager_notification_latency_seconds";
 
@@ -103,21 +103,22 @@ void notifier_metrics(const struct notifier *n, struct metrics *m)
 {
     struct rows rows = rows_of(n);
 
-    family(rows, m, "alertmanager_notifications_total",
-           "The total number of attempted notifications.",
-           offsetof(struct integration_counters, notifications));
-    family(rows, m, "alertmanager_notification_requests_total",
-           "The total number of attempted notification requests.",
-           offsetof(struct integration_counters, requests));
-    family(rows, m, "alertmanager_notification_requests_failed_total",
-           "The total number of failed notification requests.",
-           offsetof(struct integration_counters, requests_failed));
-    family(rows, m, "tocsin_notifications_fallback_total",
-           "Times that a receiver's fallback was told, since this integration of it gave up or "
-           "failed for long.",
-           offsetof(struct integration_counters, fallbacks));
-    failures(rows, m);
-    latencies(rows, m);
+    write_counter_family(rows, m, "alertmanager_notifications_total",
+                         "The total number of attempted notifications.",
+                         offsetof(struct integration_counters, notifications));
+    write_counter_family(rows, m, "alertmanager_notification_requests_total",
+                         "The total number of attempted notification requests.",
+                         offsetof(struct integration_counters, requests));
+    write_counter_family(rows, m, "alertmanager_notification_requests_failed_total",
+                         "The total number of failed notification requests.",
+                         offsetof(struct integration_counters, requests_failed));
+    write_counter_family(
+        rows, m, "tocsin_notifications_fallback_total",
+        "Times that a receiver's fallback was told, since this integration of it gave up or "
+        "failed for long.",
+        offsetof(struct integration_counters, fallbacks));
+    write_failures(rows, m);
+    write_latencies(rows, m);
     metrics_gauge(m, "tocsin_notifications_waiting",
                   "Flushes that wait for peers whose turn is before this one.",
                   (int64_t)n->waits.n);
@@ -134,9 +135,10 @@ void notifier_metrics(const struct notifier *n, struct metrics *m)
         metrics_u64(m, "tocsin_notifications_possible_duplicates_total",
                     &(struct metric_label){"cause", str_from(turn_cause_text(i))}, 1,
                     n->possible_duplicates[i]);
-    family(rows, m, "tocsin_notifications_cut_total",
-           "Notifications with a text made shorter, or alerts left out, to keep within a limit.",
-           offsetof(struct integration_counters, cut));
+    write_counter_family(
+        rows, m, "tocsin_notifications_cut_total",
+        "Notifications with a text made shorter, or alerts left out, to keep within a limit.",
+        offsetof(struct integration_counters, cut));
     free(rows.v);
     attempts_metrics(&n->attempts, m);
     metrics_counter(m, "alertmanager_nflog_queries_total",

@@ -9,19 +9,19 @@ struct place {   /* A peer other than this node. */
     uint64_t id; /* hash of the peer's name */
     /* Number of live tocsin peers, including this node, whose names sort before this peer's. Only
      * set for Alertmanagers. */
-    size_t ours_before;
+    size_t tocsin_peers_before;
     struct turn_peer m; /* m.name is not kept */
 };
 
-struct heard_key {
+struct announcement_key {
     uint64_t group, peer;
 };
 
 /* A peer's last announcement about a group. */
-struct heard {
+struct announcement {
     UT_hash_handle hh;
-    TAILQ_ENTRY(heard) link; /* in turns.order, oldest first */
-    struct heard_key key;
+    TAILQ_ENTRY(announcement) link; /* in turns.order, oldest first */
+    struct announcement_key key;
     uint64_t seq;
     int64_t at_mono_ms;
     /* Time of the peer's first failure, which is not reset when it retries. 0 if it is not
@@ -39,8 +39,8 @@ struct turns {
         struct place *v;
         size_t n, cap;
     } places;
-    struct heard *heard;
-    TAILQ_HEAD(, heard) order;
+    struct announcement *announcements;
+    TAILQ_HEAD(, announcement) order;
     int64_t next_mono_ms;
 };
 
@@ -71,16 +71,16 @@ struct turns *turns_new(int64_t peer_timeout_ms)
     return t;
 }
 
-static void forget(struct turns *t, struct heard *h)
+static void forget(struct turns *t, struct announcement *h)
 {
-    HASH_DEL(t->heard, h);
+    HASH_DEL(t->announcements, h);
     TAILQ_REMOVE(&t->order, h, link);
     free(h);
 }
 
 void turns_free(struct turns *t)
 {
-    struct heard *h;
+    struct announcement *h;
 
     if (t == NULL)
         return;
@@ -123,7 +123,7 @@ static bool is_known(const struct place *v, size_t n, const struct place *p)
 /* Carries over dead peers from the old list. Gossip forgets them after a while, but a peer behind a
  * network partition may still be sending. A peer that has left, or has returned under another name,
  * is not kept. */
-static void keep_lost(struct turns *t, const struct place *old, size_t old_n, struct now now)
+static void keep_dead_peers(struct turns *t, const struct place *old, size_t old_n, struct now now)
 {
     size_t listed = t->places.n, lost = 0;
 
@@ -148,7 +148,8 @@ static struct place place_of(const struct turn_peer *m, const struct turn_peer *
     struct place p = {.id = id_of(m->name), .m = *m};
 
     for (size_t i = 0; i < n && !m->ours; i++)
-        p.ours_before += all[i].ours && is_present(&all[i]) && str_cmp(all[i].name, m->name) < 0;
+        p.tocsin_peers_before +=
+            all[i].ours && is_present(&all[i]) && str_cmp(all[i].name, m->name) < 0;
     p.m.name = STR_EMPTY;
     return p;
 }
@@ -171,7 +172,7 @@ static void set_ahead(struct turns *t, struct now now)
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *p = &t->places.v[i];
 
-        t->ahead += !p->m.ours && is_live(p) && p->ours_before == 0;
+        t->ahead += !p->m.ours && is_live(p) && p->tocsin_peers_before == 0;
     }
     if (t->ahead < before)
         t->moved_mono_ms = now.mono_ms;
@@ -203,7 +204,7 @@ bool turns_peers(struct turns *t, const struct turn_peer *peers, size_t n, struc
         else
             *VEC_PUSH(&t->places) = place_of(&peers[i], peers, n);
     }
-    keep_lost(t, old, old_n, now);
+    keep_dead_peers(t, old, old_n, now);
     set_ahead(t, now);
     set_next(t, now);
     changed = due || differs(old, old_n, t->places.v, t->places.n);
@@ -241,46 +242,46 @@ bool turns_shared(const struct turns *t)
 /* ---- announcements ---- */
 
 /* Returns how long an announcement stays valid. */
-static int64_t heard_for_ms(const struct turns *t)
+static int64_t announcement_ttl_ms(const struct turns *t)
 {
     return 2 * t->timeout_ms;
 }
 
 static void forget_old(struct turns *t, struct now now)
 {
-    struct heard *h;
+    struct announcement *h;
 
     while ((h = TAILQ_FIRST(&t->order)) != NULL &&
-           (h->at_mono_ms + 2 * heard_for_ms(t) <= now.mono_ms ||
-            HASH_COUNT(t->heard) >= TURNS_HEARD_MAX))
+           (h->at_mono_ms + 2 * announcement_ttl_ms(t) <= now.mono_ms ||
+            HASH_COUNT(t->announcements) >= TURNS_HEARD_MAX))
         forget(t, h);
 }
 
-static struct heard *find(const struct turns *t, uint64_t group, uint64_t peer)
+static struct announcement *find(const struct turns *t, uint64_t group, uint64_t peer)
 {
-    struct heard_key key = {.group = group, .peer = peer};
-    struct heard *h;
+    struct announcement_key key = {.group = group, .peer = peer};
+    struct announcement *h;
 
-    HASH_FIND(hh, t->heard, &key, sizeof(key), h);
+    HASH_FIND(hh, t->announcements, &key, sizeof(key), h);
     return h;
 }
 
-static struct heard *find_or_make(struct turns *t, uint64_t group, uint64_t peer)
+static struct announcement *find_or_add(struct turns *t, uint64_t group, uint64_t peer)
 {
-    struct heard *h = find(t, group, peer);
+    struct announcement *h = find(t, group, peer);
 
     if (h != NULL) {
         TAILQ_REMOVE(&t->order, h, link);
     } else {
         h = xcalloc(1, sizeof(*h));
-        h->key = (struct heard_key){.group = group, .peer = peer};
-        HASH_ADD(hh, t->heard, key, sizeof(h->key), h);
+        h->key = (struct announcement_key){.group = group, .peer = peer};
+        HASH_ADD(hh, t->announcements, key, sizeof(h->key), h);
     }
     TAILQ_INSERT_TAIL(&t->order, h, link);
     return h;
 }
 
-static const struct place *speaker(const struct turns *t, uint64_t peer)
+static const struct place *find_live_tocsin_peer(const struct turns *t, uint64_t peer)
 {
     for (size_t i = 0; i < t->places.n; i++)
         if (t->places.v[i].id == peer)
@@ -292,9 +293,9 @@ bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
                  enum turn_event event, struct now now)
 {
     uint64_t id = id_of(peer);
-    struct heard *h;
+    struct announcement *h;
 
-    if (speaker(t, id) == NULL)
+    if (find_live_tocsin_peer(t, id) == NULL)
         return false;
     /* Expire old announcements before comparing sequence numbers, because a peer's numbers decrease
      * if its clock is set back. */
@@ -302,7 +303,7 @@ bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
     h = find(t, group, id);
     if (h != NULL && h->seq >= seq)
         return false;
-    h = find_or_make(t, group, id);
+    h = find_or_add(t, group, id);
     h->seq = seq;
     h->event = event;
     h->at_mono_ms = now.mono_ms;
@@ -313,10 +314,10 @@ bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
     return true;
 }
 
-bool turns_heard_over(const struct turns *t, uint64_t alert, int64_t since_mono_ms)
+bool turns_peer_saw_resolved(const struct turns *t, uint64_t alert, int64_t since_mono_ms)
 {
     for (size_t i = 0; i < t->places.n; i++) {
-        const struct heard *h = find(t, alert, t->places.v[i].id);
+        const struct announcement *h = find(t, alert, t->places.v[i].id);
 
         if (h != NULL && h->event == TURN_OVER && h->at_mono_ms > since_mono_ms)
             return true;
@@ -327,9 +328,9 @@ bool turns_heard_over(const struct turns *t, uint64_t alert, int64_t since_mono_
 bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now)
 {
     for (size_t i = 0; i < t->places.n; i++) {
-        const struct heard *h = find(t, group, t->places.v[i].id);
+        const struct announcement *h = find(t, group, t->places.v[i].id);
 
-        if (h != NULL && h->at_mono_ms + heard_for_ms(t) > now.mono_ms)
+        if (h != NULL && h->at_mono_ms + announcement_ttl_ms(t) > now.mono_ms)
             return true;
     }
     return false;
@@ -337,17 +338,17 @@ bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now)
 
 void turns_failed(struct turns *t, uint64_t group, struct now now)
 {
-    struct heard *h;
+    struct announcement *h;
 
     forget_old(t, now);
-    h = find_or_make(t, group, t->self);
+    h = find_or_add(t, group, t->self);
     h->event = TURN_HAS_FAILED;
     h->at_mono_ms = now.mono_ms;
 }
 
 void turns_mended(struct turns *t, uint64_t group)
 {
-    struct heard *own = find(t, group, t->self);
+    struct announcement *own = find(t, group, t->self);
 
     if (own != NULL)
         forget(t, own);
@@ -360,35 +361,35 @@ uint64_t turns_weight(struct str peer, uint64_t group)
     return hash_mix(id_of(peer), group);
 }
 
-static bool stands_before_us(const struct turns *t, const struct place *p, uint64_t group)
+static bool is_ahead_of_self(const struct turns *t, const struct place *p, uint64_t group)
 {
-    uint64_t theirs = hash_mix(p->id, group), ours = hash_mix(t->self, group);
+    uint64_t peer_weight = hash_mix(p->id, group), self_weight = hash_mix(t->self, group);
 
-    return theirs > ours || (theirs == ours && p->id > t->self);
+    return peer_weight > self_weight || (peer_weight == self_weight && p->id > t->self);
 }
 
-static bool is_begun(const struct heard *h, int64_t since_mono_ms)
+static bool is_begun(const struct announcement *h, int64_t since_mono_ms)
 {
     return h != NULL && h->event == TURN_BEGUN && h->at_mono_ms >= since_mono_ms;
 }
 
-static void because(struct turn *turn, enum turn_cause cause)
+static void raise_cause(struct turn *turn, enum turn_cause cause)
 {
     if (cause > turn->cause)
         turn->cause = cause;
 }
 
-static bool has_failed(const struct heard *h, int64_t since_mono_ms)
+static bool has_failed(const struct announcement *h, int64_t since_mono_ms)
 {
     return h != NULL && h->event == TURN_HAS_FAILED && h->at_mono_ms >= since_mono_ms;
 }
 
-static bool is_done(const struct heard *h)
+static bool is_done(const struct announcement *h)
 {
     return h != NULL && h->event == TURN_DONE;
 }
 
-struct reckoning { /* The combined effect of the other tocsin peers on this node's turn. */
+struct turn_estimate { /* The combined effect of the other tocsin peers on this node's turn. */
     struct turn turn;
     unsigned timeouts;    /* peer timeouts to wait after turn.at_mono_ms, one per silent peer */
     unsigned before;      /* number of live peers ahead of this node */
@@ -399,29 +400,31 @@ struct reckoning { /* The combined effect of the other tocsin peers on this node
 };
 
 /* Returns true if this node has announced its start and the announcement is still valid. */
-static bool is_said(const struct turns *t, const struct turn_asked *asked, struct now now)
+static bool has_announced_start(const struct turns *t, const struct turn_asked *query,
+                                struct now now)
 {
-    return asked->said_mono_ms > 0 && asked->said_mono_ms + heard_for_ms(t) > now.mono_ms;
+    return query->said_mono_ms > 0 && query->said_mono_ms + announcement_ttl_ms(t) > now.mono_ms;
 }
 
 /* Returns true if the peer yields to this node. If two peers announce their start at the same time,
  * the one that is ahead goes first. */
-static bool gives_way(const struct turns *t, const struct turn_asked *asked, const struct heard *h,
-                      bool before, struct now now)
+static bool peer_yields(const struct turns *t, const struct turn_asked *query,
+                        const struct announcement *h, bool before, struct now now)
 {
-    return !before && is_said(t, asked, now) && h->at_mono_ms >= asked->said_mono_ms;
+    return !before && has_announced_start(t, query, now) && h->at_mono_ms >= query->said_mono_ms;
 }
 
 /* Adds the effect of one other tocsin peer to `r`. The peer may be irrelevant, let this node go
  * first, or make it wait. The cause is recorded for the metric of possible duplicates. */
-static void reckon(struct turns *t, const struct place *p, const struct turn_asked *asked,
-                   struct now now, struct reckoning *r)
+static void account_for_peer(struct turns *t, const struct place *p, const struct turn_asked *query,
+                             struct now now, struct turn_estimate *r)
 {
-    int64_t due_mono_ms = asked->due_mono_ms;
+    int64_t due_mono_ms = query->due_mono_ms;
     struct turn *turn = &r->turn;
-    bool before = stands_before_us(t, p, asked->group);
-    const struct heard *h = find(t, asked->group, p->id);
-    bool begun = is_begun(h, due_mono_ms - heard_for_ms(t)) && !gives_way(t, asked, h, before, now);
+    bool before = is_ahead_of_self(t, p, query->group);
+    const struct announcement *h = find(t, query->group, p->id);
+    bool begun =
+        is_begun(h, due_mono_ms - announcement_ttl_ms(t)) && !peer_yields(t, query, h, before, now);
 
     r->before += before && is_live(p);
     if (is_done(h)) /* count this even if the peer has left since */
@@ -431,41 +434,41 @@ static void reckon(struct turns *t, const struct place *p, const struct turn_ask
     if (p->m.state == TURN_PEER_LEFT || (!is_live(p) && !before && !begun))
         return;
     if (!is_live(p)) { /* do not wait for a dead peer, but it may have sent the notification */
-        because(turn, begun ? TURN_DEAD_SENDING : TURN_DEAD);
+        raise_cause(turn, begun ? TURN_DEAD_SENDING : TURN_DEAD);
     } else if (p->m.state == TURN_PEER_SUSPECT &&
                p->m.since_mono_ms + TURNS_HOLD_MS <= now.mono_ms) {
         if (before || begun)
-            because(turn, begun ? TURN_SUSPECTED_SENDING : TURN_SUSPECTED);
+            raise_cause(turn, begun ? TURN_SUSPECTED_SENDING : TURN_SUSPECTED);
     } else if (begun) { /* wait for a peer that is sending, even if it is behind this node */
-        turn->at_mono_ms = max_i64(turn->at_mono_ms, h->at_mono_ms + heard_for_ms(t));
-        because(turn, TURN_SLOW);
+        turn->at_mono_ms = max_i64(turn->at_mono_ms, h->at_mono_ms + announcement_ttl_ms(t));
+        raise_cause(turn, TURN_SLOW);
     } else if (before) {
         if (has_failed(h, due_mono_ms - t->timeout_ms)) {
             /* The peers between the failed peer and this node could have started after its first
              * failure, so the wait is counted from that time. */
             turn->at_mono_ms = max_i64(turn->at_mono_ms, h->failing_mono_ms + TURNS_SPREAD_MS);
             r->free_mono_ms = max_i64(r->free_mono_ms, h->at_mono_ms + TURNS_SPREAD_MS);
-            because(turn, TURN_FAILED);
+            raise_cause(turn, TURN_FAILED);
         } else { /* the peer has not started, and may not even know that the group is due */
             r->timeouts++;
-            because(turn, TURN_SILENT);
+            raise_cause(turn, TURN_SILENT);
         }
     }
 }
 
-static bool is_other_before(const struct place *p, unsigned place)
+static bool is_alertmanager_ahead(const struct place *p, unsigned place)
 {
-    return !p->m.ours && p->ours_before <= place;
+    return !p->m.ours && p->tocsin_peers_before <= place;
 }
 
 /* Returns true if the Alertmanager has returned under a new name, as it does after each restart. It
  * is then counted under the new name only. */
-static bool is_back(const struct turns *t, const struct place *p, unsigned place)
+static bool has_restarted(const struct turns *t, const struct place *p, unsigned place)
 {
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *q = &t->places.v[i];
 
-        if (q != p && is_other_before(q, place) && q->m.address == p->m.address &&
+        if (q != p && is_alertmanager_ahead(q, place) && q->m.address == p->m.address &&
             (is_live(q) || q->m.since_mono_ms > p->m.since_mono_ms))
             return true;
     }
@@ -476,27 +479,27 @@ static bool is_back(const struct turns *t, const struct place *p, unsigned place
  * order, the group's owner uses the first tocsin position, and each silent tocsin peer moves this
  * node one position back, to `place`. An Alertmanager that has disappeared since the flush still
  * counts if a live one is ahead too, because the live ones keep waiting for it. */
-static int64_t others_before(const struct turns *t, unsigned place, int64_t due_mono_ms,
-                             struct turn *turn)
+static int64_t alertmanagers_ahead(const struct turns *t, unsigned place, int64_t due_mono_ms,
+                                   struct turn *turn)
 {
     int64_t live = 0, gone = 0;
 
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *p = &t->places.v[i];
 
-        if (!is_other_before(p, place))
+        if (!is_alertmanager_ahead(p, place))
             continue;
         live += is_live(p);
-        gone += !is_live(p) && p->m.since_mono_ms >= due_mono_ms && !is_back(t, p, place);
+        gone += !is_live(p) && p->m.since_mono_ms >= due_mono_ms && !has_restarted(t, p, place);
         if (p->m.state != TURN_PEER_LEFT)
-            because(turn, is_live(p) ? TURN_SILENT : TURN_DEAD);
+            raise_cause(turn, is_live(p) ? TURN_SILENT : TURN_DEAD);
     }
     return live > 0 ? live + gone : 0;
 }
 
 int64_t turns_again_ms(struct turns *t, uint64_t group)
 {
-    const struct heard *own = find(t, group, t->self);
+    const struct announcement *own = find(t, group, t->self);
     int64_t last_mono_ms, before = 0;
 
     if (own == NULL || !turns_announced(t))
@@ -504,7 +507,7 @@ int64_t turns_again_ms(struct turns *t, uint64_t group)
     last_mono_ms = own->at_mono_ms;
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *p = &t->places.v[i];
-        const struct heard *h = is_live(p) ? find(t, group, p->id) : NULL;
+        const struct announcement *h = is_live(p) ? find(t, group, p->id) : NULL;
 
         if (!has_failed(h, 0))
             continue;
@@ -517,32 +520,33 @@ int64_t turns_again_ms(struct turns *t, uint64_t group)
 /* Schedules an action that must happen shortly before this node's turn. If the action is not done
  * yet, returns when it is due. Otherwise returns TIME_NEVER and delays the turn until the lead time
  * has passed. */
-static int64_t notice(const struct turns *t, bool done, int64_t done_mono_ms, struct turn *turn)
+static int64_t schedule_before_turn(const struct turns *t, bool done, int64_t done_mono_ms,
+                                    struct turn *turn)
 {
-    int64_t moment_ms = min_i64(TURNS_SPREAD_MS, t->timeout_ms / 2);
+    int64_t lead_ms = min_i64(TURNS_SPREAD_MS, t->timeout_ms / 2);
 
-    if (!done && moment_ms > 0)
-        return turn->at_mono_ms - moment_ms;
+    if (!done && lead_ms > 0)
+        return turn->at_mono_ms - lead_ms;
     if (done)
-        turn->at_mono_ms = max_i64(turn->at_mono_ms, done_mono_ms + moment_ms);
+        turn->at_mono_ms = max_i64(turn->at_mono_ms, done_mono_ms + lead_ms);
     return TIME_NEVER;
 }
 
-struct turn turns_of(struct turns *t, const struct turn_asked *asked, struct now now)
+struct turn turns_of(struct turns *t, const struct turn_asked *query, struct now now)
 {
-    struct reckoning r = {.turn = {.at_mono_ms = asked->due_mono_ms, .cause = TURN_OURS},
-                          .sent_mono_ms = t->moved_mono_ms};
+    struct turn_estimate r = {.turn = {.at_mono_ms = query->due_mono_ms, .cause = TURN_OURS},
+                              .sent_mono_ms = t->moved_mono_ms};
     int64_t others;
 
     for (size_t i = 0; i < t->places.n; i++)
         if (t->places.v[i].m.ours)
-            reckon(t, &t->places.v[i], asked, now, &r);
-    others = others_before(t, r.timeouts, asked->due_mono_ms, &r.turn);
+            account_for_peer(t, &t->places.v[i], query, now, &r);
+    others = alertmanagers_ahead(t, r.timeouts, query->due_mono_ms, &r.turn);
     /* Each silent peer adds one timeout. For tocsin peers, the wait starts at the last
      * announcement. Alertmanagers do not receive announcements, so their wait starts when the group
      * was due. */
     r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms + (int64_t)r.timeouts * t->timeout_ms,
-                                asked->due_mono_ms + (r.timeouts + others) * t->timeout_ms);
+                                query->due_mono_ms + (r.timeouts + others) * t->timeout_ms);
     r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, r.free_mono_ms);
     /* A peer may just have sent the notification, so give its log entry time to arrive. The waits
      * are staggered so that the peers do not all start together if it never arrives. */
@@ -551,19 +555,21 @@ struct turn turns_of(struct turns *t, const struct turn_asked *asked, struct now
                                                            (int64_t)r.before * TURNS_STAGGER_MS);
     /* If this node has failed, let the other edges try first, because they may be able to reach the
      * receiver. */
-    if (has_failed(find(t, asked->group, t->self), asked->due_mono_ms - t->timeout_ms))
-        r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, turns_again_ms(t, asked->group));
+    if (has_failed(find(t, query->group, t->self), query->due_mono_ms - t->timeout_ms))
+        r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, turns_again_ms(t, query->group));
     r.turn.ask_mono_ms = r.turn.say_mono_ms = TIME_NEVER;
     if (others > 0)
-        r.turn.ask_mono_ms = notice(t, asked->asked_mono_ms > 0, asked->asked_mono_ms, &r.turn);
+        r.turn.ask_mono_ms =
+            schedule_before_turn(t, query->asked_mono_ms > 0, query->asked_mono_ms, &r.turn);
     if (r.timeouts > 0)
-        r.turn.say_mono_ms = notice(t, is_said(t, asked, now), asked->said_mono_ms, &r.turn);
+        r.turn.say_mono_ms = schedule_before_turn(t, has_announced_start(t, query, now),
+                                                  query->said_mono_ms, &r.turn);
     return r.turn;
 }
 
 int64_t turns_claim_ms(const struct turns *t)
 {
-    return heard_for_ms(t);
+    return announcement_ttl_ms(t);
 }
 
 bool turns_busy(struct turns *t, uint64_t group, struct now now)
@@ -572,7 +578,7 @@ bool turns_busy(struct turns *t, uint64_t group, struct now now)
         const struct place *p = &t->places.v[i];
 
         if (p->m.state == TURN_PEER_ALIVE && p->m.ours &&
-            is_begun(find(t, group, p->id), now.mono_ms - heard_for_ms(t)))
+            is_begun(find(t, group, p->id), now.mono_ms - announcement_ttl_ms(t)))
             return true;
     }
     return false;

@@ -115,7 +115,7 @@ bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
                  enum turn_event event, struct now now);
 
 /* Returns true if another peer has announced after since_mono_ms that the alert is resolved. */
-bool turns_heard_over(const struct turns *t, uint64_t alert, int64_t since_mono_ms);
+bool turns_peer_saw_resolved(const struct turns *t, uint64_t alert, int64_t since_mono_ms);
 /* Returns true if another peer has recently made an announcement about the group. */
 bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now);
 /* Records that this node's attempt has failed and that the failure has been announced. */
@@ -126,8 +126,8 @@ void turns_mended(struct turns *t, uint64_t group);
  * any time. */
 int64_t turns_again_ms(struct turns *t, uint64_t group);
 
-/* Returns when this node may notify a group that was due at asked->due_mono_ms. */
-struct turn turns_of(struct turns *t, const struct turn_asked *asked, struct now now);
+/* Returns when this node may notify a group that was due at query->due_mono_ms. */
+struct turn turns_of(struct turns *t, const struct turn_asked *query, struct now now);
 /* Returns how long other peers wait after this node has announced that it has started. */
 int64_t turns_claim_ms(const struct turns *t);
 /* Returns true if another live peer is known to be notifying the group at the moment. */

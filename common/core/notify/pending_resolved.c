@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-struct owed_entry {
+struct pending_entry {
     UT_hash_handle hh;
     struct {
         uint64_t *v;
@@ -16,20 +16,20 @@ struct owed_entry {
     char key[];
 };
 
-struct owed_ends {
-    struct owed_entry *by_key;
+struct pending_resolved {
+    struct pending_entry *by_key;
     uint32_t row_kind;
 };
 
-struct owed_ends *owed_ends_new(uint32_t row_kind)
+struct pending_resolved *pending_resolved_new(uint32_t row_kind)
 {
-    struct owed_ends *o = xcalloc(1, sizeof(*o));
+    struct pending_resolved *o = xcalloc(1, sizeof(*o));
 
     o->row_kind = row_kind;
     return o;
 }
 
-static void drop(struct owed_ends *o, struct owed_entry *e)
+static void drop(struct pending_resolved *o, struct pending_entry *e)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks e before it is freed */
     HASH_DELETE(hh, o->by_key, e);
@@ -37,9 +37,9 @@ static void drop(struct owed_ends *o, struct owed_entry *e)
     free(e);
 }
 
-void owed_ends_free(struct owed_ends *o)
+void pending_resolved_free(struct pending_resolved *o)
 {
-    struct owed_entry *e, *next;
+    struct pending_entry *e, *next;
 
     if (o == NULL)
         return;
@@ -49,7 +49,7 @@ void owed_ends_free(struct owed_ends *o)
 }
 
 /* Appends the row key, which consists of the log entry's row key and the alert's hash. */
-static void add_row_key(struct buf *b, const struct owed_entry *e, uint64_t alert_hash)
+static void add_row_key(struct buf *b, const struct pending_entry *e, uint64_t alert_hash)
 {
     char entry[2 * SHA256_BYTES + 1];
 
@@ -57,7 +57,7 @@ static void add_row_key(struct buf *b, const struct owed_entry *e, uint64_t aler
     buf_add_fmt(b, "%s/%016llx", entry, (unsigned long long)alert_hash);
 }
 
-static void put_rows(const struct owed_ends *o, const struct owed_entry *e, size_t from,
+static void put_rows(const struct pending_resolved *o, const struct pending_entry *e, size_t from,
                      struct out *out)
 {
     for (size_t i = from; i < e->alerts.n; i++) {
@@ -75,9 +75,9 @@ static void put_rows(const struct owed_ends *o, const struct owed_entry *e, size
     }
 }
 
-void owed_ends_restore(struct owed_ends *o, struct str key, uint64_t alert_hash)
+void pending_resolved_restore(struct pending_resolved *o, struct str key, uint64_t alert_hash)
 {
-    struct owed_entry *e;
+    struct pending_entry *e;
 
     HASH_FIND(hh, o->by_key, key.p, key.n, e);
     if (e == NULL) {
@@ -89,18 +89,19 @@ void owed_ends_restore(struct owed_ends *o, struct str key, uint64_t alert_hash)
     *VEC_PUSH(&e->alerts) = alert_hash;
 }
 
-void owed_ends_add(struct owed_ends *o, struct str key, uint64_t alert_hash, struct out *out)
+void pending_resolved_add(struct pending_resolved *o, struct str key, uint64_t alert_hash,
+                          struct out *out)
 {
-    struct owed_entry *e;
+    struct pending_entry *e;
 
-    owed_ends_restore(o, key, alert_hash);
+    pending_resolved_restore(o, key, alert_hash);
     HASH_FIND(hh, o->by_key, key.p, key.n, e);
     put_rows(o, e, e->alerts.n - 1, out);
 }
 
-void owed_ends_over(struct owed_ends *o, struct str key, struct out *out)
+void pending_resolved_delete(struct pending_resolved *o, struct str key, struct out *out)
 {
-    struct owed_entry *e;
+    struct pending_entry *e;
 
     HASH_FIND(hh, o->by_key, key.p, key.n, e);
     if (e == NULL)
@@ -114,8 +115,8 @@ void owed_ends_over(struct owed_ends *o, struct str key, struct out *out)
     drop(o, e);
 }
 
-void owed_ends_put_again(struct owed_ends *o, struct out *out)
+void pending_resolved_rewrite(struct pending_resolved *o, struct out *out)
 {
-    for (struct owed_entry *e = o->by_key; e != NULL; e = e->hh.next)
+    for (struct pending_entry *e = o->by_key; e != NULL; e = e->hh.next)
         put_rows(o, e, 0, out);
 }

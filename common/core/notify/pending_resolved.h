@@ -9,19 +9,20 @@
 
 #include "common/core/engine/engine.h"
 
-struct owed_ends;
+struct pending_resolved;
 
 /* Creates the set. row_kind is the notification log's row kind. Each row key starts with the row
  * key of its log entry. */
-struct owed_ends *owed_ends_new(uint32_t row_kind);
-void owed_ends_free(struct owed_ends *o);
+struct pending_resolved *pending_resolved_new(uint32_t row_kind);
+void pending_resolved_free(struct pending_resolved *o);
 
-void owed_ends_add(struct owed_ends *o, struct str key, uint64_t alert_hash, struct out *out);
+void pending_resolved_add(struct pending_resolved *o, struct str key, uint64_t alert_hash,
+                          struct out *out);
 /* Deletes all pending-resolved rows of a log entry, once they add nothing to the entry's own
  * row. */
-void owed_ends_over(struct owed_ends *o, struct str key, struct out *out);
+void pending_resolved_delete(struct pending_resolved *o, struct str key, struct out *out);
 
 /* Adds an alert whose row already exists in the database. */
-void owed_ends_restore(struct owed_ends *o, struct str key, uint64_t alert_hash);
+void pending_resolved_restore(struct pending_resolved *o, struct str key, uint64_t alert_hash);
 /* Writes all rows again. Call it after the database has lost rows. */
-void owed_ends_put_again(struct owed_ends *o, struct out *out);
+void pending_resolved_rewrite(struct pending_resolved *o, struct out *out);

@@ -46,7 +46,7 @@ void outages_failed(struct outages *o, struct str entry, const char *error, stru
     (void)snprintf(x->error, sizeof(x->error), "%s", error);
 }
 
-void outages_over(struct outages *o, struct str entry)
+void outages_recovered(struct outages *o, struct str entry)
 {
     struct outage *x = find(o, entry);
 

@@ -20,7 +20,7 @@ struct outages { /* A zeroed struct is an empty set. */
 
 void outages_clear(struct outages *o);
 void outages_failed(struct outages *o, struct str entry, const char *error, struct now now);
-void outages_over(struct outages *o, struct str entry);
+void outages_recovered(struct outages *o, struct str entry);
 /* Returns the integration's outage, or NULL if it is not known to be failing. */
 const struct outage *outages_find(const struct outages *o, struct str entry);
 

@@ -6,13 +6,13 @@ void slots_init(struct slots *p)
 {
     *p = (struct slots){0};
     TAILQ_INIT(&p->ready);
-    heap_init(&p->patience);
+    heap_init(&p->slow_timer);
     heap_init(&p->probes);
 }
 
 /* ---- per-integration state ---- */
 
-static struct slot *first_awaiting(const struct entry *e)
+static struct slot *first_waiter(const struct entry *e)
 {
     struct slot *x = NULL;
 
@@ -23,7 +23,7 @@ static struct slot *first_awaiting(const struct entry *e)
 
 static void entry_free(struct slots *p, struct entry *e)
 {
-    assert(e->taken == 0 && first_awaiting(e) == NULL);
+    assert(e->taken == 0 && first_waiter(e) == NULL);
     heap_remove(&p->probes, &e->probe);
     HASH_DEL(p->entries, e);
     free(e->m.text);
@@ -54,7 +54,7 @@ void slots_forget(struct slots *p)
     HASH_ITER (hh, p->entries, e, next) {
         free(e->m.text);
         e->m.text = NULL;
-        if (e->taken == 0 && first_awaiting(e) == NULL && e->failing_since_mono_ms == TIME_NEVER)
+        if (e->taken == 0 && first_waiter(e) == NULL && e->failing_since_mono_ms == TIME_NEVER)
             entry_free(p, e);
     }
 }
@@ -63,7 +63,7 @@ void slots_clear(struct slots *p)
 {
     while (p->entries != NULL)
         entry_free(p, p->entries);
-    heap_clear(&p->patience);
+    heap_clear(&p->slow_timer);
     heap_clear(&p->probes);
 }
 
@@ -83,9 +83,9 @@ static bool has_room(const struct slots *p, const struct entry *e)
 
 /* Updates the integration's membership in the ready list and the probe heap after its state has
  * changed. */
-static void refile(struct slots *p, struct entry *e)
+static void update_readiness(struct slots *p, struct entry *e)
 {
-    bool awaited = first_awaiting(e) != NULL, ready = awaited && has_room(p, e);
+    bool awaited = first_waiter(e) != NULL, ready = awaited && has_room(p, e);
 
     if (ready && !e->ready)
         TAILQ_INSERT_TAIL(&p->ready, e, link);
@@ -98,58 +98,58 @@ static void refile(struct slots *p, struct entry *e)
         heap_remove(&p->probes, &e->probe);
 }
 
-static void take(struct slots *p, struct slot *x)
+static void acquire(struct slots *p, struct slot *x)
 {
     x->state = SLOT_TAKEN;
     x->entry->taken++;
     x->entry->tried_mono_ms = p->now_mono_ms;
     p->taken++;
-    heap_set(&p->patience, &x->patience, p->now_mono_ms + SLOTS_PATIENCE_MS);
+    heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_PATIENCE_MS);
 }
 
-static void lose_patience(struct slots *p, struct slot *x)
+static void mark_slow(struct slots *p, struct slot *x)
 {
     if (p->slow >= SLOTS_ALL / 2) {
-        heap_set(&p->patience, &x->patience, p->now_mono_ms + SLOTS_PATIENCE_MS);
+        heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_PATIENCE_MS);
         return;
     }
-    heap_remove(&p->patience, &x->patience);
+    heap_remove(&p->slow_timer, &x->slow_timer);
     x->state = SLOT_SLOW;
     x->entry->slow++;
     p->slow++;
-    refile(p, x->entry);
+    update_readiness(p, x->entry);
 }
 
-static void look_at_time(struct slots *p, struct now now)
+static void run_timers(struct slots *p, struct now now)
 {
     struct heap_node *n;
 
     p->now_mono_ms = now.mono_ms;
-    while ((n = heap_first(&p->patience)) != NULL && n->at_ms <= now.mono_ms)
-        lose_patience(p, CONTAINER_OF(n, struct slot, patience));
+    while ((n = heap_first(&p->slow_timer)) != NULL && n->at_ms <= now.mono_ms)
+        mark_slow(p, CONTAINER_OF(n, struct slot, slow_timer));
     while ((n = heap_first(&p->probes)) != NULL && n->at_ms <= now.mono_ms)
-        refile(p, CONTAINER_OF(n, struct entry, probe));
+        update_readiness(p, CONTAINER_OF(n, struct entry, probe));
 }
 
 bool slot_take(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
                struct now now)
 {
     assert(x->entry == NULL);
-    look_at_time(p, now);
+    run_timers(p, now);
     x->entry = e;
-    if (first_awaiting(e) == NULL && has_room(p, e) && p->taken < SLOTS_ALL) {
-        take(p, x);
+    if (first_waiter(e) == NULL && has_room(p, e) && p->taken < SLOTS_ALL) {
+        acquire(p, x);
         return true;
     }
-    x->state = SLOT_AWAITED;
+    x->state = SLOT_WAITING;
     x->rank = rank;
     TAILQ_INSERT_TAIL(&e->queues[rank], x, link);
     p->awaited++;
-    refile(p, e);
+    update_readiness(p, e);
     return false;
 }
 
-static void unqueue(struct slots *p, struct slot *x)
+static void dequeue(struct slots *p, struct slot *x)
 {
     TAILQ_REMOVE(&x->entry->queues[x->rank], x, link);
     p->awaited--;
@@ -160,16 +160,16 @@ struct slot *slots_next(struct slots *p, struct now now)
     struct slot *x;
     struct entry *e;
 
-    look_at_time(p, now);
+    run_timers(p, now);
     e = TAILQ_FIRST(&p->ready);
     if (e == NULL || p->taken >= SLOTS_ALL)
         return NULL;
     TAILQ_REMOVE(&p->ready, e, link); /* moves it to the end of the list if it stays ready */
     e->ready = false;
-    x = first_awaiting(e);
-    unqueue(p, x);
-    take(p, x);
-    refile(p, e);
+    x = first_waiter(e);
+    dequeue(p, x);
+    acquire(p, x);
+    update_readiness(p, e);
     return x;
 }
 
@@ -179,24 +179,24 @@ void slot_leave(struct slots *p, struct slot *x)
 
     if (e == NULL)
         return;
-    if (x->state == SLOT_AWAITED) {
-        unqueue(p, x);
+    if (x->state == SLOT_WAITING) {
+        dequeue(p, x);
     } else {
-        heap_remove(&p->patience, &x->patience);
+        heap_remove(&p->slow_timer, &x->slow_timer);
         e->taken--;
         p->taken--;
         e->slow -= x->state == SLOT_SLOW;
         p->slow -= x->state == SLOT_SLOW;
     }
     x->entry = NULL;
-    refile(p, e);
+    update_readiness(p, e);
 }
 
 int64_t slots_next_ms(const struct slots *p)
 {
     if (p->awaited == 0)
         return TIME_NEVER;
-    return min_i64(heap_next_ms(&p->patience), heap_next_ms(&p->probes));
+    return min_i64(heap_next_ms(&p->slow_timer), heap_next_ms(&p->probes));
 }
 
 /* ---- delivery results ---- */
@@ -206,13 +206,13 @@ void entry_accepted(struct slots *p, struct entry *e)
     e->failing_since_mono_ms = TIME_NEVER;
     e->failures = 0;
     e->accepted_mono_ms = p->now_mono_ms;
-    refile(p, e);
+    update_readiness(p, e);
 }
 
 void entry_failed(struct slots *p, struct entry *e)
 {
     e->failures++;
-    refile(p, e);
+    update_readiness(p, e);
 }
 
 bool slots_reach_nobody(const struct slots *p)

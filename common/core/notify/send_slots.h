@@ -37,10 +37,10 @@ enum slot_rank { SLOT_NEW, SLOT_REPEAT, SLOT_RANKS };
  * for one. */
 struct slot {
     struct entry *entry; /* NULL if the sender neither holds a slot nor waits for one */
-    enum { SLOT_AWAITED, SLOT_TAKEN, SLOT_SLOW } state;
+    enum { SLOT_WAITING, SLOT_TAKEN, SLOT_SLOW } state;
     enum slot_rank rank;
-    TAILQ_ENTRY(slot) link;    /* in entry.queues while waiting */
-    struct heap_node patience; /* in slots.patience while the state is SLOT_TAKEN */
+    TAILQ_ENTRY(slot) link;      /* in entry.queues while waiting */
+    struct heap_node slow_timer; /* in slots.slow_timer while the state is SLOT_TAKEN */
 };
 
 /* The state of one integration that outlives a single notification. It exists as long as a sender
@@ -60,7 +60,7 @@ struct entry {
         int64_t since_mono_ms;
         unsigned n;
         uint64_t left_out;
-    } said;
+    } log_limit;
 
     /* Private to send_slots.c. */
     TAILQ_HEAD(slot_queue, slot) queues[SLOT_RANKS];
@@ -77,7 +77,7 @@ struct entry {
 struct slots {
     struct entry *entries;
     TAILQ_HEAD(, entry) ready; /* integrations with a waiting sender and a free slot */
-    struct heap patience, probes;
+    struct heap slow_timer, probes;
     size_t taken, slow, awaited;
     int64_t now_mono_ms; /* time of the last slot_take or slots_next call */
 };

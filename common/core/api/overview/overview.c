@@ -10,20 +10,20 @@ struct waiting {
     struct overview *on;
     /* The request must wait for the next walk, because the current one started before a change that
      * the client may already have seen. */
-    bool misses;
+    bool needs_next_walk;
 };
 
 struct overviews {
     struct overview_source source;
-    TAILQ_HEAD(, overview) kept;
+    TAILQ_HEAD(, overview) cache;
     TAILQ_HEAD(, overview) work;
-    size_t kept_n;
+    size_t cache_n;
     bool stopped;
     struct {
         struct waiting *v;
         size_t n, cap;
     } waiting;
-    uint64_t walks, answers, unchanged, refused;
+    uint64_t walks, responses, unchanged, rejected;
 };
 
 struct overviews *overviews_new(const struct overview_source *source)
@@ -31,7 +31,7 @@ struct overviews *overviews_new(const struct overview_source *source)
     struct overviews *o = xcalloc(1, sizeof(*o));
 
     o->source = *source;
-    TAILQ_INIT(&o->kept);
+    TAILQ_INIT(&o->cache);
     TAILQ_INIT(&o->work);
     return o;
 }
@@ -41,11 +41,11 @@ void overviews_metrics(const struct overviews *o, struct metrics *m)
     metrics_family(m, "tocsin_web_lists_total", "counter",
                    "Lists of alerts that web pages asked for, by what they were answered.");
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("list")}, 1,
-                o->answers);
+                o->responses);
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("unchanged")}, 1,
                 o->unchanged);
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("refused")}, 1,
-                o->refused);
+                o->rejected);
     metrics_counter(m, "tocsin_web_walks_total", "Times that all alerts were looked at for them.",
                     o->walks);
 }
@@ -65,8 +65,8 @@ static void stop_walk(struct overviews *o, struct overview *v)
 static void drop(struct overviews *o, struct overview *v)
 {
     stop_walk(o, v);
-    TAILQ_REMOVE(&o->kept, v, link);
-    o->kept_n--;
+    TAILQ_REMOVE(&o->cache, v, link);
+    o->cache_n--;
     api_filter_clear(&v->query.filter);
     buf_clear(&v->key);
     buf_clear(&v->body);
@@ -79,7 +79,7 @@ void overviews_free(struct overviews *o)
 
     if (o == NULL)
         return;
-    while ((v = TAILQ_FIRST(&o->kept)) != NULL)
+    while ((v = TAILQ_FIRST(&o->cache)) != NULL)
         drop(o, v);
     VEC_CLEAR(&o->waiting);
     free(o);
@@ -95,7 +95,7 @@ static struct str tag_of(struct str boot, uint64_t version, struct arena *a)
 static void reply(struct overviews *o, uint64_t request_id, struct str tag, struct str body,
                   struct out *out)
 {
-    o->answers += body.n > 0;
+    o->responses += body.n > 0;
     o->unchanged += body.n == 0;
     out_reply(out,
               &(struct engine_reply){.request_id = request_id,
@@ -105,8 +105,8 @@ static void reply(struct overviews *o, uint64_t request_id, struct str tag, stru
                                      .body = arena_str(out_arena(out), body)});
 }
 
-static void reply_kept(struct overviews *o, const struct engine_request *r,
-                       const struct overview *v, struct str boot, struct out *out)
+static void reply_cached(struct overviews *o, const struct engine_request *r,
+                         const struct overview *v, struct str boot, struct out *out)
 {
     struct str tag = tag_of(boot, v->version, out_arena(out));
 
@@ -119,7 +119,7 @@ static struct overview *find(const struct overviews *o, struct str key)
 {
     struct overview *v;
 
-    TAILQ_FOREACH (v, &o->kept, link) {
+    TAILQ_FOREACH (v, &o->cache, link) {
         if (str_eq(buf_str(&v->key), key))
             return v;
     }
@@ -128,40 +128,40 @@ static struct overview *find(const struct overviews *o, struct str key)
 
 /* Adds a cache entry, evicting the least recently used idle one if the cache is full. Returns NULL
  * if all entries are busy. */
-static struct overview *make(struct overviews *o, struct str key)
+static struct overview *add_query(struct overviews *o, struct str key)
 {
-    struct overview *v = TAILQ_FIRST(&o->kept);
+    struct overview *v = TAILQ_FIRST(&o->cache);
 
-    while (o->kept_n >= OVERVIEW_KEPT_MAX && v != NULL && v->state != OVERVIEW_IDLE)
+    while (o->cache_n >= OVERVIEW_KEPT_MAX && v != NULL && v->state != OVERVIEW_IDLE)
         v = TAILQ_NEXT(v, link);
-    if (o->kept_n >= OVERVIEW_KEPT_MAX && v == NULL)
+    if (o->cache_n >= OVERVIEW_KEPT_MAX && v == NULL)
         return NULL;
-    if (o->kept_n >= OVERVIEW_KEPT_MAX)
+    if (o->cache_n >= OVERVIEW_KEPT_MAX)
         drop(o, v);
     v = xcalloc(1, sizeof(*v));
     buf_init(&v->key, 0);
     buf_init(&v->body, 0);
     buf_add_str(&v->key, key);
-    TAILQ_INSERT_TAIL(&o->kept, v, link);
-    o->kept_n++;
+    TAILQ_INSERT_TAIL(&o->cache, v, link);
+    o->cache_n++;
     return v;
 }
 
-static void refuse(struct overviews *o, uint64_t request_id, int status, struct str why,
+static void reject(struct overviews *o, uint64_t request_id, int status, struct str why,
                    struct out *out)
 {
-    o->refused++;
+    o->rejected++;
     /* log only the 1st, 2nd, 4th, 8th … rejection, to avoid flooding the log */
-    if (status == 503 && (o->refused & (o->refused - 1)) == 0)
+    if (status == 503 && (o->rejected & (o->rejected - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "web", "a page was refused its list of alerts: too many ask",
-                KV("refused", o->refused));
+                KV("refused", o->rejected));
     out_reply_error(out, request_id, status, STR_FMT, STR_ARG(why));
 }
 
 /* Returns the cache entry for the request's query, and parses the query if it is not cached.
  * Returns NULL after sending an error response. */
-static struct overview *asked(struct overviews *o, const struct engine_request *r, bool completes,
-                              enum matcher_mode mode, struct out *out)
+static struct overview *query_for_request(struct overviews *o, const struct engine_request *r,
+                                          bool completes, enum matcher_mode mode, struct out *out)
 {
     struct str key =
         arena_fmt(out_arena(out), "%s" STR_FMT, completes ? "?" : "", STR_ARG(r->query));
@@ -169,16 +169,16 @@ static struct overview *asked(struct overviews *o, const struct engine_request *
     struct str error;
 
     if (v != NULL) {
-        TAILQ_REMOVE(&o->kept, v, link);
-        TAILQ_INSERT_TAIL(&o->kept, v, link);
+        TAILQ_REMOVE(&o->cache, v, link);
+        TAILQ_INSERT_TAIL(&o->cache, v, link);
         return v;
     }
-    if (o->waiting.n >= OVERVIEW_WAITING_MAX || (v = make(o, key)) == NULL) {
-        refuse(o, r->id, 503, STR("too many pages ask at the same time"), out);
+    if (o->waiting.n >= OVERVIEW_WAITING_MAX || (v = add_query(o, key)) == NULL) {
+        reject(o, r->id, 503, STR("too many pages ask at the same time"), out);
         return NULL;
     }
     if (overview_query_parse(&v->query, r->query, completes, mode, &error) < 0) {
-        refuse(o, r->id, 400, error, out);
+        reject(o, r->id, 400, error, out);
         drop(o, v);
         return NULL;
     }
@@ -201,28 +201,28 @@ void overviews_request(struct overviews *o, const struct engine_request *r, bool
         reply(o, r->id, tag, STR_EMPTY, out);
         return;
     }
-    v = asked(o, r, completes, mode, out);
+    v = query_for_request(o, r, completes, mode, out);
     if (v == NULL)
         return;
     if (v->answered && (v->version == version || (polls && now.mono_ms < v->polls_until_mono_ms))) {
-        reply_kept(o, r, v, boot, out);
+        reply_cached(o, r, v, boot, out);
         return;
     }
     if (o->stopped) {
-        refuse(o, r->id, 503, STR("stopping"), out);
+        reject(o, r->id, 503, STR("stopping"), out);
         return;
     }
-    *VEC_PUSH(&o->waiting) = (struct waiting){.request_id = r->id,
-                                              .on = v,
-                                              .misses = !polls && v->state == OVERVIEW_WALKING &&
-                                                        v->walk_version != version};
+    *VEC_PUSH(&o->waiting) = (struct waiting){
+        .request_id = r->id,
+        .on = v,
+        .needs_next_walk = !polls && v->state == OVERVIEW_WALKING && v->walk_version != version};
     if (v->state != OVERVIEW_IDLE)
         return;
     v->state = OVERVIEW_QUEUED;
     TAILQ_INSERT_TAIL(&o->work, v, work);
 }
 
-static bool is_awaited(const struct overviews *o, const struct overview *v)
+static bool has_waiters(const struct overviews *o, const struct overview *v)
 {
     for (size_t i = 0; i < o->waiting.n; i++) {
         if (o->waiting.v[i].on == v)
@@ -239,7 +239,7 @@ void overviews_gone(struct overviews *o, uint64_t request_id)
         if (o->waiting.v[i].request_id != request_id)
             continue;
         VEC_REMOVE(&o->waiting, i);
-        if (!is_awaited(o, v))
+        if (!has_waiters(o, v))
             stop_walk(o, v);
         return;
     }
@@ -251,7 +251,7 @@ void overviews_stop(struct overviews *o, struct out *out)
 
     o->stopped = true;
     for (size_t i = 0; i < o->waiting.n; i++)
-        refuse(o, o->waiting.v[i].request_id, 503, STR("stopping"), out);
+        reject(o, o->waiting.v[i].request_id, 503, STR("stopping"), out);
     o->waiting.n = 0;
     while ((v = TAILQ_FIRST(&o->work)) != NULL)
         stop_walk(o, v);
@@ -259,7 +259,8 @@ void overviews_stop(struct overviews *o, struct out *out)
 
 /* ---- walks ---- */
 
-static void tell(struct overviews *o, const struct overview *v, struct str boot, struct out *out)
+static void reply_to_waiting(struct overviews *o, const struct overview *v, struct str boot,
+                             struct out *out)
 {
     struct str tag = tag_of(boot, v->version, out_arena(out));
     size_t left = 0;
@@ -267,12 +268,12 @@ static void tell(struct overviews *o, const struct overview *v, struct str boot,
     for (size_t i = 0; i < o->waiting.n; i++) {
         struct waiting w = o->waiting.v[i];
 
-        if (w.on == v && !w.misses) {
+        if (w.on == v && !w.needs_next_walk) {
             reply(o, w.request_id, tag, buf_str(&v->body), out);
             continue;
         }
         /* the request will be answered by the next walk, which is queued now */
-        w.misses = w.misses && w.on != v;
+        w.needs_next_walk = w.needs_next_walk && w.on != v;
         o->waiting.v[left++] = w;
     }
     o->waiting.n = left;
@@ -282,21 +283,21 @@ static void finish(struct overviews *o, struct overview *v, struct str boot, str
                    struct out *out)
 {
     buf_reset(&v->body);
-    overview_answer(v, &o->source, now, &v->body);
+    overview_write_response(v, &o->source, now, &v->body);
     v->answered = true;
     v->version = v->walk_version;
     v->polls_until_mono_ms =
-        now.mono_ms + (int64_t)(v->walk_cost * OVERVIEW_REST / (API_SLICE_COST_MAX / 2));
+        now.mono_ms + (int64_t)(v->walk_cost * OVERVIEW_REUSE_FACTOR / (API_SLICE_COST_MAX / 2));
     stop_walk(o, v);
-    tell(o, v, boot, out);
-    if (!is_awaited(o, v))
+    reply_to_waiting(o, v, boot, out);
+    if (!has_waiters(o, v))
         return;
     v->state = OVERVIEW_QUEUED;
     TAILQ_INSERT_TAIL(&o->work, v, work);
 }
 
 /* Lets the other walks run. Only the first OVERVIEW_WALKS_MAX take turns, to limit memory use. */
-static void pass_on(struct overviews *o, struct overview *v)
+static void rotate_walks(struct overviews *o, struct overview *v)
 {
     struct overview *last = v;
 
@@ -324,6 +325,6 @@ int64_t overviews_run(struct overviews *o, struct str boot, struct now now, stru
     if (o->source.look(o->source.arg, v->walk, &v->query, &v->tally, now, &v->walk_cost))
         finish(o, v, boot, now, out);
     else
-        pass_on(o, v);
+        rotate_walks(o, v);
     return TAILQ_EMPTY(&o->work) ? TIME_NEVER : now.mono_ms;
 }

@@ -6,7 +6,7 @@
  * module caches the response for later identical queries, tagged with the version of the data, so a
  * repeated query costs nothing until the data changes. If the data changes constantly, polling
  * clients get a slightly outdated response, which keeps walks to a small share of one core
- * (OVERVIEW_REST). */
+ * (OVERVIEW_REUSE_FACTOR). */
 #pragma once
 
 #include "common/base/queue.h"
@@ -33,9 +33,9 @@
 #define OVERVIEW_COST_SEEN 2
 #define OVERVIEW_COST_READ 1 /* extra cost if the alert's strings are read */
 #define OVERVIEW_COST_TAKEN 1
-#define OVERVIEW_COST_LEARNT 8
+#define OVERVIEW_COST_STATUS 8
 /* Polling clients get the cached response for this many times the duration of its walk. */
-#define OVERVIEW_REST 20
+#define OVERVIEW_REUSE_FACTOR 20
 
 struct overview_query {
     struct api_filter filter; /* filter.arena holds all strings of the query */
@@ -113,7 +113,7 @@ const char *overview_severity(const struct overview_pick *p);
 unsigned overview_rank(struct str severity);
 #define OVERVIEW_RANKS 6
 
-#define OVERVIEW_UNFIT 2 /* best.ref.v[0] of a completion that lacks the typed substring */
+#define OVERVIEW_NO_MATCH 2 /* best.ref.v[0] of a completion that lacks the typed substring */
 /* The interface through which an overview reads the alerts of a tier. */
 struct overview_source {
     void *arg;

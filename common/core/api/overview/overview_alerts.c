@@ -86,9 +86,9 @@ static void count_in_group(struct overview_tally *t, const struct overview_query
     if (g == NULL)
         return;
     if (g->alerts == 0) {
-        struct labels own = group != NULL ? group_labels(group) : (struct labels){0};
+        struct labels labels = group != NULL ? group_labels(group) : (struct labels){0};
 
-        overview_begin_group(g, own.n > 0 ? own.v[0].value : STR_EMPTY);
+        overview_begin_group(g, labels.n > 0 ? labels.v[0].value : STR_EMPTY);
     }
     overview_count_in(t, q, g, item);
 }
@@ -139,8 +139,8 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
 
 /* Caches the alert's muting state and severity in the alert. Its labels never change, and its
  * muting state rarely does. */
-static void learn(const struct overview_alerts *s, struct alert *a, struct now now,
-                  struct arena *scratch)
+static void cache_status(const struct overview_alerts *s, struct alert *a, struct now now,
+                         struct arena *scratch)
 {
     struct alert_status status;
 
@@ -152,21 +152,21 @@ static void learn(const struct overview_alerts *s, struct alert *a, struct now n
         a->severity = (uint8_t)(overview_rank(alert_label(a, STR("severity"))) + 1);
 }
 
-static void look_at(const struct overview_alerts *s, const struct overview_query *q,
-                    struct overview_tally *t, struct alert *a, struct now now,
-                    struct arena *scratch, size_t *cost)
+static void visit_alert(const struct overview_alerts *s, const struct overview_query *q,
+                        struct overview_tally *t, struct alert *a, struct now now,
+                        struct arena *scratch, size_t *cost)
 {
     if (a->looked != s->muting.looked) {
-        learn(s, a, now, scratch);
-        *cost += OVERVIEW_COST_LEARNT;
+        cache_status(s, a, now, scratch);
+        *cost += OVERVIEW_COST_STATUS;
     }
     *cost += OVERVIEW_COST_TAKEN;
     if ((q->filter.silenced || !a->silenced) && (q->filter.inhibited || !a->inhibited))
         count_alert(t, q, a, scratch);
 }
 
-static bool look(void *arg, void *walk, const struct overview_query *q, struct overview_tally *t,
-                 struct now now, size_t *cost)
+static bool count_slice(void *arg, void *walk, const struct overview_query *q,
+                        struct overview_tally *t, struct now now, size_t *cost)
 {
     struct overview_alerts *s = arg;
     struct walk *w = walk;
@@ -178,13 +178,13 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
     struct alert *v[BATCH];
 
     alert_muting_renew(&s->muting, s->api->alerts, inhibit, version);
-    label_filter_forget(w->filter);
+    label_filter_clear_cache(w->filter);
     while (n > 0 && *cost < until) {
         n = next_alerts(s->api->alerts, w, texts, t, v);
         *cost += n * (OVERVIEW_COST_SEEN + (texts ? OVERVIEW_COST_READ : 0));
         for (size_t i = 0; i < n; i++) {
             if (v[i]->firing && label_filter_passes(w->filter, v[i]))
-                look_at(s, q, t, v[i], now, scratch, cost);
+                visit_alert(s, q, t, v[i], now, scratch, cost);
         }
         arena_reset(scratch);
     }
@@ -317,7 +317,7 @@ struct overviews *overview_alerts_new(struct overview_alerts *s)
     return overviews_new(&(struct overview_source){.arg = s,
                                                    .version = s->version,
                                                    .begin = begin,
-                                                   .look = look,
+                                                   .look = count_slice,
                                                    .end = end,
                                                    .open_group = open_group,
                                                    .write_alert = write_alert});

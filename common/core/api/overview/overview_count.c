@@ -9,14 +9,15 @@
 static const char *const severities[] = {"critical", "page", "error", "warning", "info"};
 #define RANK_OTHER ARRAY_SIZE(severities)
 _Static_assert(RANK_OTHER + 1 == OVERVIEW_RANKS, "");
-#define RANK_QUIET (RANK_OTHER + 1) /* rank of suppressed alerts, which sort last */
+#define RANK_SUPPRESSED (RANK_OTHER + 1) /* rank of suppressed alerts, which sort last */
 
-#define RANK_SHIFT 56 /* the lower bits hold an inverted value, so that larger values sort first \
-                       */
+#define RANK_SHIFT \
+    56 /* the lower bits hold an inverted value, so that larger values sort first \
+        */
 
-static uint64_t order_of(unsigned rank, uint64_t great)
+static uint64_t order_of(unsigned rank, uint64_t value)
 {
-    return (uint64_t)rank << RANK_SHIFT | ((UINT64_C(1) << RANK_SHIFT) - 1 - great);
+    return (uint64_t)rank << RANK_SHIFT | ((UINT64_C(1) << RANK_SHIFT) - 1 - value);
 }
 
 unsigned overview_rank(struct str severity)
@@ -36,7 +37,7 @@ const char *overview_severity(const struct overview_pick *p)
 }
 
 /* Packs the first 8 bytes of a string into a number that sorts in the same order. */
-static uint64_t word_of(struct str s)
+static uint64_t sort_prefix(struct str s)
 {
     uint64_t word = 0;
 
@@ -133,7 +134,7 @@ static uint32_t *slot_of(const struct overview_tally *t, uint64_t key)
     return &t->slots[i];
 }
 
-static void widen(struct overview_tally *t)
+static void grow_slots(struct overview_tally *t)
 {
     free(t->slots);
     t->slots_n = t->slots_n == 0 ? 64 : 4 * t->slots_n;
@@ -150,7 +151,7 @@ static struct overview_group *find(struct overview_tally *t, uint64_t key)
     if (t->arena == NULL)
         t->arena = arena_new(KIB(64));
     if (2 * t->n >= t->slots_n)
-        widen(t);
+        grow_slots(t);
     slot = slot_of(t, key);
     if (*slot == 0) {
         if (t->n == OVERVIEW_COUNTED_MAX)
@@ -191,7 +192,7 @@ struct overview_group *overview_group(struct overview_tally *t, uint64_t key)
 
 void overview_begin_group(struct overview_group *g, struct str word)
 {
-    g->best.word = word_of(word);
+    g->best.word = sort_prefix(word);
 }
 
 void overview_count_in(struct overview_tally *t, const struct overview_query *q,
@@ -199,7 +200,8 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
 {
     uint64_t starts = (uint64_t)max_i64(item->starts_wall_ms, 0);
     struct overview_pick pick = {
-        .order = order_of(item->active ? item->severity : RANK_QUIET, starts), .ref = item->ref};
+        .order = order_of(item->active ? item->severity : RANK_SUPPRESSED, starts),
+        .ref = item->ref};
     size_t each = overview_each(q, t->n);
 
     if (g->alerts == 0 || pick.ref.v[0] < g->first)
@@ -212,7 +214,7 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
     g->active += item->active;
     if (!may_keep(&g->picks, each, pick.order))
         return;
-    pick.word = word_of(item->word(item->of));
+    pick.word = sort_prefix(item->word(item->of));
     keep_best(&g->picks, each, &pick, t->arena);
 }
 
@@ -252,14 +254,14 @@ struct overview_picks overview_best(struct overview_tally *t, size_t max)
 /* ---- completion of label names and values ---- */
 
 /* Ranks a completion. Returns 0 if it starts with the typed text, 1 if it contains the text, and
- * OVERVIEW_UNFIT otherwise. */
-static uint64_t fit_of(struct str text, struct str like)
+ * OVERVIEW_NO_MATCH otherwise. */
+static uint64_t completion_rank(struct str text, struct str like)
 {
     for (size_t i = 0; i + like.n <= text.n; i++) {
         if (str_eq_nocase(str_sub(text, i, i + like.n), like))
             return i == 0 ? 0 : 1;
     }
-    return OVERVIEW_UNFIT;
+    return OVERVIEW_NO_MATCH;
 }
 
 static void count_text(struct overview_tally *t, const struct overview_query *q, struct str text)
@@ -273,9 +275,9 @@ static void count_text(struct overview_tally *t, const struct overview_query *q,
         return;
     if (g->alerts++ == 0) {
         g->text = arena_str(t->arena, text);
-        g->best.word = word_of(text);
-        g->first = word_of(str_sub(text, sizeof(uint64_t), text.n));
-        g->best.ref.v[0] = fit_of(text, q->like);
+        g->best.word = sort_prefix(text);
+        g->first = sort_prefix(str_sub(text, sizeof(uint64_t), text.n));
+        g->best.ref.v[0] = completion_rank(text, q->like);
     }
     /* Within a rank, the completion with the most alerts comes first. */
     g->best.order = order_of((unsigned)g->best.ref.v[0], g->alerts);

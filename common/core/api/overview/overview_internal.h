@@ -22,8 +22,8 @@ struct overview {
 };
 
 /* Writes the response for a completed walk. */
-void overview_answer(struct overview *o, const struct overview_source *s, struct now now,
-                     struct buf *b);
+void overview_write_response(struct overview *o, const struct overview_source *s, struct now now,
+                             struct buf *b);
 /* Parses an overview query. On failure, returns -EINVAL and sets *ret_error. `q` must be zeroed
  * before the call, and q->filter must be released with api_filter_clear even after a failure.
  * `query` is borrowed. */

@@ -21,12 +21,12 @@ void overview_open_by(struct json_writer *w, const struct overview_query *q, str
 
 void overview_add_text(struct json_writer *w, struct str text, size_t max)
 {
-    struct buf cut CLEARED = BUF_EMPTY;
+    struct buf truncated CLEARED = BUF_EMPTY;
 
     if (text.n > max) {
-        buf_add_str(&cut, str_sub(text, 0, utf8_cut(text, max)));
-        buf_add_str(&cut, STR("…"));
-        text = buf_str(&cut);
+        buf_add_str(&truncated, str_sub(text, 0, utf8_cut(text, max)));
+        buf_add_str(&truncated, STR("…"));
+        text = buf_str(&truncated);
     }
     json_add_str(w, text);
 }
@@ -60,14 +60,14 @@ void overview_add_silence(struct json_writer *w, const struct silence *s)
     json_close_object(w);
 }
 
-struct room {
+struct limits {
     size_t each;   /* limit on alerts per group */
     size_t alerts; /* number of alerts that the response may still include */
     size_t until;  /* response size at which the current group must end */
 };
 
 static void add_group(struct overview *o, const struct overview_source *s, struct overview_group *g,
-                      struct room *room, struct now now, struct json_writer *w)
+                      struct limits *limits, struct now now, struct json_writer *w)
 {
     if (!s->open_group(s->arg, &o->query, g, w))
         return;
@@ -76,10 +76,10 @@ static void add_group(struct overview *o, const struct overview_source *s, struc
     json_put_str(w, "severity", str_from(overview_severity(&g->best)));
     json_key_array(w, "shown");
     overview_sort(&g->picks);
-    for (size_t k = 0; k < g->picks.n && k < room->each; k++) {
-        if (room->alerts == 0 || w->out->n >= room->until)
+    for (size_t k = 0; k < g->picks.n && k < limits->each; k++) {
+        if (limits->alerts == 0 || w->out->n >= limits->until)
             break;
-        room->alerts -= s->write_alert(s->arg, g->picks.v[k].ref, now, w);
+        limits->alerts -= s->write_alert(s->arg, g->picks.v[k].ref, now, w);
     }
     json_close_array(w);
     json_close_object(w);
@@ -89,7 +89,8 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
                        struct json_writer *w)
 {
     struct overview_picks best = overview_best(&o->tally, o->query.groups);
-    struct room room = {.each = overview_each(&o->query, best.n), .alerts = OVERVIEW_ALERTS_MAX};
+    struct limits limits = {.each = overview_each(&o->query, best.n),
+                            .alerts = OVERVIEW_ALERTS_MAX};
 
     json_put_u64(w, "alerts", o->tally.alerts);
     json_put_u64(w, "active", o->tally.active);
@@ -98,8 +99,8 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
     for (size_t i = 0; i < best.n && w->out->n < OVERVIEW_BYTES_MAX; i++) {
         /* Each group gets an equal share of the remaining space, so that long texts in one group do
          * not crowd out the others. */
-        room.until = w->out->n + (OVERVIEW_BYTES_MAX - w->out->n) / (best.n - i);
-        add_group(o, s, &o->tally.v[best.v[i].ref.v[1]], &room, now, w);
+        limits.until = w->out->n + (OVERVIEW_BYTES_MAX - w->out->n) / (best.n - i);
+        add_group(o, s, &o->tally.v[best.v[i].ref.v[1]], &limits, now, w);
     }
     json_close_array(w);
 }
@@ -113,7 +114,7 @@ static void add_completions(struct overview *o, struct json_writer *w)
         const struct overview_group *g = &o->tally.v[best.v[i].ref.v[1]];
 
         /* this and all later entries lack the typed substring */
-        if (g->best.ref.v[0] == OVERVIEW_UNFIT)
+        if (g->best.ref.v[0] == OVERVIEW_NO_MATCH)
             break;
         json_open_object(w);
         json_put_str(w, "text", g->text);
@@ -123,8 +124,8 @@ static void add_completions(struct overview *o, struct json_writer *w)
     json_close_array(w);
 }
 
-void overview_answer(struct overview *o, const struct overview_source *s, struct now now,
-                     struct buf *b)
+void overview_write_response(struct overview *o, const struct overview_source *s, struct now now,
+                             struct buf *b)
 {
     struct json_writer w;
 
