@@ -33,13 +33,13 @@ static void parse_time_intervals(struct config_loader *l, const struct yaml_node
 static const struct config_field fields[] = {
     KEY(global, CUSTOM, "Settings for everything below.", .parse = parse_global),
     KEY_WHOLE(route, IGNORED, "The routing tree."),
-    /* needs all others */
+    /* `route` is loaded last, in load(), because it refers to receivers and time intervals. */
     KEY_AT(inhibit_rules, inhibit, CUSTOM, "Which alerts mute which others while they fire.",
            .parse = parse_inhibit_rules),
     KEY(receivers, CUSTOM, "Who is told, and how.", .parse = parse_receivers),
     KEY(templates, PATH_LIST, "Patterns of files with templates; relative to this file's folder.",
         .always = true),
-    /* first, for the two share their names */
+    /* mute_time_intervals is loaded before time_intervals, with which it shares a namespace. */
     KEY_AT(mute_time_intervals, intervals, CUSTOM, "Old form of time_intervals.",
            .parse = parse_mute_time_intervals),
     KEY_AT(time_intervals, intervals, CUSTOM, "Named times, for routes to refer to.",

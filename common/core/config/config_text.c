@@ -5,8 +5,8 @@
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/schema_text.h"
 
-/* Older tools than 0.34's, amtool of Debian 12 among them, read this text, too: what they do not
- * know is left out where it says nothing but its default. */
+/* Tools older than Alertmanager 0.34, such as amtool in Debian 12, also parse this output. Keys
+ * that they do not know are therefore omitted when they have their default value. */
 
 static void key(struct buf *b, unsigned indent, const char *name)
 {
@@ -51,9 +51,9 @@ static void boolean(struct buf *b, unsigned indent, const char *name, bool value
     buf_add_fmt(b, " %s\n", value ? "true" : "false");
 }
 
-/* A route has what its block says, for what it does not say comes from its parent anyway. An empty
- * group_by is said, too: one group for everything, whatever the parent has. Depth is bounded by
- * ROUTE_DEPTH_MAX. */
+/* Writes a route and its children. Only the settings in the route's block are written, because the
+ * rest are inherited from its parent. An empty group_by is written too, because it overrides the
+ * parent's and puts all alerts in one group. The recursion is limited by ROUTE_DEPTH_MAX. */
 static void route_text(struct buf *b, unsigned indent, const struct route *r)
 {
     const struct route_written *w = r->written;
@@ -95,7 +95,8 @@ static void inhibit_text(struct buf *b, const struct am_config *c)
     if (c->inhibit.n > 0)
         buf_add_str(b, STR("inhibit_rules:\n"));
     for (size_t i = 0; i < c->inhibit.n; i++) {
-        if (c->inhibit.v[i].never) /* {} would hold for everything */
+        /* Write null, because the empty rule {} would match every alert. */
+        if (c->inhibit.v[i].never)
             buf_add_str(b, STR("- null\n"));
         else
             config_write_item(b, 0, &inhibit_section, &c->inhibit.written[i]);
@@ -110,7 +111,9 @@ static void receiver_text(struct buf *b, const struct receiver *r)
     buf_add_str(b, STR("- name: "));
     config_write_str(b, r->name);
     buf_add_char(b, '\n');
-    if (r->labels.n > 1) { /* name goes without saying, and older tools know no labels */
+    if (r->labels.n > 1) {
+        /* Omit `labels` if it only has the implicit `name` label, because older tools do not know
+         * the key. */
         key(b, 2, "labels");
         config_write_pairs(b, 2, r->labels);
     }
@@ -158,8 +161,8 @@ static void section_text(struct buf *b, const char *name, const struct config_se
     config_write(b, 0, &(struct config_section){.fields = &f, .fields_n = 1}, &value);
 }
 
-/* Without its webhooks: their URLs are secrets, and Alertmanager does not read <secret> back there.
- */
+/* Writes the event_recorder section without its webhook outputs. Their URLs are secret, and
+ * Alertmanager does not accept the <secret> placeholder there. */
 static void events_text(struct buf *b, const struct event_recorder_config *written)
 {
     struct event_recorder_config shown;

@@ -1,5 +1,6 @@
-/* The configuration in force as YAML: what /api/v2/status shows. Defaults are filled in, secrets
- * are <secret>; only Alertmanager's keys, so that its tools can read it back. */
+/* Returns the active configuration as YAML, for /api/v2/status. Defaults are filled in and secrets
+ * are replaced with <secret>. The output uses only Alertmanager's keys so that its tools can parse
+ * it. */
 #pragma once
 
 #include "common/core/config/am_config.h"

@@ -1,12 +1,12 @@
-/* `event_recorder`: where Alertmanager's events go (edge/core/alerts/events.h). Read and checked as
- * Alertmanager does. */
+/* Schema for the `event_recorder` section, which configures the outputs for Alertmanager-compatible
+ * events (see edge/core/alerts/events.h). It is parsed and validated as in Alertmanager. */
 #pragma once
 
 #include "common/core/schema/http_config.h"
 
-/* Alertmanager 0.35 introduced both the name of an output and the schema events/v2. So an output
- * with a name gets that schema, and an output without one gets the schema of 0.34. The name is the
- * first member of every kind of output. */
+/* Alertmanager 0.35 introduced both output names and the events/v2 schema. An output with a name
+ * therefore uses events/v2, and an output without one uses the 0.34 schema. The name must be the
+ * first member of every output struct. */
 #define RECORDER_NAME_BYTES_MAX 128
 
 struct recorder_stdout_output {
@@ -15,12 +15,12 @@ struct recorder_stdout_output {
 
 struct recorder_file_output {
     struct str name;
-    struct str path; /* empty: a null in the list */
+    struct str path; /* Empty if the list item is null. */
 };
 
-struct recorder_webhook_output { /* 0 and less: the default */
+struct recorder_webhook_output { /* A numeric setting of 0 or less selects the default. */
     struct str name;
-    struct str url; /* empty: a null in the list */
+    struct str url; /* Empty if the list item is null. */
     const struct http_config *http_config;
     int64_t timeout_ms, workers, max_retries, retry_backoff_ms;
     bool batch;
@@ -28,21 +28,24 @@ struct recorder_webhook_output { /* 0 and less: the default */
 };
 
 struct event_recorder_config {
-    struct config_list files;    /* of struct recorder_file_output */
-    struct config_list webhooks; /* of struct recorder_webhook_output */
-    struct config_list kafkas;   /* event_recorder_check refuses them */
-    struct config_list stdouts;  /* of struct recorder_stdout_output */
+    struct config_list files;    /* Items are struct recorder_file_output. */
+    struct config_list webhooks; /* Items are struct recorder_webhook_output. */
+    struct config_list kafkas;   /* Unsupported. Rejected by event_recorder_check. */
+    struct config_list stdouts;  /* Items are struct recorder_stdout_output. */
 };
 
 extern const struct config_section event_recorder_section;
 
-/* Not taken without effect: who reads the topic would miss the events without a word. */
+/* Kafka outputs are rejected instead of ignored, because consumers of the topic would otherwise
+ * silently miss events. */
 #define EVENT_RECORDER_NO_KAFKA \
     "event_recorder: kafka_outputs do not work here: post the events to a bridge (Kafka's REST " \
     "proxy, Vector) by webhook_outputs, or let a log shipper read them from file_outputs"
 
-/* Whether all outputs work, once events are wanted. NULL is fine. */
+/* Returns an error if an unsupported output is configured. Call it when event recording is enabled.
+ * `c` may be NULL. */
 MUST_CHECK int event_recorder_check(const struct event_recorder_config *c, struct err *err);
 bool event_recorder_has_outputs(const struct event_recorder_config *c);
-/* Whether any output uses the selected schema (events/v2 or the 0.34 schema). Accepts NULL. */
+/* Returns whether any output uses the events/v2 schema (if `v2` is true) or the 0.34 schema (if
+ * false). `c` may be NULL. */
 bool event_recorder_wants(const struct event_recorder_config *c, bool v2);

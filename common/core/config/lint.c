@@ -39,7 +39,7 @@ static void lint_matchers(const struct matchers *m, int line, struct mistakes *r
     }
 }
 
-/* ---- names of labels ---- */
+/* ---- label names ---- */
 
 static bool lint_names(const struct str *v, size_t n, const char *what, int line,
                        struct mistakes *ret)
@@ -66,9 +66,9 @@ static bool lint_names(const struct str *v, size_t n, const char *what, int line
     return !odd;
 }
 
-/* ---- inhibitions ---- */
+/* ---- inhibition rules ---- */
 
-/* Whether an alert that matches must have the label. */
+/* Returns whether every alert that satisfies `m` must have the label. */
 static bool forces_presence(const struct matchers *m, struct str label)
 {
     struct labels none = {0};
@@ -80,8 +80,10 @@ static bool forces_presence(const struct matchers *m, struct str label)
     return false;
 }
 
-/* Whether it is certain that source and target are tied by more than that both lack the labels in
- * equal. Every alert has an alertname, and whoever names alerts knows their labels. */
+/* Returns whether the rule is safe from matching a source and a target merely because both lack all
+ * the `equal` labels. That is the case if one side requires such a label, or if `equal` contains
+ * alertname, which every alert has. A rule that matches on alertname also passes, because its
+ * author presumably knows those alerts' labels. */
 static bool is_tied(const struct inhibit_rule *r)
 {
     const struct str alertname = STR("alertname");
@@ -122,7 +124,7 @@ static void lint_repeat(const struct route *r, struct mistakes *ret)
     if (wanted % every == 0 ||
         (p != NULL && p->group_interval_ms == every && p->repeat_interval_ms == wanted))
         return;
-    times = wanted / every + 1; /* both are at most 292 years */
+    times = wanted / every + 1; /* Both durations are at most 292 years, so this cannot overflow. */
     buf_add_str(&text, STR("repeat_interval "));
     duration_add(&text, wanted);
     buf_add_str(&text, STR(" is no multiple of group_interval "));
@@ -132,13 +134,14 @@ static void lint_repeat(const struct route *r, struct mistakes *ret)
     mistakes_add(ret, r->line, STR_FMT, STR_ARG(buf_str(&text)));
 }
 
-/* ---- siblings ---- */
+/* ---- sibling routes ---- */
 
-/* An earlier sibling without `continue` that has a matcher of equality. It is filed under the one
- * that fewest siblings have: a later one that it shadows must have it, too. */
+/* Index entry for one equality matcher, used to find shadowed routes. Each earlier sibling without
+ * `continue` is indexed under its least common equality matcher, because any later route that it
+ * shadows must have that matcher too. */
 struct entry {
-    struct str key; /* the matcher as text */
-    size_t count;   /* of siblings that have it */
+    struct str key; /* The matcher formatted as a string. */
+    size_t count;   /* Number of siblings that have this matcher. */
     struct {
         const struct route **v;
         size_t n, cap;
@@ -152,7 +155,7 @@ struct siblings {
     struct {
         const struct route **v;
         size_t n, cap;
-    } loose; /* earlier ones without equality */
+    } loose; /* Earlier siblings that have no equality matcher. */
     size_t comparisons;
 };
 
@@ -231,7 +234,8 @@ static void file(struct siblings *s, const struct route *r)
         *VEC_PUSH(&s->loose) = r;
 }
 
-/* shadowed[i]: the child i is. */
+/* Reports each child that is unreachable because an earlier sibling matches all its alerts, and
+ * sets shadowed[i] for that child. */
 static void lint_shadows(const struct route *parent, bool *shadowed, struct mistakes *ret)
 {
     struct siblings s = {.arena = arena_new(0)};
@@ -290,7 +294,8 @@ static void lint_keys(const struct route *parent, struct mistakes *ret)
     for (size_t i = 1; i < parent->children_n; i++) {
         if (!str_eq(v[i - 1]->key, v[i]->key))
             continue;
-        /* The notification log tells groups of different receivers apart. */
+        /* Equal keys only collide for the same receiver, because the notification log also keys on
+         * the receiver. */
         if (v[i - 1]->receiver == v[i]->receiver)
             mistakes_add(ret, v[i]->line,
                          "it has the same matchers and receiver as the route on line %d, so that "
@@ -302,7 +307,8 @@ static void lint_keys(const struct route *parent, struct mistakes *ret)
 
 /* ---- receivers and intervals ---- */
 
-/* elsewhere: another file may refer to those that are not reached. */
+/* Lints each receiver and reports unreachable receivers, unless `elsewhere` indicates that another
+ * file may use them. */
 static void lint_receivers(const struct am_config *c, const bool *reached, bool elsewhere,
                            struct mistakes *ret)
 {
@@ -344,9 +350,10 @@ static void lint_active(const struct route *r, int64_t wall_ms, struct mistakes 
                      "the years of all its active_time_intervals are over: it is always muted");
 }
 
-/* ---- all ---- */
+/* ---- whole configuration ---- */
 
-/* reached: alerts may come as far as here. As deep as ROUTE_DEPTH_MAX. */
+/* Lints a route and its descendants. `reached` is true if alerts can reach the route. The recursion
+ * is limited by ROUTE_DEPTH_MAX. */
 static void lint_route(const struct route *r, bool reached, int64_t wall_ms, bool *receivers,
                        struct mistakes *ret)
 {
@@ -367,7 +374,8 @@ static void lint_route(const struct route *r, bool reached, int64_t wall_ms, boo
 
 void config_lint(const struct am_config *c, struct lint_options options, struct mistakes *ret)
 {
-    bool *receivers = xcalloc(c->receivers.n + 1, sizeof(*receivers)); /* reached */
+    /* receivers[i] is true if alerts can reach receiver i. */
+    bool *receivers = xcalloc(c->receivers.n + 1, sizeof(*receivers));
     struct config_report report = {0};
 
     lint_inhibitions(c, ret);
@@ -375,6 +383,6 @@ void config_lint(const struct am_config *c, struct lint_options options, struct 
     lint_receivers(c, receivers, options.receivers_elsewhere, ret);
     lint_intervals(c, ret);
     free(receivers);
-    report.mistakes = *ret; /* sorting moves no memory */
+    report.mistakes = *ret; /* A shallow copy is enough because the list is sorted in place. */
     config_report_sort(&report);
 }

@@ -1,6 +1,8 @@
-/* Traps in a configuration that is valid: Alertmanager takes it, so do we, and it hardly does what
- * was meant. Each finding names its line. Pure; of n routes the cost is n log n, up to a bound on
- * comparisons beyond which shadows are no longer looked for. */
+/* Finds settings that both Alertmanager and tocsin accept but that probably do not do what the
+ * author intended. Each finding has a line number.
+ *
+ * The checks do no I/O and take O(n log n) time for n routes. The search for shadowed routes stops
+ * after LINT_COMPARISONS_MAX comparisons per list of sibling routes. */
 #pragma once
 
 #include "common/core/config/am_config.h"
@@ -8,9 +10,10 @@
 #define LINT_COMPARISONS_MAX 5000000
 
 struct lint_options {
-    int64_t wall_ms;          /* now */
-    bool receivers_elsewhere; /* another file refers to receivers, too: none is called unused */
+    int64_t wall_ms; /* Current time. */
+    /* True if another file also refers to the receivers, so none is reported as unused. */
+    bool receivers_elsewhere;
 };
 
-/* Appends to *ret, by line. */
+/* Appends the findings to *ret and sorts it by line number. */
 void config_lint(const struct am_config *c, struct lint_options options, struct mistakes *ret);

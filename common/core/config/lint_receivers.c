@@ -17,11 +17,12 @@ static bool is(const struct receiver_integration *i, const char *name)
     return strcmp(i->integration->name, name) == 0;
 }
 
-/* ---- webhooks to who has a language of his own ---- */
+/* ---- generic webhooks sent to services that need a specific payload ---- */
 
 static const struct {
-    const char *host, *path; /* of incoming webhooks; the host may have more before it */
-    const char *use;         /* NULL: there is no such integration */
+    /* Host and path prefix of the service's incoming webhooks. Subdomains also match. */
+    const char *host, *path;
+    const char *use; /* Integration to recommend, or NULL if there is none. */
 } services[] = {
     {"discord.com", "/api/webhooks/", "discord_configs"},
     {"discordapp.com", "/api/webhooks/", "discord_configs"},
@@ -68,7 +69,7 @@ static void lint_webhook(const struct receiver *r, const struct receiver_integra
     }
 }
 
-/* ---- variables that somebody else should have replaced ---- */
+/* ---- unexpanded variables and phone numbers ---- */
 
 static bool is_placeholder(struct str s)
 {
@@ -94,7 +95,8 @@ static void lint_secrets(const struct receiver *r, const struct receiver_integra
     }
 }
 
-/* A template's number depends on the user, so it is checked with the user's contacts. */
+/* Checks a Twilio integration's phone number. A templated number is skipped because it depends on
+ * the user, and is checked with the user's contacts instead. */
 static void lint_phone(const struct receiver *r, const struct receiver_integration *i,
                        struct mistakes *ret)
 {

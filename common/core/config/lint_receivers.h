@@ -1,7 +1,8 @@
-/* Traps in receivers: entries that are valid and that nobody will hear. */
+/* Finds integration settings that are valid but whose notifications will probably not be
+ * delivered. */
 #pragma once
 
 #include "common/core/receivers/receivers.h"
 
-/* Appends to *ret, at the receiver's line. */
+/* Appends the findings to *ret, using the receiver's line number. */
 void lint_receiver(const struct receiver *r, struct mistakes *ret);

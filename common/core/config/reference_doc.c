@@ -11,7 +11,8 @@
 
 struct page {
     struct buf *b;
-    const struct config_section *sections[SECTIONS_MAX]; /* in the order they were met */
+    /* Nested sections to document, in the order they were first referenced. */
+    const struct config_section *sections[SECTIONS_MAX];
     size_t sections_n;
 };
 
@@ -102,7 +103,8 @@ static void add_table(struct page *p, const struct config_section *s)
     buf_add_char(p->b, '\n');
 }
 
-/* The keys of blocks follow theirs: `uplink`, `uplink.tls`, `uplink.tls.cert_file`. */
+/* Adds a table row for each key, followed by the keys nested in it as dotted paths, such as
+ * `uplink`, `uplink.tls` and `uplink.tls.cert_file`. */
 static void add_deep(struct page *p, const struct config_section *s, const char *path)
 {
     for (size_t i = 0; i < s->fields_n; i++) {
@@ -178,7 +180,8 @@ void config_reference_add(struct buf *b, const struct config_section *federation
     add_table(&p, &am_config_section);
     add_blocks(&p);
     add_receivers(&p);
-    for (size_t i = 0; i < p.sections_n; i++) { /* grows on the way */
+    for (size_t i = 0; i < p.sections_n; i++) {
+        /* add_table may append more sections during this loop. */
         buf_add_fmt(b, "## %s\n\n", p.sections[i]->name);
         add_table(&p, p.sections[i]);
     }

@@ -1,8 +1,9 @@
-/* The reference page of the configuration files, from the tables that read them. */
+/* Generates the configuration reference document from the schema tables. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 
-/* Markdown. The tables of the federation file and of global.yml lie above the core. */
+/* Appends the reference as Markdown. The caller passes in the schemas of the federation file and
+ * global.yml, because common/core cannot depend on the tiers that define them. */
 void config_reference_add(struct buf *b, const struct config_section *federation,
                           const struct config_section *global);

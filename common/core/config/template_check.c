@@ -11,18 +11,18 @@
 #include <assert.h>
 #include <errno.h>
 
-/* A rendering of a few alerts stays far below them. What does not is no fault, and is not tried
- * often. */
+/* Limits for rendering one template, far above what a few sample alerts need. Exceeding a limit is
+ * not reported as a failure, but rendering stops after it has happened EXHAUSTED_MAX times. */
 #define STEPS_MAX 50000
 #define OUTPUT_BYTES_MAX MIB(1)
 #define MEMORY_BYTES_MAX MIB(8)
 #define EXHAUSTED_MAX 20
 
-/* What a label may say that is not among the sample's: as a number, a name or a part of one it is
- * taken by most functions. */
+/* Substitute value for labels that the sample alerts lack. Most template functions accept it as a
+ * number, a name or part of a name. */
 #define ANY_LABEL STR("1000000000000000000")
 
-/* ---- alerts ---- */
+/* ---- sample alerts ---- */
 
 #define PAIRS(...) \
     { \
@@ -45,10 +45,11 @@ static const struct labels sample_annotations[] = {
 };
 
 static const struct sample {
-    const char *when; /* a fault that this one shows first; "": no need to say */
+    /* Added to the error message if this is the first sample that fails. May be "". */
+    const char *when;
     size_t alerts_n;
-    size_t resolved_n; /* the last ones */
-    bool common;       /* they have labels in common */
+    size_t resolved_n; /* Number of alerts at the end of the list that are resolved. */
+    bool common;       /* True if the alerts have common labels. */
     bool page;
 } samples[] = {
     {"", 1, 0, true, false},
@@ -102,23 +103,24 @@ static struct tv sample_data(const struct sample *s, const struct user *user, st
     return data_from_notice(a, &n, (struct labels){0});
 }
 
-/* ---- one text ---- */
+/* ---- checking one template ---- */
 
 struct finder {
     const struct template_subject *subject;
     struct arena *arena;
     struct tv data[ARRAY_SIZE(samples)];
     struct seen {
-        struct str key; /* how it is rendered, and the text */
+        struct str key; /* Rendering options followed by the template text. */
         struct str fault;
         UT_hash_handle hh;
     } * seen;
     size_t seen_n, exhausted;
     bool too_many;
-    struct yaml_node *root; /* of the subject's text, once a line is needed */
+    /* YAML tree of subject->text, parsed when a line number is first needed. */
+    struct yaml_node *root;
     struct mistakes *ret;
 
-    /* what is being looked at */
+    /* The receiver and integration being checked. */
     const struct receiver *receiver;
     const struct receiver_integration *entry;
 };
@@ -143,8 +145,9 @@ static int render(struct finder *f, const struct template *t, size_t sample, str
     return r == -E2BIG ? 0 : r;
 }
 
-/* Each is run as if no other label were there, and as if all were. What a function does not take is
- * a fault when it is the same whatever they say. */
+/* Renders the template twice, once with missing labels empty and once with them set to ANY_LABEL,
+ * and returns false if it is broken. An invalid function argument (-EDOM) only counts if both runs
+ * fail with the same error, because otherwise it depends on label values. */
 static bool run(struct finder *f, const struct template *t, size_t sample, struct labels routes,
                 struct err *err)
 {
@@ -161,7 +164,8 @@ static bool run(struct finder *f, const struct template *t, size_t sample, struc
     return without == 0 || with == 0 || strcmp(err->text, other.text) != 0;
 }
 
-/* "" when there is none; else with when it shows and a colon in front. */
+/* Renders the template with each sample and returns "" if it works. Otherwise returns the failing
+ * sample's `when` text, a colon and the error. */
 static struct str find_fault(struct finder *f, struct str text, enum template_mode mode,
                              bool resolved, struct labels routes)
 {
@@ -181,7 +185,7 @@ static struct str find_fault(struct finder *f, struct str text, enum template_mo
     return ret;
 }
 
-/* The same, looked for once. */
+/* Like find_fault, but caches the result for each distinct template. */
 static struct str fault_of(struct finder *f, struct str text, enum template_mode mode,
                            bool resolved)
 {
@@ -203,14 +207,14 @@ static struct str fault_of(struct finder *f, struct str text, enum template_mode
     return s->fault;
 }
 
-/* ---- where it stands ---- */
+/* ---- line numbers ---- */
 
 static const struct yaml_node *item(const struct yaml_node *list, size_t i)
 {
     return list != NULL && list->kind == YAML_LIST && i < list->n ? list->items[i] : NULL;
 }
 
-/* The file's tree; an empty one when it cannot be read again. */
+/* Returns the configuration file's YAML tree, or an empty node if the file cannot be parsed. */
 static const struct yaml_node *tree(struct finder *f)
 {
     struct mistakes ignored;
@@ -222,7 +226,8 @@ static const struct yaml_node *tree(struct finder *f)
     return f->root;
 }
 
-/* Of the field, if it is written there, else of its entry, else of its receiver. */
+/* Returns the line number of `field` in the current integration. Falls back to the line of the
+ * integration, and then to that of the receiver. */
 static int line_of(struct finder *f, const char *field)
 {
     const struct yaml_node *receiver = item(yaml_find(tree(f), "receivers"), f->receiver->index);
@@ -233,9 +238,10 @@ static int line_of(struct finder *f, const char *field)
     return value != NULL ? value->line : entry != NULL ? entry->line : f->receiver->line;
 }
 
-/* ---- all texts ---- */
+/* ---- checking all templates ---- */
 
-/* Telegram's text is HTML only when its parse_mode says so. */
+/* Returns whether the field is rendered as HTML or as text. A Telegram message is HTML only if its
+ * parse_mode is "HTML". */
 static enum template_mode mode_of(const struct finder *f, const struct config_field *field)
 {
     const struct integration *in = f->entry->integration;
@@ -263,7 +269,7 @@ static void on_text(const struct config_field *field, struct str text, void *arg
                      f->entry->index, field->name, STR_ARG(fault));
 }
 
-/* As deep as YAML_DEPTH_MAX. */
+/* Checks every key and scalar in a YAML value. The recursion is limited by YAML_DEPTH_MAX. */
 static void each_deep(struct finder *f, const struct config_field *field, const struct yaml_node *n)
 {
     if (n == NULL)
@@ -277,7 +283,7 @@ static void each_deep(struct finder *f, const struct config_field *field, const 
     }
 }
 
-/* What config_each_text does not look into. */
+/* Checks templates in free-form YAML fields and custom fields, which config_each_text skips. */
 static void each_other(struct finder *f, const struct config_field *field, const void *at)
 {
     static_assert(offsetof(struct jira_text, template) == 0, "a text with a setting begins so");
@@ -302,7 +308,8 @@ static void look_at(struct finder *f, const struct receiver *r)
     }
 }
 
-/* Their values are templates, too; each may use the others. */
+/* Checks the labels of a route and its descendants. Route label values are templates and may refer
+ * to each other. */
 static void look_at_route(struct finder *f, const struct route *r)
 {
     LABELS_EACH (&r->written->labels, it) {
@@ -318,7 +325,8 @@ static void look_at_route(struct finder *f, const struct route *r)
         look_at_route(f, r->children[i]);
 }
 
-/* faulty: some text fails, perhaps for a file that is missing. */
+/* Adds the notes about template files. A glob that matches no file is reported only if some
+ * template failed (`faulty`), because the missing file may be the cause. */
 static void add_doubts(struct finder *f, bool faulty)
 {
     size_t n;
@@ -353,7 +361,7 @@ size_t template_faults_find(const struct template_subject *s, struct mistakes *r
                      s->texts_max);
     HASH_CLEAR(hh, f.seen);
     arena_free(f.arena);
-    report.mistakes = *ret; /* sorting moves no memory */
+    report.mistakes = *ret; /* A shallow copy is enough because the list is sorted in place. */
     config_report_sort(&report);
     return n;
 }

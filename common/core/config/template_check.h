@@ -1,5 +1,5 @@
-/* Templates that fail when somebody is to be told: found while nothing has happened yet, by running
- * each text of a configuration on made-up alerts. Pure, without secrets and files. */
+/* Finds broken templates before a real notification needs them, by rendering every template in the
+ * configuration with sample alerts. The check does not read secrets or files. */
 #pragma once
 
 #include "common/core/model/user.h"
@@ -9,18 +9,22 @@
 
 struct template_subject {
     const struct receivers *receivers;
-    const struct route *routes; /* the root; NULL: there are none */
+    const struct route *routes; /* Root route, or NULL if there are no routes. */
     const struct template_set *templates;
     struct template_zones zones;
     struct now now;
-    const struct user *user; /* whom the texts are for; NULL: somebody who has every contact */
-    struct str text;         /* of the configuration's file: says in which lines the texts stand */
-    size_t texts_max;        /* distinct texts; that there are more is said, but no fault. 0: all */
+    /* Recipient to render for, or NULL for a sample user who has every contact. */
+    const struct user *user;
+    struct str text; /* Text of the configuration file, used to find line numbers. */
+    /* Maximum number of distinct templates to check, or 0 for no limit. Exceeding it is reported
+     * but does not count as a failure. */
+    size_t texts_max;
 };
 
-/* For a daemon, whose loop waits meanwhile: well below a second. */
+/* Value of texts_max for a daemon. The check blocks the event loop, and this limit keeps it well
+ * below one second. */
 #define TEMPLATE_TEXTS_AT_RELOAD 1000
 
-/* Appends the doubts about the template files, and each text that fails, by line; returns their
- * number. Of a failure that hangs on what a label says nothing is known, and nothing said. */
+/* Appends each failing template and any notes about template files to *ret, sorted by line, and
+ * returns their number. Failures that depend on a label's value are not reported. */
 size_t template_faults_find(const struct template_subject *s, struct mistakes *ret);

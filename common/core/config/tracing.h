@@ -1,4 +1,5 @@
-/* `tracing`: read and checked as Alertmanager does, written back, and without effect. */
+/* Schema for the `tracing` section. It is validated as in Alertmanager and included in the YAML
+ * output, but has no effect. */
 #pragma once
 
 #include "common/core/schema/http_config.h"
@@ -8,7 +9,7 @@ struct tracing_config {
     double sampling_fraction;
     bool insecure;
     const struct tls_config *tls;
-    struct config_map headers; /* of struct http_header */
+    struct config_map headers; /* Values are struct http_header. */
     struct str compression;
     int64_t timeout_ms;
 };

@@ -5,11 +5,12 @@
 #include "common/base/signature.h"
 
 #define HOURS_BYTES 4
-#define ID_N 24 /* hexadecimal digits */
+#define ID_N 24 /* Length of an incident ID in hexadecimal digits. */
 
 _Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC is the seed");
 
-/* Of a name and a purpose of its own, so that it is no other key that the secret makes. */
+/* Derives the signing seed from the secret. The fixed label keeps the seed distinct from other keys
+ * derived from the same secret. */
 static void seed_of(struct str secret, uint8_t ret[SIGN_SEED_BYTES])
 {
     hmac_sha256(secret, STR("act links"), ret);
@@ -39,7 +40,8 @@ struct str act_link_key(struct arena *a, struct str secret, struct str incident,
         buf_add_char(&bytes, (char)(ends >> shift));
     buf_add_str(&bytes, user);
     buf_add(&bytes, signature, sizeof(signature));
-    base62_add(&b, buf_str(&bytes)); /* short, for text messages, and without a _ for Markdown */
+    /* Base62 is short enough for SMS and has no "_", which Markdown would treat as emphasis. */
+    base62_add(&b, buf_str(&bytes));
     return buf_take(&b, a);
 }
 

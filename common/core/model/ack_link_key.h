@@ -1,33 +1,41 @@
-/* The key in the link of a page: whoever opens it sees that incident, and acknowledges it, without
- * a login. It names the person who was paged, under whose name its bearer acts, and the end of its
- * validity; a signature ties both to the incident. All who have the secret make and check the same
- * keys. docs/formats/global-api.md */
+/* Creates and verifies the key in a page's acknowledgement link. Anyone with the link can view and
+ * acknowledge that incident without logging in.
+ *
+ * The key contains the name of the paged user, to whom actions are attributed, and an expiry time.
+ * A signature binds both to the incident. All nodes that share the secret create and accept the
+ * same keys. See docs/formats/global-api.md. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/now.h"
 
-#define ACT_LINK_HEADER "Tocsin-Key" /* of requests, as URLs end up in logs */
-#define ACT_LINK_QUERY "key="  /* before it in engine_request.query, where the daemon puts it */
-#define ACT_LINK_FOLDER "/act" /* of an edge: what links lead to, without a login */
-#define ACT_LINK_LASTS_MS MS_PER_DAY /* at least; it ends with the hour */
+/* Request header that carries the key. A header is used because URLs end up in logs. */
+#define ACT_LINK_HEADER "Tocsin-Key"
+/* The daemon copies the key into engine_request.query, after this prefix. */
+#define ACT_LINK_QUERY "key="
+/* URL path prefix under which an edge serves acknowledgement links without a login. */
+#define ACT_LINK_FOLDER "/act"
+/* Minimum lifetime of a key. The expiry time is rounded up to the next full hour. */
+#define ACT_LINK_LASTS_MS MS_PER_DAY
 #define ACT_LINK_NAME_MAX 63
 
-/* "" without a secret, or with a name that is too long: then the link has no key. */
+/* Returns the key for `user` and `incident`. Returns "" if there is no secret or the user name is
+ * empty or too long, in which case the link has no key. */
 struct str act_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
                         struct now now);
 
 enum act_link {
     ACT_LINK_HOLDS,
-    ACT_LINK_WRONG, /* not made with this secret, not for this incident, or not whole */
+    ACT_LINK_WRONG, /* Signed with another secret, issued for another incident, or truncated. */
     ACT_LINK_OVER
 };
 
-/* ret_user lies in the arena; it is set but for a wrong one. */
+/* Verifies a key. Unless the result is ACT_LINK_WRONG, sets *ret_user to the user name in the key,
+ * allocated in the arena. */
 enum act_link act_link_check(struct arena *a, struct str secret, struct str incident,
                              struct str key, struct now now, struct str *ret_user);
 
-/* For whoever holds the phone. */
+/* Error messages shown to the person who opened the link. */
 #define ACT_LINK_SAYS_WRONG \
     "this link is not for this incident, or a part of it is missing: open it from the page once " \
     "more, or log in"
@@ -35,8 +43,9 @@ enum act_link act_link_check(struct arena *a, struct str secret, struct str inci
     "too many wrong links have been tried from your address: try again in a minute, or log in"
 #define ACT_LINK_SAYS_OVER "this link has expired: open that of a newer page, or log in"
 
-/* What is written with an act that was done so. */
+/* Returns `comment` with a note that the action was taken through a link. */
 struct str act_link_comment(struct arena *a, struct str comment);
 
-/* Whether a key may open this path, which ends in an incident's id or in one of the acts. */
+/* Returns whether a link key may be used for `path`. The path must be the given prefix followed by
+ * an incident ID and, optionally, /ack, /note or /escalate. */
 bool act_link_path(struct str path, struct str folder);

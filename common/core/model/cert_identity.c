@@ -37,7 +37,7 @@ static void name_set(char ret[IDENTITY_NAME_MAX + 1], struct str name)
     ret[name.n] = '\0';
 }
 
-#define PARTS_MAX 7 /* one more than the longest form has */
+#define PARTS_MAX 7 /* One more than the number of path segments in the longest valid URI. */
 
 static size_t path_split(struct str path, struct str parts[PARTS_MAX])
 {

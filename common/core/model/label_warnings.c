@@ -2,9 +2,9 @@
 
 #include "common/base/text/confusables.h"
 
-#define BETWEEN " \t\r\n,;|" /* several names */
-#define AROUND "\"'`[]()"    /* quotes and brackets that have come along */
-#define NEVER "{}=~!$*<>\\"  /* templates, matchers, wildcards */
+#define BETWEEN " \t\r\n,;|" /* Characters that suggest a list of several names. */
+#define AROUND "\"'`[]()"    /* Quotes and brackets copied along with a name. */
+#define NEVER "{}=~!$*<>\\"  /* Template, matcher and wildcard syntax. */
 
 static bool has_one_of(struct str s, const char *chars)
 {

@@ -1,10 +1,10 @@
-/* Names of labels that are valid and that hardly any alert has: several names in one text, quotes,
- * white space, characters that look like others. */
+/* Detects label names that are valid but probably typos: several names in one string, or a name
+ * that contains quotes, whitespace or look-alike Unicode characters. */
 #pragma once
 
 #include "common/base/buf.h"
 
 bool label_name_is_odd(struct str name);
-/* Appends the names that were meant, with commas between them. False, and nothing: it is not clear.
- */
+/* Appends the label names that the author probably intended, separated by commas. Returns false and
+ * appends nothing if there is no clear suggestion. */
 bool label_name_add_meant(struct buf *b, struct str name);

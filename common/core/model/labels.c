@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#define SEPARATOR 0xFF /* cannot occur in UTF-8 */
+#define SEPARATOR 0xFF /* This byte cannot occur in valid UTF-8. */
 
 struct str labels_get(struct labels l, struct str name)
 {
@@ -37,7 +37,7 @@ int labels_cmp(struct labels a, struct labels b)
     for (size_t i = 0; i < a.n; i++) {
         int by_name = str_cmp(a.v[i].name, b.v[i].name);
 
-        if (by_name != 0) /* the set that lacks the smaller name is first */
+        if (by_name != 0) /* The set that lacks the smaller name sorts first. */
             return -by_name;
 
         int by_value = str_cmp(a.v[i].value, b.v[i].value);
@@ -76,7 +76,8 @@ static void merge(const struct label *from, size_t low, size_t mid, size_t high,
     }
 }
 
-/* Stable, since of equal names the last must stay recognisable as such: qsort is not. */
+/* Sorts with a stable merge sort, because the last of several equal names must stay last. qsort is
+ * not stable. */
 static void sort_by_name(struct label *v, size_t n)
 {
     struct label *other = xmalloc(n * sizeof(*v));
@@ -97,7 +98,7 @@ static void sort_by_name(struct label *v, size_t n)
     free(other);
 }
 
-/* Most names differ in their first byte. */
+/* Equivalent to str_cmp, with a fast path because most names differ in their first byte. */
 static inline int name_cmp(struct str a, struct str b)
 {
     return a.n > 0 && b.n > 0 && a.p[0] != b.p[0] ? (uint8_t)a.p[0] - (uint8_t)b.p[0]
@@ -190,7 +191,8 @@ void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LAB
 
 uint64_t labels_xxh64(struct labels l)
 {
-    char small[1024] = ""; /* gcc cannot see that an empty set reads nothing of it */
+    /* Initialized because GCC cannot prove that the buffer is not read for an empty set. */
+    char small[1024] = "";
     size_t n = flat_bytes(l);
     char *flat = n <= sizeof(small) ? small : xmalloc(n);
     uint64_t h;

@@ -48,7 +48,9 @@ bool labels_read_text(struct json_reader *r, struct arena *a, struct labels *ret
     for (json_reader_open(r); good && json_reader_key(r, &key);) {
         struct label *l = VEC_PUSH(&pairs);
 
-        l->name = key.p == r->text.p ? arena_str(a, key) : key; /* lent until the value is read */
+        /* Copy the key if it is in the reader's scratch buffer, which reading the value
+         * overwrites. */
+        l->name = key.p == r->text.p ? arena_str(a, key) : key;
         good = json_reader_get_str(r, a, &l->value);
     }
     v = arena_alloc_raw(a, pairs.n * sizeof(*v));

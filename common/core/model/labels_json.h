@@ -1,14 +1,15 @@
-/* Label sets as they stand in JSON. */
+/* Reads label sets from JSON objects. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 #include "common/core/model/labels.h"
 
-/* {"n1":"v1","n2":"v2"}: sorted, empty values too; the texts are lent by the object. */
+/* Reads {"n1":"v1","n2":"v2"} into a sorted set, keeping empty values. The strings are borrowed
+ * from `o`. */
 MUST_CHECK int labels_read_json(struct json_object *o, struct arena *a, struct labels *ret,
                                 struct err *err);
 bool labels_read_view(const struct json_view *o, struct arena *a, struct labels *ret);
-/* The same from a text, in the order in which they stand there; the texts lie in it, or in the
- * arena. False: not an object of texts. */
+/* Reads a label object from a streaming JSON reader, keeping the input order. The strings point
+ * into the input or the arena. Returns false if the next value is not an object of strings. */
 bool labels_read_text(struct json_reader *r, struct arena *a, struct labels *ret);

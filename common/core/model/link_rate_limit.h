@@ -1,6 +1,7 @@
-/* Who tries wrong keys of links, and how often: their check costs a signature each. Whoever is over
- * the limit waits for the rest of a minute. A key that has held before opens its link all the same,
- * as people may share an address with whoever tries. */
+/* Rate-limits invalid link keys per client address, because verifying a key costs a signature
+ * operation. An address that reaches the limit is blocked for the rest of its one-minute window. A
+ * key that was verified earlier is exempt, because legitimate users may share an address with an
+ * attacker. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,22 +9,23 @@
 
 #include <stdbool.h>
 
-#define LINK_TRIES_MAX 100      /* wrong ones of an address, a minute */
-#define LINK_ADDRESSES_MAX 1024 /* beyond, the one that began first is forgotten */
+#define LINK_TRIES_MAX 100 /* Invalid keys allowed per address per minute. */
+/* Addresses tracked. When the table is full, the oldest entry is evicted. */
+#define LINK_ADDRESSES_MAX 1024
 #define LINK_GOOD_MAX 256
 
-struct link_tries { /* zeroed at first */
+struct link_tries { /* Must be zero-initialized. */
     struct link_address {
         uint64_t hash;
         int64_t since_mono_ms;
         unsigned n;
     } v[LINK_ADDRESSES_MAX];
     size_t addresses_n;
-    uint64_t good[LINK_GOOD_MAX]; /* hashes of keys */
+    uint64_t good[LINK_GOOD_MAX]; /* Ring buffer of the hashes of verified keys. */
     size_t good_n;
 };
 
-/* 0: the key may be looked at; else so long it may not. */
+/* Returns 0 if the key may be verified now, or else how long the client must wait. */
 int64_t link_tries_wait_ms(const struct link_tries *t, struct str from, struct str key,
                            struct now now);
 void link_tries_note(struct link_tries *t, struct str from, struct str key, bool holds,

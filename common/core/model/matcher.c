@@ -59,7 +59,7 @@ void matchers_clear(struct matchers *m)
 
 void matchers_add(struct matchers *m, struct matcher add, struct arena *a)
 {
-    if ((m->n & (m->n - 1)) == 0) { /* zero or a power of two: full */
+    if ((m->n & (m->n - 1)) == 0) { /* The array is full when n is zero or a power of two. */
         struct matcher *v = ARENA_ARRAY(a, struct matcher, m->n != 0 ? 2 * m->n : 1);
 
         if (m->n != 0)

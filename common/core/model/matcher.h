@@ -1,6 +1,8 @@
-/* Matchers: name op value. Syntax and modes are Alertmanager's: its classic parser and its UTF-8
- * parser, and by default both, of which the classic one wins where they differ. A missing label
- * counts as ""; a regular expression has to match the whole value. */
+/* Label matchers of the form `name op value`, with Alertmanager's syntax and parser modes. There is
+ * a classic parser and a UTF-8 parser. The default mode runs both and uses the classic result if
+ * they differ.
+ *
+ * A missing label is treated as "", and a regular expression must match the whole value. */
 #pragma once
 
 #include "common/base/text/regex.h"
@@ -10,49 +12,58 @@ enum matcher_op { MATCH_EQ, MATCH_NE, MATCH_RE, MATCH_NRE };
 
 enum matcher_mode { MATCHER_FALLBACK, MATCHER_CLASSIC, MATCHER_UTF8 };
 
-/* What MATCHER_FALLBACK has to say about a text that it took: the caller warns. */
+/* Compatibility problem found while parsing a valid matcher in MATCHER_FALLBACK mode. The caller is
+ * responsible for warning about it. */
 enum matcher_note {
     MATCHER_FINE,
-    MATCHER_INCOMPATIBLE, /* the UTF-8 parser refuses the text; the classic result holds */
-    MATCHER_DISAGREEMENT  /* the parsers read it differently; the classic result holds */
+    MATCHER_INCOMPATIBLE, /* The UTF-8 parser rejected the input, so the classic result is used. */
+    /* The parsers returned different results, and the classic result is used. */
+    MATCHER_DISAGREEMENT
 };
 
 struct matcher {
     enum matcher_op op;
     enum matcher_note note;
     struct str name, value;
-    struct regex *regex; /* MATCH_RE, MATCH_NRE: compiled, owned */
+    struct regex *regex; /* Compiled regex for MATCH_RE and MATCH_NRE. Owned by the matcher. */
 };
 
-struct matchers { /* all must hold; owns its regexes, texts lie in the arena they were parsed into
-                   */
-    struct matcher *v; /* capacity: the next power of two, see matchers_add */
+/* A list of matchers that must all match. The list owns its regexes. The strings live in the arena
+ * that was passed to the parser. */
+struct matchers {
+    struct matcher *v; /* The capacity is n rounded up to a power of two. See matchers_add. */
     size_t n;
 };
 
-/* The texts of all matchers made here are copied into the arena. A failure leaves *ret as it was.
- * Names are not checked beyond the syntax; label_name_valid_* is the caller's affair. */
+/* The parsing functions and matcher_make copy all strings into the arena and leave *ret unchanged
+ * on failure. They only check syntax, so callers must validate label names with
+ * label_name_valid_classic or label_name_valid_utf8. */
 
-/* List form ("{a=\"b\",c!=\"d\"}" or one bare matcher); used by configuration. Appends to *ret. */
+/* Parses a list such as {a="b",c!="d"} or a single matcher without braces, as used in configuration
+ * files. Appends the matchers to *ret. */
 MUST_CHECK int matchers_parse(struct str text, enum matcher_mode mode, struct arena *a,
                               struct matchers *ret, struct err *err);
-/* A filter as people type it: one matcher, or several in braces. Appends to *ret. */
+/* Parses a filter typed by a user, which is either one matcher or several in braces. Appends the
+ * matchers to *ret. */
 MUST_CHECK int matchers_parse_typed(struct str text, enum matcher_mode mode, struct arena *a,
                                     struct matchers *ret, struct err *err);
-/* Exactly one matcher: command lines. */
+/* Parses exactly one matcher, as used in command-line arguments. */
 MUST_CHECK int matcher_parse(struct str text, enum matcher_mode mode, struct arena *a,
                              struct matcher *ret, struct err *err);
 MUST_CHECK int matcher_make(enum matcher_op op, struct str name, struct str value, struct arena *a,
                             struct matcher *ret, struct err *err);
-void matcher_clear(struct matcher *m);   /* frees the regex */
-void matchers_clear(struct matchers *m); /* frees the regexes; empty afterwards */
-/* Appends and becomes the owner. m was zeroed at first and filled by these functions only. */
+void matcher_clear(struct matcher *m);   /* Frees the regex. */
+void matchers_clear(struct matchers *m); /* Frees the regexes and empties the list. */
+/* Appends `add` to the list, which takes ownership of its regex. The list must have started out
+ * zeroed and been filled only by the functions in this header. */
 void matchers_add(struct matchers *m, struct matcher add, struct arena *a);
-void matchers_sort(struct matchers *m); /* by name, value, operator: as in route keys */
+/* Sorts by name, value and operator, which is the order used in route keys. */
+void matchers_sort(struct matchers *m);
 
-bool matcher_eq(const struct matcher *a, const struct matcher *b); /* operator, name and value */
+/* Returns whether the operator, name and value are all equal. */
+bool matcher_eq(const struct matcher *a, const struct matcher *b);
 bool matcher_matches(const struct matcher *m, struct labels l);
 bool matchers_match(const struct matchers *m, struct labels l);
-void matcher_add_text(struct buf *b, const struct matcher *m); /* name="value", escaped */
+void matcher_add_text(struct buf *b, const struct matcher *m); /* Appends name="value", escaped. */
 const char *matcher_op_text(enum matcher_op op);
-void matchers_add_text(struct buf *b, const struct matchers *m); /* {…,…} */
+void matchers_add_text(struct buf *b, const struct matchers *m); /* Appends {a="b",c="d"}. */

@@ -1,4 +1,5 @@
-/* The classic syntax: tolerant about white space, quotes and braces, classic names only. */
+/* Parser for Alertmanager's classic matcher syntax. It is lenient about whitespace, quotes and
+ * braces, but accepts only classic label names. */
 #include "common/core/model/matcher_syntax.h"
 
 #include "common/base/ascii.h"
@@ -18,7 +19,7 @@ static struct str skip_space(struct str s)
     return s;
 }
 
-/* name, operator, raw value; the value without the white space around it */
+/* Splits a matcher into its name, operator and raw value. Trims whitespace around the value. */
 static bool split(struct str s, struct str *ret_name, enum matcher_op *ret_op, struct str *ret_raw)
 {
     size_t n = 0;
@@ -50,7 +51,8 @@ static bool split(struct str s, struct str *ret_name, enum matcher_op *ret_op, s
     return true;
 }
 
-/* OpenMetrics escapes; a backslash before anything else is itself. False on a stray quote. */
+/* Decodes OpenMetrics escapes into b. A backslash before any other character is kept. Returns false
+ * if there is a stray or unclosed quote. */
 static bool unescape(struct str raw, struct buf *b)
 {
     bool quoted = raw.n > 0 && raw.p[0] == '"';
@@ -130,8 +132,9 @@ static struct str trim_unicode(struct str s)
     return s;
 }
 
-/* The end of the first element: a comma outside quotes, or s.n. A quote behind an odd run of
- * backslashes does not count; a comma inside quotes leaves that state alone, as upstream does. */
+/* Returns the index of the first comma outside quotes, or s.n if there is none. A quote after an
+ * odd number of backslashes is escaped. As in Alertmanager, a comma inside quotes does not reset
+ * the escape state. */
 static size_t element_end(struct str s)
 {
     bool quoted = false, escaped = false;
@@ -191,7 +194,7 @@ int matchers_read_classic(struct str text, struct matchers *known, struct arena 
 
         if (last)
             element = trim_unicode(element);
-        if (!last || element.n > 0) /* a comma at the end is fine, an empty element elsewhere not */
+        if (!last || element.n > 0) /* Allow a trailing comma, but no other empty element. */
             rc = read_element(element, known, a, ret, err);
         if (last)
             break;

@@ -1,13 +1,13 @@
 #include "common/core/model/matcher_disjoint.h"
 
-#define COMPARED_MAX 200 /* matchers; of more nothing is said */
+#define COMPARED_MAX 200 /* Lists with more matchers than this are not checked. */
 
 static bool is_meta(char c)
 {
     return c != '\0' && strchr(".*+?()[]{}|^$", c) != NULL;
 }
 
-/* The whole pattern in one group, as (a|b) or (?:a|b), is what is in it. */
+/* Strips a single group that encloses the whole pattern, as in (a|b) or (?:a|b). */
 static struct str without_group(struct str s)
 {
     if (s.n < 2 || s.p[0] != '(' || s.p[s.n - 1] != ')' || (s.n > 2 && s.p[s.n - 2] == '\\'))
@@ -22,11 +22,12 @@ static struct str without_group(struct str s)
     return inside;
 }
 
-/* What is certain about one alternative. */
+/* Returns the exact value or the literal prefix that one regex alternative matches. */
 static struct matcher_form form_of(struct arena *a, struct str alternative)
 {
     char *text = arena_alloc_raw(a, alternative.n + 1);
-    size_t n = 0, i = 0, last = 0; /* last: where the last literal begins in text */
+    /* `last` is the offset in `text` of the last literal character. */
+    size_t n = 0, i = 0, last = 0;
 
     while (i < alternative.n) {
         char c = alternative.p[i];
@@ -67,7 +68,7 @@ struct matcher_forms matcher_forms(struct arena *a, const struct matcher *m)
         bars += s.p[i] == '|';
         i += s.p[i] == '\\';
     }
-    if (nested && bars > 0) /* alternatives inside something */
+    if (nested && bars > 0) /* A "|" may be inside a group or class, so give up. */
         return f;
     f.v = ARENA_ARRAY(a, struct matcher_form, bars + 1);
     for (size_t i = 0; i <= s.n; i++) {
@@ -118,7 +119,7 @@ bool matcher_contradicts(const struct matcher *a, const struct matcher_forms *fa
     for (size_t i = 0; i < fa->n; i++) {
         for (size_t k = 0; k < fb->n; k++) {
             if (compatible(&fa->v[i], &fb->v[k]))
-                /* Beginnings may agree where values do not. */
+                /* The prefixes overlap, but the exact values may still fail the other matcher. */
                 return (all_exact(fa) && !takes_one_of(b, fa)) ||
                        (all_exact(fb) && !takes_one_of(a, fb));
         }

@@ -1,4 +1,5 @@
-/* Which of the two syntaxes a text is read by, and what is said when they differ. */
+/* Selects the classic or UTF-8 matcher parser according to the mode, and records a note on each
+ * matcher if the two parsers disagree. */
 #include "common/core/model/matcher_syntax.h"
 
 #include <errno.h>
@@ -21,10 +22,10 @@ static void append(struct matchers *to, struct matchers *from, enum matcher_note
         from->v[i].note = note;
         matchers_add(to, from->v[i], a);
     }
-    *from = (struct matchers){0}; /* the regexes have moved */
+    *from = (struct matchers){0}; /* `to` owns the regexes from here on. */
 }
 
-/* The regexes that the classic reader took before it failed. */
+/* Moves the regexes that the classic parser took over before it failed back to the UTF-8 result. */
 static void give_back(struct matchers *classic, struct matchers *utf8)
 {
     for (size_t i = 0; i < classic->n && i < utf8->n; i++) {
@@ -102,7 +103,7 @@ static int one_fallback(struct str text, struct arena *a, struct matcher *ret, s
 
     if (utf8_rc < 0 && classic_rc < 0)
         return classic_rc;
-    if (classic_rc < 0) { /* it has left the regex where it was */
+    if (classic_rc < 0) { /* The classic parser failed, so `utf8` still owns its regex. */
         *ret = utf8;
         return 0;
     }

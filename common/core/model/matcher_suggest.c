@@ -16,7 +16,7 @@ struct reader {
     size_t n;
 };
 
-/* ---- single values ---- */
+/* ---- values ---- */
 
 static bool is_quote(char c)
 {
@@ -59,7 +59,8 @@ static bool compiles(struct str expression)
     return true;
 }
 
-/* An alternative as an expression that matches just it, but for a glob's *. */
+/* Appends `text` with regex metacharacters escaped. A glob "*" becomes ".*", and "|" is left as it
+ * is. */
 static void add_escaped(struct buf *b, struct str text)
 {
     for (size_t i = 0; i < text.n; i++) {
@@ -71,7 +72,8 @@ static void add_escaped(struct buf *b, struct str text)
     }
 }
 
-/* A glob's * as an expression has it; what is an expression already stays. */
+/* Converts a glob to a regex by replacing "*" with ".*". Parts that already look like a regex are
+ * kept, unless the result does not compile. */
 static struct str expression_of(struct str glob, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
@@ -98,7 +100,7 @@ static void settle(struct meant *m, struct arena *a)
     m->value = expression_of(m->value, a);
 }
 
-/* ---- reading ---- */
+/* ---- lenient parsing ---- */
 
 static bool is_name_char(char c)
 {
@@ -120,7 +122,8 @@ static bool take_word(struct str *s, struct str word)
     return true;
 }
 
-/* A name and an operator in any of the spellings of other languages. */
+/* Consumes a label name and an operator, accepting spellings from other languages such as "==" and
+ * "<>". */
 static bool take_start(struct str *s, struct meant *ret)
 {
     bool not = false, expression = false, equal = false;
@@ -145,7 +148,8 @@ static bool take_start(struct str *s, struct meant *ret)
 
 enum join { JOIN_NONE, JOIN_AND, JOIN_OR };
 
-/* What stands between two matchers. The end is none of them. */
+/* Consumes the separator between two matchers, such as a comma, "and" or "or". Returns JOIN_NONE if
+ * no other matcher follows. */
 static enum join take_join(struct str *s)
 {
     struct meant next;
@@ -176,7 +180,8 @@ static bool at_end(struct str s)
     return str_trim(s).n == 0;
 }
 
-/* Up to the end or the next matcher, quoted or not. *ret_join says which. */
+/* Consumes a quoted or unquoted value, up to the next matcher or the end of the input. Sets
+ * *ret_join to the separator that follows, or to JOIN_NONE at the end. */
 static struct str take_raw_value(struct str *s, enum join *ret_join)
 {
     struct str all = *s, rest;
@@ -184,7 +189,7 @@ static struct str take_raw_value(struct str *s, enum join *ret_join)
 
     *ret_join = JOIN_NONE;
     for (size_t i = first; i < all.n; i++) {
-        size_t end = i + first; /* behind the closing quote */
+        size_t end = i + first; /* Just past the closing quote, if the value is quoted. */
 
         if (first > 0 && all.p[i] != all.p[0])
             continue;
@@ -203,7 +208,8 @@ static struct str take_raw_value(struct str *s, enum join *ret_join)
     return all;
 }
 
-/* Bare words with commas between them are alternatives. */
+/* Consumes a value. Unquoted words separated by commas become an alternation, so a,b becomes
+ * a|b. */
 static struct str take_value(struct reader *r, enum join *ret_join)
 {
     struct str raw = take_raw_value(&r->rest, ret_join), word;
@@ -219,7 +225,8 @@ static struct str take_value(struct reader *r, enum join *ret_join)
     return buf_take(&b, r->arena);
 }
 
-/* "severity=a or severity=b" is one matcher; other labels would need routes of their own. */
+/* Merges "severity=a or severity=b" into one regex matcher. Returns false for negations and for
+ * different label names, which would need separate routes. */
 static bool unite(struct meant *to, const struct meant *m, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
@@ -267,7 +274,7 @@ static bool read_all(struct reader *r)
     return true;
 }
 
-/* ---- proposals ---- */
+/* ---- suggestions ---- */
 
 static bool is_fine(struct str text, struct arena *a)
 {
@@ -298,7 +305,8 @@ static bool propose(struct buf *b, const struct meant *v, size_t n, struct arena
     return fine;
 }
 
-/* "severity: critical", as in YAML, and severity:critical. */
+/* Rewrites YAML-style "severity: critical" or "severity:critical" as "severity=critical". Returns
+ * any other input unchanged. */
 static struct str with_operator(struct str text, struct arena *a)
 {
     size_t colon = str_find_char(text, ':');
@@ -324,7 +332,8 @@ bool matchers_add_meant(struct buf *b, struct str text)
     return clear;
 }
 
-/* What was quoted is a value, whatever it looks like; what was not may be more than one matcher. */
+/* A quoted value is always treated as one value. If only the classic parser accepted the matcher,
+ * its unquoted value may really contain more matchers, so it is parsed again. */
 bool matcher_add_meant(struct buf *b, const struct matcher *m)
 {
     struct meant one = {.op = m->op, .name = m->name, .value = m->value};

@@ -1,14 +1,17 @@
-/* What people mean by matchers that are refused, or read as something else: quotes of other
- * languages, doubled operators, several matchers without a comma, globs and alternatives behind =.
- * Each proposal is valid in both syntaxes, and nothing is odd about it. */
+/* Suggests corrections for matchers that are rejected or parsed differently than the author
+ * intended. It recognizes quoting styles from other languages, doubled operators, missing commas,
+ * and globs or alternations after "=". Every suggestion is valid in both matcher syntaxes and
+ * triggers no further warning. */
 #pragma once
 
 #include "common/core/model/matcher.h"
 
-/* Appends them with commas between them. False, and nothing: it is not clear. */
-bool matchers_add_meant(struct buf *b, struct str text);        /* as it was written */
-bool matcher_add_meant(struct buf *b, const struct matcher *m); /* as it was read */
+/* These functions append the suggested matchers, separated by commas. They return false and append
+ * nothing if there is no clear suggestion. */
+bool matchers_add_meant(struct buf *b, struct str text);        /* Takes the unparsed input. */
+bool matcher_add_meant(struct buf *b, const struct matcher *m); /* Takes a parsed matcher. */
 
-/* Whether = or != compares with what looks like quoted text or an expression. */
+/* These functions return whether the value of an = or != matcher looks like a quoted string, or
+ * like a glob or regex. */
 bool matcher_is_quoted_twice(const struct matcher *m);
 bool matcher_is_glob(const struct matcher *m);

@@ -1,5 +1,6 @@
-/* The UTF-8 syntax: any name, quoted where it needs to be; strict about everything else. Errors
- * carry start:end columns, in runes. */
+/* Parser for Alertmanager's strict UTF-8 matcher syntax. It accepts any label name, but names with
+ * reserved characters must be quoted. Error messages include start:end columns, counted in
+ * runes. */
 #include "common/core/model/matcher_syntax.h"
 
 #include "common/base/ascii.h"
@@ -11,14 +12,14 @@ enum token_kind { T_END, T_OPEN, T_CLOSE, T_COMMA, T_OP, T_UNQUOTED, T_QUOTED };
 
 struct token {
     enum token_kind kind;
-    enum matcher_op op; /* T_OP */
-    struct str text;    /* as written, quotes included */
-    size_t from, to;    /* columns */
+    enum matcher_op op; /* Set only for T_OP. */
+    struct str text;    /* Source text, including any quotes. */
+    size_t from, to;    /* Start and end columns. */
 };
 
 struct reader {
     struct str rest;
-    size_t column; /* of rest's first rune */
+    size_t column; /* Column of the first rune in `rest`. */
     struct arena *arena;
     struct matchers *ret;
     struct err *err;
@@ -93,7 +94,7 @@ static void unquoted_token(struct str s, struct token *t)
     t->text = str_sub(s, 0, i);
 }
 
-/* The next token without taking it. White space in front of it is skipped. */
+/* Skips whitespace and reads the next token into *t without consuming it. */
 static int peek(struct reader *r, struct token *t)
 {
     size_t n;
@@ -162,7 +163,8 @@ static bool hex_value(struct str digits, uint32_t *ret)
     return true;
 }
 
-/* One escape of a Go string, s starting behind the backslash. Returns its length, 0 when bad. */
+/* Decodes one Go string escape into b. `s` starts after the backslash. Returns the number of bytes
+ * consumed, or 0 if the escape is invalid. */
 static size_t unquote_escape(struct str s, struct buf *b)
 {
     static const char from[] = "abfnrtv\\\"", to[] = "\a\b\f\n\r\t\v\\\"";
@@ -201,7 +203,8 @@ static size_t unquote_escape(struct str s, struct buf *b)
     return 1 + digits;
 }
 
-/* Go's strconv.Unquote of a double-quoted string, which must give valid UTF-8. */
+/* Unquotes a double-quoted string like Go's strconv.Unquote. Returns false if the string is
+ * malformed or the result is not valid UTF-8. */
 static bool unquote(struct str quoted, struct buf *b)
 {
     struct str s = str_sub(quoted, 1, quoted.n - 1);
@@ -223,7 +226,7 @@ static bool unquote(struct str quoted, struct buf *b)
     return utf8_valid(buf_str(b));
 }
 
-/* A name or a value. */
+/* Parses a label name or value into b. */
 static int read_text(struct reader *r, const char *wanted, struct buf *b)
 {
     struct token t;
@@ -283,7 +286,7 @@ out:
     return rc;
 }
 
-/* Matchers up to the closing brace or the end, neither taken. */
+/* Parses matchers up to the closing brace or the end of the input. Does not consume the brace. */
 static int read_list(struct reader *r)
 {
     for (;;) {

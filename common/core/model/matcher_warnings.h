@@ -1,8 +1,9 @@
-/* Matchers that are valid and hardly mean what was meant: expressions and globs behind =, and
- * characters that look like others. */
+/* Warns about matchers that are valid but probably do not do what the author intended, such as a
+ * regex or glob after "=", or a look-alike Unicode character. */
 #pragma once
 
 #include "common/core/model/matcher.h"
 
-/* Appends what is odd about it, with the cure. False: nothing is. */
+/* Appends a description of the matcher's problem and a suggested fix. Returns false if there is no
+ * problem. */
 bool matcher_add_doubt(struct buf *b, const struct matcher *m);

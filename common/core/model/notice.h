@@ -1,14 +1,14 @@
-/* A notice is the content of one notification, before a service formats it. */
+/* A notice is the content of one notification, before an integration formats it for its service. */
 #pragma once
 
 #include "common/core/model/labels.h"
 #include "common/core/model/user.h"
 
-/* One alert as messages show it. */
+/* An alert as shown in a notification. */
 struct notice_alert {
     struct labels labels, annotations;
     int64_t starts_wall_ms;
-    int64_t ends_wall_ms; /* WALL_ABSENT while firing */
+    int64_t ends_wall_ms; /* WALL_ABSENT while the alert is firing. */
     bool resolved;
     struct str generator_url;
     uint64_t fp;
@@ -27,69 +27,79 @@ enum notice_event {
     NOTICE_REOPENED
 };
 
-/* What a page, and what follows it, adds to a notice. */
+/* Incident details that pages and follow-ups add to a notice. */
 struct notice_page {
     enum notice_event event;
-    struct str incident; /* id */
+    struct str incident; /* Incident ID. */
     struct str title;
-    struct str url; /* where a person sees it, and can act */
+    struct str url; /* URL at which a person can view and act on the incident. */
     int64_t opened_wall_ms;
-    int64_t ended_wall_ms; /* 0: it has not */
-    int clock_offset_s;    /* by which its times are shown, east of UTC … */
-    struct str clock;      /* … and its abbreviation; "": UTC */
-    struct str by;         /* who acknowledged, reassigned or resolved it; "" */
-    struct str comment;    /* … and what they said */
+    int64_t ended_wall_ms; /* 0 if the incident is not resolved. */
+    int clock_offset_s;    /* Offset east of UTC of the time zone used to display times. */
+    struct str clock;      /* Abbreviation of the display time zone, or "" for UTC. */
+    struct str by;         /* User who acknowledged, reassigned or resolved the incident, or "". */
+    struct str comment;    /* Comment left by the user in `by`. */
     uint64_t generation;
     const struct str *affected_sites;
     size_t affected_sites_n;
-    struct str team; /* the owning team */
+    struct str team; /* Team that owns the incident. */
     unsigned phase, round, step;
-    unsigned first_round; /* of this pass through the policy */
-    struct str target;    /* receiver name */
-    struct str reason;    /* step, threshold, severity */
-    struct str dedup_key; /* of the page tuple: stable over every retry and node */
-    struct str key;       /* dedup_key of the page that this one follows; "": it is one */
-    struct str address;   /* where that page went (page_address.h) */
-    bool stores_keys;     /* the sender encrypts addresses, so they may include fixed keys */
-    bool to_current_key;  /* this follow-up goes to the configured key, not to the stored one */
-    /* This page is a plain repeat of one that the service is still escalating. `key` and `address`
-     * are copied from the open page. */
+    unsigned first_round; /* Round at which the current pass through the policy started. */
+    struct str target;    /* Name of the receiver. */
+    struct str reason;    /* Why the page is sent, such as "step", "threshold" or "severity". */
+    /* Deduplication key of the page. It is the same on every retry and every node. */
+    struct str dedup_key;
+    /* For a follow-up, the dedup_key of the original page. "" for an original page. */
+    struct str key;
+    struct str address; /* Where the original page was sent. See integrations/page_address.h. */
+    /* True if the sender encrypts stored addresses, so they may include statically configured
+     * keys. */
+    bool stores_keys;
+    /* True if this follow-up uses the currently configured key instead of the stored one. */
+    bool to_current_key;
+    /* True if this page only repeats an open page that the service is still escalating. `key` and
+     * `address` are copied from the open page. */
     bool repeats_open;
-    struct str possible_duplicate; /* "" or the cause */
+    struct str possible_duplicate; /* Why the page may be a duplicate, or "" if it is not. */
     struct str severity;
-    struct str ack_url; /* where to acknowledge; "" when unknown */
+    struct str ack_url; /* URL for acknowledging the incident, or "" if unknown. */
 };
 
-/* What is to be said, to whom. All texts are lent for the call. */
+/* The content and recipient of one notification. All strings are borrowed for the duration of the
+ * call. */
 struct notice {
     struct str receiver;
     struct str group_key;
-    /* Until one about this incident has been sent: what tells it from those of others with the same
-     * key. "" when there are no others, or nobody asks (has_shared_keys). */
+    /* Distinguishes this notification from those that other routes or integrations send with the
+     * same group key. It is set only until the group's first notification has been sent, and only
+     * for integrations with has_shared_keys. Otherwise it is "". */
     struct str apart;
     struct labels group_labels, common_labels, common_annotations;
     const struct notice_alert *alerts;
     size_t alerts_n;
-    const size_t *order; /* places of all alerts: a message without room for all has the first ones;
-                            NULL: firing ones, then the others */
+    /* Indexes into `alerts` in priority order. A message that cannot fit all alerts keeps the first
+     * ones. If NULL, firing alerts come before resolved alerts. */
+    const size_t *order;
     size_t truncated_alerts;
-    bool resolved; /* all alerts are, those that are left out, too */
+    bool resolved; /* True if all alerts are resolved, including truncated ones. */
     struct str external_url;
-    struct str reason;              /* notification_reason */
-    const struct notice_page *page; /* NULL for a DC notification */
-    const struct user *user;        /* whom it is for; NULL: nobody in particular */
+    struct str reason; /* Value of notification_reason. */
+    /* NULL for an ordinary alert group notification from an edge. */
+    const struct notice_page *page;
+    const struct user *user; /* Recipient, or NULL if the notice is not for a specific user. */
 };
 
-/* "acknowledged" …, as .Status, the webhook and people have it. */
+/* Returns the event's name, such as "acknowledged", as used in .Status, webhook payloads and
+ * messages. */
 const char *notice_event_name(enum notice_event event);
 
-/* Whether the event closes the recipient's page. */
+/* Returns whether the event closes the recipient's page. */
 static inline bool notice_event_closes(enum notice_event event)
 {
     return event == NOTICE_REPLACED || event == NOTICE_REASSIGNED || event == NOTICE_RESOLVED;
 }
 
-/* Somebody sees to what still fires. */
+/* Returns whether the notice reports that an incident was acknowledged. */
 static inline bool notice_is_ack(const struct notice *n)
 {
     return n->page != NULL && n->page->event == NOTICE_ACKNOWLEDGED;

@@ -13,16 +13,17 @@ struct reading {
 #define NESTING_MAX 8
 #define GROUPS_OPENED_MAX 3
 
-/* The index behind the class that begins at i; 0 when it has no plain end. */
+/* Returns the index just past the character class that starts at i, or 0 if its end cannot be
+ * determined. */
 static size_t class_end(struct str p, size_t i)
 {
     i++;
     if (i < p.n && p.p[i] == '^')
         i++;
-    if (i < p.n && p.p[i] == ']') /* first in a class it stands for itself */
+    if (i < p.n && p.p[i] == ']') /* A "]" at the start of a class is a literal. */
         i++;
     for (; i < p.n && p.p[i] != ']'; i++) {
-        if (p.p[i] == '[') /* [:name:], or not: let others judge */
+        if (p.p[i] == '[') /* This may be a POSIX class such as [:alpha:], so give up. */
             return 0;
         if (p.p[i] == '\\')
             i++;
@@ -30,8 +31,8 @@ static size_t class_end(struct str p, size_t i)
     return i < p.n ? i + 1 : 0;
 }
 
-/* The index behind the element at i: an escape, a class, a parenthesis, a byte. 0: not understood.
- */
+/* Returns the index just past the escape, class, parenthesis or byte at i, or 0 if the syntax is
+ * not supported. */
 static size_t element_end(struct str p, size_t i, int *depth)
 {
     switch (p.p[i]) {
@@ -41,7 +42,7 @@ static size_t element_end(struct str p, size_t i, int *depth)
         return class_end(p, i);
     case '(':
         if (i + 1 < p.n && p.p[i + 1] == '?' && (i + 2 >= p.n || p.p[i + 2] != ':'))
-            return 0; /* flags may reach into later alternatives */
+            return 0; /* Flags are unsupported because they can affect later alternatives. */
         ++*depth;
         return i + 1;
     case ')':
@@ -51,7 +52,8 @@ static size_t element_end(struct str p, size_t i, int *depth)
     }
 }
 
-/* Where the alternative or group that i is in ends: at a | or ) of its own depth, or at the end. */
+/* Returns the end of the group or alternative that contains i. That is the next ")" at the same
+ * depth (or "|" if stop_at_bar is set), or the end of the pattern. */
 static size_t part_end(struct str p, size_t i, bool stop_at_bar)
 {
     int depth = 0;
@@ -83,7 +85,7 @@ static bool add(struct reading *r, const struct buf *text, bool exact)
 
 static bool is_quantifier(char c)
 {
-    return c == '*' || c == '?' || c == '{'; /* none at all may do */
+    return c == '*' || c == '?' || c == '{'; /* These quantifiers may allow zero repetitions. */
 }
 
 static void drop_rune(struct buf *b)
@@ -103,14 +105,15 @@ static bool is_alnum_or_high(char c)
     return ascii_is_alnum(c) || (unsigned char)c >= 0x80;
 }
 
-/* A class of one plain byte: "[.]" */
+/* Returns whether the class at i consists of one ordinary ASCII character, such as "[.]". */
 static bool one_member(struct str alt, size_t i)
 {
     return i + 2 < alt.n && alt.p[i + 2] == ']' && (unsigned char)alt.p[i + 1] < 0x80 &&
            str_find_char(STR("^]\\["), alt.p[i + 1]) == 4;
 }
 
-/* The literal run that alt begins with; true: it is all of alt. */
+/* Appends the literal prefix of `alt` to `run`. Returns true if the whole alternative is
+ * literal. */
 static bool read_run(struct str alt, struct buf *run)
 {
     for (size_t i = 0; i < alt.n; i++) {
@@ -122,11 +125,11 @@ static bool read_run(struct str alt, struct buf *run)
         }
         if (c == '\\') {
             if (is_alnum_or_high(alt.p[i + 1]))
-                return false; /* \d and its like */
+                return false; /* An escape such as \d is not a literal. */
             c = alt.p[++i];
         } else if (c == '$') {
             return i + 1 == alt.n;
-        } else if (c == '[' && one_member(alt, i)) { /* the other way to escape */
+        } else if (c == '[' && one_member(alt, i)) { /* "[.]" is another way to write "\.". */
             c = alt.p[i + 1];
             i += 2;
         } else if (str_find_char(STR(".[(+^"), c) < 5) {
@@ -205,15 +208,15 @@ size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITER
     return n;
 }
 
-/* ---- runs within ---- */
+/* ---- literal substrings ---- */
 
 struct runs {
     struct arena *arena;
     struct str *v;
     size_t n;
-    struct buf run; /* the one that is being read */
+    struct buf run; /* Substring currently being collected. */
     struct str best;
-    bool each; /* goes into v, not only the best */
+    bool each; /* If true, every substring is added to v instead of only the longest. */
 };
 
 static void end_run(struct runs *r)
@@ -225,7 +228,8 @@ static void end_run(struct runs *r)
     buf_reset(&r->run);
 }
 
-/* The index behind the literal rune at i, which may be written \x or [x]; 0: there is none. */
+/* Returns the index just past the literal character at i, which may be escaped as in "\." or "[.]".
+ * Returns 0 if there is no literal at i. */
 static size_t rune_end(struct str alt, size_t i)
 {
     uint32_t rune;
@@ -239,8 +243,9 @@ static size_t rune_end(struct str alt, size_t i)
     return i + utf8_decode(str_sub(alt, i, alt.n), &rune);
 }
 
-/* The index behind what stands at i and is no literal: a group, a class, a repetition, a sign. Of
- * escapes only those are passed over that are known to end after their letter, unlike \x41. */
+/* Returns the index just past the group, class, repetition or metacharacter at i. Only escapes
+ * known to be one letter long are skipped individually. For any other escape, such as \x41, the
+ * rest of the alternative is skipped. */
 static size_t skip_other(struct str alt, size_t i)
 {
     size_t end;
@@ -251,7 +256,9 @@ static size_t skip_other(struct str alt, size_t i)
 
     if (alt.p[i] == '(')
         return part_end(alt, i + (alt.p[i + 1] == '?' ? 3 : 1), false) + 1;
-    if (alt.p[i] == '{') { /* or a plain brace: it ends where no repetition could go on */
+    if (alt.p[i] == '{') {
+        /* This may be a literal brace, so skip only characters that can belong to a repetition
+         * count. */
         for (end = i + 1; end < alt.n && (ascii_is_digit(alt.p[end]) || alt.p[end] == ',');)
             end++;
         return end + (end < alt.n && alt.p[end] == '}');
@@ -267,7 +274,7 @@ static void read_runs(struct runs *r, struct str alt)
             end_run(r);
             end = skip_other(alt, i);
             end = end > i ? end : alt.n;
-        } else if (end < alt.n && is_quantifier(alt.p[end])) { /* it need not be there */
+        } else if (end < alt.n && is_quantifier(alt.p[end])) { /* The character is optional. */
             end_run(r);
         } else {
             bool escaped = alt.p[i] == '\\' || alt.p[i] == '[';
@@ -278,7 +285,8 @@ static void read_runs(struct runs *r, struct str alt)
     end_run(r);
 }
 
-/* Whether alt is one group, perhaps between ^ and $; *ret is what is in it. */
+/* Returns whether `alt` is a single group, optionally between "^" and "$". If so, sets *ret to the
+ * group's contents. */
 static bool only_a_group(struct str alt, struct str *ret)
 {
     size_t from, end;
@@ -344,7 +352,7 @@ size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITER
     return r.n;
 }
 
-/* ---- ways to match ---- */
+/* ---- expanding alternations ---- */
 
 struct ways {
     struct arena *arena;
@@ -352,8 +360,8 @@ struct ways {
     size_t n;
 };
 
-/* The first group of alt that is not empty and has to match: what stands before, in and behind it.
- */
+/* Finds the first group in `alt` that is neither empty nor optional. Stores the text before, inside
+ * and after the group in `ret`, or returns false if there is no such group. */
 static bool find_group(struct str alt, struct str ret[3])
 {
     for (size_t i = 0; i < alt.n;) {
@@ -376,7 +384,8 @@ static bool find_group(struct str alt, struct str ret[3])
     return false;
 }
 
-/* Empty groups keep the three from being read as one. */
+/* Joins the three parts with empty groups, so that literals in adjacent parts are not read as one
+ * substring. */
 static struct str between(struct arena *a, struct str before, struct str middle, struct str behind)
 {
     const struct str parts[] = {before, STR("()"), middle, STR("()"), behind};
@@ -387,7 +396,9 @@ static struct str between(struct arena *a, struct str before, struct str middle,
     return arena_str(a, buf_str(&b));
 }
 
-/* Each alternative of part[1], between the two others; so many groups more are opened. */
+/* Adds one expansion for each alternative of part[1], placed between part[0] and part[2].
+ * Recursively expands up to `groups` more groups. Returns false if there are too many
+ * expansions. */
 static bool add_ways(struct ways *w, const struct str part[3], int groups)
 {
     for (size_t i = 0, end = 0; i <= part[1].n; i = end + 1) {

@@ -1,11 +1,11 @@
-/* How the matches of a regular expression begin, as far as that is plain to see: an index can then
- * file `team=~"a|b"` under two values and `instance=~"web-1.*"` under a prefix, and needs to run
- * the expression on few texts only.
+/* Extracts literal strings from a regular expression so that an index can avoid running it on most
+ * inputs. For example, `team=~"a|b"` can be indexed under two values and `instance=~"web-1.*"`
+ * under a prefix.
  *
- * Sound, not complete: whatever the expression (taken as ^(?:pattern)$, as the regex door does)
- * matches is equal to one of the exact literals or begins with one of the others. Groups, classes,
- * quantifiers and escapes of punctuation are understood; of flags, \Q and unbalanced parentheses
- * nothing is said. */
+ * The analysis is conservative. Every string that matches the pattern (anchored as ^(?:pattern)$,
+ * as in regex_new) equals one of the exact literals or starts with one of the prefixes. Groups,
+ * classes, quantifiers and escaped punctuation are supported. Patterns with flags, \Q or unbalanced
+ * parentheses yield no literals. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -15,23 +15,28 @@
 #define LITERAL_WAYS_MAX 16
 
 struct literal {
-    struct str text; /* not empty; in the arena */
-    bool exact;      /* the whole text; otherwise a prefix */
+    struct str text; /* Never empty. Allocated in the arena. */
+    bool exact;      /* True for a whole value, false for a prefix. */
 };
 
-/* The number of literals, at most LITERALS_MAX and none of them the beginning of another unless
- * both are exact; 0: nothing is known, the expression may match anything. */
+/* Stores the pattern's exact values and prefixes in `ret` and returns their number, at most
+ * LITERALS_MAX. Literals that are already covered by a prefix are omitted. Returns 0 if the pattern
+ * cannot be analyzed, so it may match anything. */
 size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITERALS_MAX]);
 
-/* Runs of bytes, of LITERAL_RUN_MIN at least, one of which stands somewhere in whatever the
- * expression matches: "-db" and "web" of `.*-db|.*web.*`; of each alternative the longest. The
- * number of runs; 0: nothing is known. */
+/* Finds literal substrings such that every match contains at least one of them, for example "-db"
+ * and "web" for `.*-db|.*web.*`. Each alternative contributes its longest substring, which must
+ * have at least LITERAL_RUN_MIN bytes. Returns the number of substrings, or 0 if the pattern cannot
+ * be analyzed. */
 size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
-/* Runs all of which stand in whatever it matches: "web-" and ".example" of `.*web-\d+[.]example`.
- */
+/* Finds literal substrings that must all occur in every match, for example "web-" and ".example"
+ * for `.*web-\d+[.]example`. Returns their number. */
 size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
-/* Expressions without alternatives, for literals_needed: whatever the pattern matches has the runs
- * of one of them. `.*(web|db)-1` has two. *ret_any_case: it begins with (?i), which they do not.
- * Their number; 0: nothing is known. */
+/* Expands the pattern's alternations into separate patterns to pass to literals_needed. For
+ * example, `.*(web|db)-1` expands to two patterns. Every match contains all required substrings of
+ * at least one expansion.
+ *
+ * A leading (?i) is stripped and reported in *ret_any_case. Returns the number of expansions, or 0
+ * if the pattern cannot be analyzed. */
 size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL_WAYS_MAX],
                      bool *ret_any_case);

@@ -1,22 +1,26 @@
-/* What fires again. An incident whose last alert has ended goes on, with its step and its acks,
- * when one of them fires again within the reopen window; later it is another one. Whoever
- * acknowledged has seen the end and may be asleep again: so when nothing fires any more that fired
- * then, the ack holds for another window (docs/decisions/ack-after-the-end.md).
+/* Timing rules for incidents that fire again after resolving.
  *
- * Both tiers go by this. Else one pages what the other one takes for acknowledged. */
+ * If an alert fires again within the reopen window, the incident reopens with its escalation step
+ * and acknowledgements. After the window, the alert opens a new incident. The person who
+ * acknowledged has seen the incident resolve and may be asleep again, so once all alerts that were
+ * firing at that time have resolved, the acknowledgement lasts only for one more window. See
+ * docs/decisions/ack-after-the-end.md.
+ *
+ * Both tiers must use these rules. Otherwise one tier would page for an incident that the other
+ * considers acknowledged. */
 #pragma once
 
 #include "common/base/now.h"
 
-/* The reason in pages and notices about an incident that reopened after its resolved notification.
- */
+/* Reason given in pages and notices for an incident that reopened after its resolved notification
+ * was sent. */
 #define REASON_FIRING_AGAIN "firing_again"
 /* The resolved notification waits this long, so that Prometheus replicas that disagree for one
  * evaluation do not cause a resolved notification and another page. */
 #define RESOLVED_DELAY_MS (15 * MS_PER_S)
 
-/* The time from an incident's resolve to its resolved notification. An incident is flapping once it
- * has reopened after such a notification. */
+/* Returns the delay between an incident resolving and its resolved notification. An incident counts
+ * as flapping once it has reopened after such a notification. */
 static inline int64_t reopen_resolved_delay_ms(bool flapping, int64_t window_ms)
 {
     return flapping || window_ms < RESOLVED_DELAY_MS ? window_ms : RESOLVED_DELAY_MS;
@@ -27,7 +31,8 @@ static inline bool reopen_goes_on(int64_t over_mono_ms, int64_t window_ms, struc
     return now.mono_ms - over_mono_ms < window_ms;
 }
 
-/* again_mono_ms: since when it fires again. */
+/* Returns when the acknowledgement of a reopened incident expires. again_mono_ms is the time at
+ * which the incident started firing again. */
 static inline int64_t reopen_ack_ends_mono(int64_t again_mono_ms, int64_t window_ms)
 {
     return again_mono_ms + window_ms;

@@ -1,10 +1,11 @@
-/* A person, as messages speak of them: `.User` in templates. */
+/* The user that a notification is addressed to, available to templates as `.User`. */
 #pragma once
 
 #include "common/core/model/labels.h"
 
 struct user {
     struct str name;
-    struct labels contacts; /* by free keys: email, phone, slack … */
-    struct str time_zone;   /* of the tz database; "": the tier's */
+    /* Contact details under arbitrary keys, such as email, phone or slack. */
+    struct labels contacts;
+    struct str time_zone; /* Name in the tz database, or "" to use the global tier's time zone. */
 };

@@ -7,20 +7,22 @@
 
 #include <assert.h>
 
-/* One alert as a source of one rule; in a list of its slot and in one of its alert. */
+/* One alert acting as a source for one rule. It is linked into both its slot's list and its alert's
+ * list. */
 struct source {
     TAILQ_ENTRY(source) in_slot;
-    struct source *next; /* of the same alert */
+    struct source *next; /* Next source that belongs to the same alert. */
     struct slot *slot;
     uint64_t fp, order;
     bool own;
-    bool two_sided; /* it matches the rule's target side, too */
+    bool two_sided; /* True if the alert also matches the rule's target matchers. */
 };
 TAILQ_HEAD(source_list, source);
 
-/* The firing sources of one rule that agree in its `equal` labels. Each list by age. */
+/* The firing sources of one rule that have the same values for its `equal` labels. Both lists are
+ * ordered oldest first. */
 struct slot {
-    char *key; /* slot_key's */
+    char *key; /* Built by slot_key. */
     size_t key_n;
     struct rule *rule;
     struct source_list one_sided, two_sided;
@@ -39,7 +41,8 @@ struct alert_key {
 
 struct source_alert {
     struct alert_key key;
-    struct source *sources; /* NULL: a source of no rule; then it is not kept at all */
+    /* Never NULL, because an alert that is not a source of any rule is not stored. */
+    struct source *sources;
     UT_hash_handle hh;
 };
 
@@ -49,12 +52,13 @@ struct inhibit {
     struct match_index *by_source, *by_target;
     struct slot *slots;
     struct source_alert *alerts;
-    struct match_hits hits; /* scratch */
-    struct buf key;         /* scratch */
+    struct match_hits hits; /* Scratch space for index lookups. */
+    struct buf key;         /* Scratch buffer for slot_key. */
     uint64_t next_order, refused;
     size_t sources, others;
     uint64_t changes;
-    struct buf changed[INHIBIT_REMEMBERED]; /* keys of slots, by the change's number */
+    /* Ring buffer of the keys of recently changed slots, indexed by change number. */
+    struct buf changed[INHIBIT_REMEMBERED];
 };
 
 struct inhibit *inhibit_new(const struct inhibit_rule *rules, size_t n)
@@ -84,7 +88,8 @@ struct inhibit *inhibit_new(const struct inhibit_rule *rules, size_t n)
 
 /* ---- slots ---- */
 
-/* The rule's place and the values of its equal labels, each with its length before it. */
+/* Builds a slot's key from the rule's index and the length-prefixed values of its `equal`
+ * labels. */
 static struct str slot_key(struct inhibit *ih, const struct rule *r, struct labels l)
 {
     uint64_t place = (uint64_t)(r - ih->rules);
@@ -127,7 +132,8 @@ static struct slot *slot_get(struct inhibit *ih, struct rule *r, struct labels l
     return s;
 }
 
-/* Whether a slot mutes depends on which of its lists are empty, not on how long they are. */
+/* Returns the slot list that the source belongs in. Only whether each list is empty affects which
+ * alerts the slot inhibits. */
 static struct source_list *list_of(const struct source *src)
 {
     return src->two_sided ? &src->slot->two_sided : &src->slot->one_sided;
@@ -286,7 +292,7 @@ void inhibit_free(struct inhibit *ih)
     free(ih);
 }
 
-/* ---- verdicts ---- */
+/* ---- lookups ---- */
 
 static bool has_sources(const struct match_entry *e, void *arg)
 {
@@ -303,7 +309,8 @@ static const struct source *oldest(const struct slot *s)
     return one->order < two->order ? one : two;
 }
 
-/* The source by which the rule, whose target side matches, mutes l; NULL for none. */
+/* Returns the source that inhibits an alert with labels `l` under this rule, or NULL if there is
+ * none. The rule's target matchers must already match `l`. */
 static const struct source *muted_by(struct inhibit *ih, const struct rule *r, struct labels l)
 {
     const struct slot *s = slot_find(ih, slot_key(ih, r, l));
@@ -337,7 +344,8 @@ uint64_t inhibit_changes(const struct inhibit *ih)
 
 bool inhibit_changed(const struct inhibit *ih, uint64_t n, struct arena *a, struct labels *ret)
 {
-    const char *key = ih->changed[n % INHIBIT_REMEMBERED].p; /* slot_key's */
+    /* The key has the format written by slot_key. */
+    const char *key = ih->changed[n % INHIBIT_REMEMBERED].p;
     const struct inhibit_rule *rule;
     struct label *v;
     uint64_t place;

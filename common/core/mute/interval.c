@@ -4,9 +4,9 @@
 
 #define DAYS_PER_WEEK 7
 
-/* ---- the calendar ---- */
+/* ---- calendar arithmetic ---- */
 
-struct civil { /* local */
+struct civil { /* A local date and time. */
     int64_t year, month, day, weekday, minute;
 };
 
@@ -15,7 +15,8 @@ static int64_t floor_div(int64_t a, int64_t b)
     return a / b - (a % b < 0);
 }
 
-/* Howard Hinnant's civil_from_days: years begin in March, in eras of 400 years. */
+/* Converts a timestamp to local time with Howard Hinnant's civil_from_days algorithm, which uses
+ * 400-year eras and years that start in March. */
 static struct civil civil_at(int64_t wall_ms, int offset_s)
 {
     int64_t minutes = floor_div(floor_div(wall_ms, MS_PER_S) + offset_s, 60);
@@ -40,7 +41,7 @@ static int64_t days_in_month(int64_t year, int64_t month)
     return days[month - 1] + (month == 2 && leap);
 }
 
-/* ---- containment ---- */
+/* ---- matching ---- */
 
 static bool day_in(struct interval_range r, const struct civil *c)
 {
@@ -57,7 +58,7 @@ static bool range_holds(enum interval_field_id id, struct interval_range r, cons
     case INTERVAL_TIMES:
         return c->minute >= r.begin && c->minute < r.end;
     case INTERVAL_WEEKDAYS:
-        if (r.begin > r.end) /* friday:monday wraps around the end of the week */
+        if (r.begin > r.end) /* A range such as friday:monday wraps around the end of the week. */
             return c->weekday >= r.begin || c->weekday <= r.end;
         return c->weekday >= r.begin && c->weekday <= r.end;
     case INTERVAL_DAYS_OF_MONTH:
@@ -115,7 +116,8 @@ bool named_interval_contains(const struct named_interval *i, int64_t wall_ms,
     return false;
 }
 
-/* The next minute, by the local clock, at which a range of times begins or ends, or a day. */
+/* Returns the next local time at which one of the time ranges starts or ends, or the next midnight
+ * if that comes first. */
 static int64_t next_local_ms(const struct interval_field *times, int64_t local_ms)
 {
     int64_t day_ms = floor_div(local_ms, MS_PER_DAY) * MS_PER_DAY, next = day_ms + MS_PER_DAY;
@@ -129,7 +131,9 @@ static int64_t next_local_ms(const struct interval_field *times, int64_t local_m
     return next;
 }
 
-/* Within a day a clock changes once at most: if it is the same at both ends, it has not. */
+/* Returns the next time at which the interval's result can change, which is the next range boundary
+ * or change of UTC offset. The offset is assumed to change at most once a day, so if it is equal at
+ * both ends, it did not change in between. */
 static int64_t interval_until(const struct interval *i, int64_t wall_ms,
                               struct interval_zones zones)
 {
@@ -160,7 +164,8 @@ int64_t named_interval_until(const struct named_interval *i, int64_t wall_ms,
     return until;
 }
 
-/* Those of v that hold, or all; names may be NULL. */
+/* Counts the intervals in `v` that contain wall_ms, or every interval if `all` is set. Also stores
+ * their names in `names` unless it is NULL. */
 static size_t holding(const struct named_interval *const *v, size_t n, int64_t wall_ms,
                       struct interval_zones zones, bool all, struct str *names)
 {
@@ -204,12 +209,12 @@ const struct named_interval *intervals_find(const struct named_intervals *interv
     return NULL;
 }
 
-/* ---- whether it can ever hold ---- */
+/* ---- intervals that can never match ---- */
 
-/* Whether some day of the month, in some year, is in the field. */
+/* Returns whether `days` matches any day of the given month in any year. */
 static bool day_possible(const struct interval_field *days, int64_t month)
 {
-    for (int64_t year = 2000; year < 2002; year++) { /* a leap year and another */
+    for (int64_t year = 2000; year < 2002; year++) { /* Try one leap year and one common year. */
         struct civil c = {.year = year, .month = month};
 
         for (c.day = 1; c.day <= days_in_month(year, month); c.day++) {
@@ -247,7 +252,7 @@ static bool years_are_over(const struct interval_field *years, int64_t year)
 
 bool named_interval_is_over(const struct named_interval *i, int64_t wall_ms)
 {
-    /* In the west it is still yesterday. */
+    /* Use yesterday's year, because time zones west of UTC may still be on the previous day. */
     int64_t year = civil_at(wall_ms - MS_PER_DAY, 0).year;
 
     for (size_t k = 0; k < i->n; k++) {

@@ -1,4 +1,4 @@
-/* Time intervals from configuration, in Alertmanager's words. */
+/* Loads time intervals from the configuration. The error messages follow Alertmanager's. */
 #include "common/base/ascii.h"
 #include "common/core/mute/interval_text.h"
 
@@ -10,9 +10,9 @@ struct reading {
     enum interval_field_id id;
 };
 
-/* ---- members ---- */
+/* ---- range endpoints ---- */
 
-/* As Go's strconv.Atoi: a sign, digits, nothing else. */
+/* Parses an optional sign followed by digits, like Go's strconv.Atoi. */
 static bool read_number(struct reading *r, struct str s, int64_t *ret)
 {
     struct str digits = s.n > 1 && (s.p[0] == '+' || s.p[0] == '-') ? str_sub(s, 1, s.n) : s;
@@ -71,8 +71,9 @@ static bool check_day(struct reading *r, int64_t day)
     return false;
 }
 
-/* Negative ones count from the end of the month; only what is wrong in each month is refused, and
- * the shortest one has 28 days. */
+/* Validates a range of days of the month. Negative days count from the end of the month. As in
+ * Alertmanager, the order of the start and end is checked against the shortest month, which has 28
+ * days. */
 static bool check_days(struct reading *r, struct interval_range v)
 {
     int64_t begin = v.begin < 0 ? 28 + v.begin : v.begin, end = v.end < 0 ? 28 + v.end : v.end;
@@ -191,7 +192,8 @@ static bool read_times(struct reading *r, const struct yaml_node *node, struct i
 
 /* ---- fields ---- */
 
-/* A null item is a range of zeroes, as in Alertmanager: Sunday, or never. */
+/* Loads one range. As in Alertmanager, a null item becomes the range 0:0, which means Sunday for
+ * weekdays and never matches for other fields. */
 static void load_item(struct reading *r, const struct yaml_node *item, struct interval_field *f)
 {
     struct interval_range *v = &f->v[f->n];
@@ -247,7 +249,7 @@ void interval_load(struct config_loader *l, const struct yaml_node *node, struct
     config_load(l, node, &interval_section, ret);
 }
 
-/* ---- named ones ---- */
+/* ---- named intervals ---- */
 
 void interval_entries_load(struct config_loader *l, const struct yaml_node *node, void *ret)
 {
@@ -312,7 +314,8 @@ void intervals_load(struct config_loader *l, const struct yaml_node *node, bool 
         load_named(l, node->items[i], deprecated, ret);
 }
 
-/* What Go's time package takes to its database. */
+/* Returns whether `s` is a well-formed time zone name that Go's time package would look up in the
+ * tz database. */
 static bool can_be_location(struct str s)
 {
     return s.n <= INTERVAL_LOCATION_MAX && !str_contains(s, STR("..")) && s.p[0] != '/' &&
@@ -320,7 +323,8 @@ static bool can_be_location(struct str s)
            str_find_char(s, '\n') == s.n && strnlen(s.p, s.n) == s.n;
 }
 
-/* Names in the tz database are either capitalized, such as America/New_York, or upper case. */
+/* Appends `name` in the style of the tz database, either capitalized like America/New_York or in
+ * uppercase. */
 static void add_respelled(struct buf *b, struct str name, bool all_upper)
 {
     for (size_t i = 0; i < name.n; i++) {

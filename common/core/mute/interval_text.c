@@ -40,7 +40,8 @@ static void add_times_yaml(struct buf *b, const struct interval_field *f, unsign
     char from[8], to[8];
 
     for (size_t i = 0; i < f->n; i++) {
-        if (f->v[i].begin == f->v[i].end) { /* what a null was read as; no pair of times says it */
+        if (f->v[i].begin == f->v[i].end) {
+            /* An empty range comes from a null item and cannot be written as a pair of times. */
             buf_add_fmt(b, "\n%*s- null", (int)indent, "");
             continue;
         }
@@ -57,7 +58,8 @@ static void add_ranges_yaml(struct buf *b, const struct interval_field *f,
     buf_add_str(b, STR(" ["));
     for (size_t i = 0; i < f->n; i++) {
         buf_add_str(b, i > 0 ? STR(", ") : STR(""));
-        if (id == INTERVAL_DAYS_OF_MONTH && f->v[i].begin == 0) { /* a null: there is no such day */
+        if (id == INTERVAL_DAYS_OF_MONTH && f->v[i].begin == 0) {
+            /* Day 0 comes from a null item and is not valid input. */
             buf_add_str(b, STR("null"));
             continue;
         }

@@ -6,7 +6,8 @@
 
 #define CAP_MIN 16
 
-/* Where the hash is, or where it would go. */
+/* Returns the index of the bucket for `hash`, or of the unused bucket where it would be
+ * inserted. */
 static size_t place(const struct match_buckets *t, uint32_t hash)
 {
     size_t i = hash & (t->cap - 1);
@@ -66,7 +67,7 @@ void match_buckets_add(struct match_buckets *t, uint32_t hash, struct match_entr
     list_add(b, e);
 }
 
-/* Frees the slot, and moves up what stands behind it only because it was taken. */
+/* Frees bucket i and reinserts the buckets after it, which linear probing may have displaced. */
 static void release(struct match_buckets *t, size_t i)
 {
     size_t mask = t->cap - 1;

@@ -12,13 +12,13 @@ struct prefix_length {
     size_t bytes, uses;
 };
 
-/* A label name with entries. */
+/* A label name under which at least one entry is indexed. */
 struct match_name {
     char *text;
     uint64_t seed;
-    size_t entries, exact; /* exact: keys */
+    size_t entries, exact; /* `exact` is the number of exact-value keys. */
     struct {
-        struct prefix_length *v; /* by length, rising */
+        struct prefix_length *v; /* Sorted by ascending length. */
         size_t n, cap;
     } prefixes;
     UT_hash_handle hh;
@@ -26,8 +26,9 @@ struct match_name {
 
 struct unkeyed {
     struct match_entry *entry;
-    struct str name;              /* of a label, lent by the entry; … */
-    struct triples_needed needed; /* … that cannot match without these */
+    struct str name; /* Label that `needed` applies to. Borrowed from the entry. */
+    /* Trigrams that the label's value must contain for the entry to match. */
+    struct triples_needed needed;
 };
 
 struct match_index {
@@ -38,7 +39,8 @@ struct match_index {
         size_t n, cap;
     } unkeyed;
     struct arena *scratch;
-    struct literal literals[2][LITERALS_MAX]; /* scratch: of the best matcher, and of another */
+    /* Scratch space for the literals of the best matcher so far and of the one being considered. */
+    struct literal literals[2][LITERALS_MAX];
     size_t entries;
 };
 
@@ -65,13 +67,13 @@ static uint32_t finish(uint64_t h, bool exact)
     return (uint32_t)hash_mix(h, exact ? 1 : 2);
 }
 
-/* ---- choosing the matcher to file an entry under ---- */
+/* ---- choosing the matcher to index an entry under ---- */
 
 struct choice {
     const struct matcher *matcher;
     struct literal *literals;
     size_t n;
-    size_t company; /* entries in the fullest of its buckets */
+    size_t company; /* Number of entries in the fullest bucket that this matcher would use. */
 };
 
 static uint64_t name_seed(struct str name)
@@ -111,7 +113,7 @@ static void consider(struct match_index *ix, const struct matcher *m, struct cho
         *best = c;
 }
 
-/* ---- filing ---- */
+/* ---- adding and removing entries ---- */
 
 static struct match_name *name_get(struct match_index *ix, struct str text)
 {
@@ -260,7 +262,7 @@ void match_index_remove(struct match_index *ix, struct match_entry *e)
     e->name = NULL;
 }
 
-/* ---- finding ---- */
+/* ---- searching ---- */
 
 struct search {
     struct labels labels;
@@ -274,7 +276,7 @@ static void try_all(const struct search *s, struct match_entry *const *v, size_t
     for (size_t i = 0; i < n; i++) {
         if ((s->wanted == NULL || s->wanted(v[i], s->arg)) &&
             matchers_match(v[i]->matchers, s->labels))
-            *VEC_PUSH(s->hits) = v[i]; /* NOLINT(bugprone-sizeof-expression): of pointers */
+            *VEC_PUSH(s->hits) = v[i]; /* NOLINT(bugprone-sizeof-expression): pointer array */
     }
 }
 
@@ -344,9 +346,10 @@ void match_index_find(const struct match_index *ix, struct labels l, match_wante
     try_unkeyed(ix, &s);
     if (ret->n < 2)
         return;
-    /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is sorted */
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): the elements are pointers */
     qsort(ret->v, ret->n, sizeof(*ret->v), by_order);
-    for (size_t i = 1; i < ret->n; i++) { /* one found twice: two of its keys have one hash */
+    for (size_t i = 1; i < ret->n; i++) {
+        /* Remove duplicates, which occur if two keys of an entry have the same hash. */
         if (ret->v[i] != ret->v[n])
             ret->v[++n] = ret->v[i];
     }

@@ -12,7 +12,7 @@ void silence_plain_id(struct str silence, const struct matchers *set, char ret[3
     matchers_add_text(&b, set);
     sha256_hex(b.p, b.n, hex);
     buf_clear(&b);
-    /* Version 8 of RFC 9562: whatever its maker likes. */
+    /* Format as a version 8 UUID, which RFC 9562 reserves for custom contents. */
     (void)snprintf(ret, 37, "%.8s-%.4s-8%.3s-8%.3s-%.12s", hex, hex + 8, hex + 12, hex + 15,
                    hex + 18);
 }

@@ -1,18 +1,23 @@
-/* A silence of the organisation at the edges of a site: each of its matcher sets is an ordinary
- * silence there. Pure. */
+/* Converts a global silence into ordinary silences for the edges of one site. Each matcher set of
+ * the global silence becomes a separate silence. */
 #pragma once
 
 #include "common/core/model/matcher.h"
 
 #define SILENCE_SITE_LABEL "site"
 
-/* The id of that ordinary silence, the same on all edges: a UUID made of both. */
+/* Derives the UUID of an edge's copy from the global silence's ID and the matcher set, so that all
+ * edges use the same ID. */
 void silence_plain_id(struct str silence, const struct matchers *set, char ret[37]);
-/* Whether the id has that form. Other silences have random ids, which are version 4 UUIDs. */
+/* Returns whether the ID belongs to a copy of a global silence. Copies have version 8 UUIDs,
+ * whereas other silences have random version 4 UUIDs. */
 bool silence_is_plain_id(struct str id);
 
-/* The set for alerts of the site, which have no such label at its edges: what is said of `site`
- * holds and is left out, or false. There is always a matcher left that Alertmanager takes. The
- * regular expressions of *ret are the caller's to clear. -EINVAL for one that does not compile. */
+/* Adapts a matcher set for the edges of `site`, where alerts have no `site` label. Matchers on
+ * `site` are evaluated here and removed, and *ret_any is set to false if one of them does not
+ * match. If all remaining matchers accept an empty value, alertname=~".+" is added so that
+ * Alertmanager accepts the set.
+ *
+ * The caller must clear *ret. Returns -EINVAL if a regex does not compile. */
 MUST_CHECK int silence_plain_at(const struct matchers *set, struct str site, struct arena *a,
                                 struct matchers *ret, bool *ret_any, struct err *err);

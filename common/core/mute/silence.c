@@ -12,27 +12,29 @@
 #include <stdlib.h>
 
 struct kept {
-    struct silence s;      /* what it points to lies behind the entries */
-    struct heap_node wake; /* wall: starts, ends, leaves the index or is forgotten */
+    struct silence s; /* Its arrays and strings are packed into this allocation, after `entries`. */
+    /* Heap node keyed by the wall time at which the silence next starts, ends or is deleted. */
+    struct heap_node wake;
     bool indexed;
-    enum silence_state seen; /* by the last tick, or when it was changed */
-    struct match_entry
-        entries[]; /* one for each matcher set; `order` is that of its creation here */
+    enum silence_state seen; /* State as of the last tick or modification. */
+    /* One index entry per matcher set. Their `order` is the silence's creation order in this
+     * set. */
+    struct match_entry entries[];
 };
 
 struct silence_set {
     struct silence_options options;
     struct id_map by_id;
-    struct heap wakes; /* has all of them */
+    struct heap wakes; /* Contains every silence in the set. */
     struct match_index *index;
-    struct match_hits hits; /* scratch */
+    struct match_hits hits; /* Scratch space for index lookups. */
     struct arena *scratch;
-    void (*on_change)(const struct silence *s, void *arg); /* NULL: nobody watches */
+    void (*on_change)(const struct silence *s, void *arg); /* NULL if no callback is registered. */
     void *on_change_arg;
     uint64_t next_order;
-    int64_t tick_wall_ms; /* of the last one */
+    int64_t tick_wall_ms; /* Time of the last silence_set_tick. */
     uint64_t changes;
-    struct silence_stats stats; /* the counters */
+    struct silence_stats stats; /* Only the merge counters are maintained here. */
 };
 
 enum silence_state silence_state(const struct silence *s, struct now now)
@@ -50,7 +52,7 @@ const char *silence_state_text(enum silence_state state)
     return texts[state];
 }
 
-/* ---- the set ---- */
+/* ---- storage ---- */
 
 void silence_set_options(struct silence_set *set, struct silence_options options)
 {
@@ -79,7 +81,8 @@ void silence_set_watch(struct silence_set *set,
     set->on_change_arg = arg;
 }
 
-static struct kept *kept_at(const struct silence_set *set, size_t i) /* below wakes.n */
+/* Returns the silence at heap position i, which must be less than wakes.n. */
+static struct kept *kept_at(const struct silence_set *set, size_t i)
 {
     return CONTAINER_OF(set->wakes.v[i], struct kept, wake);
 }
@@ -165,7 +168,7 @@ static int64_t later(int64_t wall_ms, int64_t by_ms)
     return __builtin_add_overflow(wall_ms, by_ms, &sum) ? TIME_NEVER - 1 : sum;
 }
 
-/* Brings index and wake-up in line with the silence and the time. */
+/* Updates the silence's state, index entries and wake-up time for the current time. */
 static void settle(struct silence_set *set, struct kept *k, struct now now)
 {
     int64_t next = k->s.expires_wall_ms;
@@ -184,8 +187,8 @@ static void settle(struct silence_set *set, struct kept *k, struct now now)
         tell_change(set, k);
 }
 
-/* Keeps a checked one, whose regexes are taken, in the place of old (NULL: in none); afterwards old
- * is gone. */
+/* Stores a validated silence and takes ownership of its regexes. If `old` is not NULL, the new
+ * silence replaces it and `old` is freed. */
 static struct kept *keep(struct silence_set *set, struct silence *checked, struct kept *old,
                          struct now now)
 {
@@ -207,7 +210,7 @@ static struct kept *keep(struct silence_set *set, struct silence *checked, struc
     return k;
 }
 
-/* Into the scratch arena, which is reset here. */
+/* Validates a silence and copies it into the scratch arena, which is reset first. */
 static int check(struct silence_set *set, const struct silence *in, bool classic_names,
                  struct silence *ret, struct err *err)
 {
@@ -217,7 +220,8 @@ static int check(struct silence_set *set, const struct silence *in, bool classic
 
 /* ---- local changes ---- */
 
-/* Never before a version that was seen, whatever that one's clock said. */
+/* Returns the update time for a new version. It is always later than that of `old`, even if `old`
+ * came from a node whose clock is ahead. */
 static int64_t stamp_us(const struct kept *old, struct now now)
 {
     int64_t us = now.wall_ms * 1000;
@@ -270,7 +274,8 @@ static int check_limits(const struct silence_set *set, const struct silence *s, 
     return 0;
 }
 
-/* Gives a new silence its id and its start; a past that it did not have is taken off. */
+/* Assigns an ID to a new silence. If its start time is in the past, moves it to the current
+ * time. */
 static int begin(const struct silence_set *set, struct silence *s, struct now now,
                  struct rand *rand, struct err *err)
 {
@@ -339,9 +344,10 @@ int silence_set_expire(struct silence_set *set, struct str id, struct now now,
     return 0;
 }
 
-/* ---- peers' ---- */
+/* ---- merging silences from peers ---- */
 
-/* The later one counts; of two that were made at once, the same one everywhere. */
+/* Returns whether the stored version wins over `s`. The later update wins, and ties are broken by
+ * hash so that all nodes choose the same version. */
 static bool stays(const struct silence *old, const struct silence *s)
 {
     return old->updated_wall_us > s->updated_wall_us ||
@@ -383,14 +389,15 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
     return SILENCE_MERGED;
 }
 
-/* ---- time ---- */
+/* ---- advancing time ---- */
 
 static void settle_all(struct silence_set *set, struct now now)
 {
     size_t n = set->wakes.n;
     struct kept **v = xcalloc(n, sizeof(struct kept *));
 
-    for (size_t i = 0; i < n; i++) /* settling moves them */
+    /* Copy the pointers first, because updating a silence reorders the heap. */
+    for (size_t i = 0; i < n; i++)
         v[i] = kept_at(set, i);
     for (size_t i = 0; i < n; i++)
         settle(set, v[i], now);
@@ -402,7 +409,8 @@ void silence_set_tick(struct silence_set *set, struct now now,
 {
     struct heap_node *first;
 
-    if (now.wall_ms < set->tick_wall_ms) /* the clock was set back: what had ended may go on */
+    /* The clock was set back, so expired silences may be active again. */
+    if (now.wall_ms < set->tick_wall_ms)
         settle_all(set, now);
     set->tick_wall_ms = now.wall_ms;
     while ((first = heap_first(&set->wakes)) != NULL && first->at_ms <= now.wall_ms) {
@@ -423,7 +431,7 @@ int64_t silence_set_next_wall_ms(const struct silence_set *set)
     return heap_next_ms(&set->wakes);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 static bool is_active(const struct match_entry *e, void *arg)
 {
@@ -448,7 +456,8 @@ size_t silence_set_match(struct silence_set *set, struct labels l, struct now no
     if (!silence_set_mutes(set, l, now))
         return 0;
     v = ARENA_ARRAY(a, const struct silence *, set->hits.n);
-    for (size_t i = 0; i < set->hits.n; i++) { /* several sets of one silence are neighbours */
+    for (size_t i = 0; i < set->hits.n; i++) {
+        /* Hits for the same silence are adjacent, so duplicates are easy to skip. */
         const struct kept *k = set->hits.v[i]->owner;
 
         if (n == 0 || v[n - 1] != &k->s)
@@ -489,8 +498,8 @@ static bool passes(const struct silence *s, const struct silence_query *q, enum 
 
 struct listed {
     const struct kept *k;
-    int rank;   /* active, pending, expired */
-    int64_t by; /* rising */
+    int rank;   /* 0 for active, 1 for pending, 2 for expired. */
+    int64_t by; /* Ascending sort key within a rank. */
 };
 
 static int cmp_listed(const void *pa, const void *pb)

@@ -1,15 +1,15 @@
-/* Silences: what is muted, by whom, until when. Pure: no clock, no I/O. Rules and error texts are
- * Alertmanager's.
+/* Stores silences and finds the silences that mute an alert. This module reads no clock and does no
+ * I/O. Its rules and error messages are Alertmanager's.
  *
- * A silence_set owns its silences; a pointer from it lives until the next change to it. It forgets
- * a silence when its retention has passed, in silence_set_tick only.
+ * A silence_set owns its silences, and pointers to them are valid until the set is next modified.
+ * Only silence_set_tick deletes a silence, after its retention period.
  *
- * What mutes is found by an index (match_index.h), so that there is no cache of verdicts that a
- * change could leave stale. A silence whose matchers do not compile exactly as they will be run is
- * refused, from a peer as well: it never stands in the way of others.
+ * Lookups use an index (match_index.h) instead of a result cache that could become stale. A silence
+ * is rejected if its matchers do not compile in the exact form in which they will run, even if it
+ * comes from a peer, so an invalid silence cannot affect the others.
  *
- * One state rule for muting and for the API: ends is exclusive. (Alertmanager's muting holds for
- * the instant `ends` itself, its API does not.) */
+ * The end time is exclusive for both muting and the API. Alertmanager differs slightly because it
+ * still mutes at the end time, while its API reports the silence as expired. */
 #pragma once
 
 #include "common/base/now.h"
@@ -17,129 +17,150 @@
 #include "common/base/text/time_text.h"
 #include "common/core/model/matcher.h"
 
-#define SILENCES_MAX 200000 /* whatever the options say; peers' are counted, too */
+/* Hard limit that overrides the options. It includes silences from peers. */
+#define SILENCES_MAX 200000
 #define SILENCE_SETS_MAX 64
-#define SILENCE_MATCHERS_MAX 256 /* in all sets of a silence */
+#define SILENCE_MATCHERS_MAX 256 /* Limit on the total over all matcher sets of one silence. */
 #define SILENCE_ID_BYTES_MAX 128
-#define SILENCE_BYTES_MAX MIB(1) /* as silence_wire_bytes counts */
+#define SILENCE_BYTES_MAX MIB(1) /* Measured by silence_wire_bytes. */
 
 enum silence_state { SILENCE_PENDING, SILENCE_ACTIVE, SILENCE_EXPIRED };
 
-/* As input: texts are lent, matchers need no regex. */
+/* A silence. When it is passed as input, its strings are borrowed and its regexes need not be
+ * compiled. */
 struct silence {
-    struct str id;         /* a UUID's text; "" as input: a new one */
-    struct matchers *sets; /* one of them must match */
+    struct str id;         /* UUID string. Pass "" to create a new silence. */
+    struct matchers *sets; /* At least one set must match. */
     size_t sets_n;
-    int64_t starts_wall_ms, ends_wall_ms; /* WALL_ABSENT as input: not given */
-    int64_t updated_wall_us;              /* the later one of two versions counts; ignored by put */
-    int64_t expires_wall_ms; /* when it is forgotten; WALL_ABSENT in a merge: ends + retention */
+    int64_t starts_wall_ms, ends_wall_ms; /* On input, WALL_ABSENT means not specified. */
+    /* When versions are merged, the later one wins. Ignored by silence_set_put. */
+    int64_t updated_wall_us;
+    /* When the silence is deleted. In a merge, WALL_ABSENT means the end time plus the retention
+     * period. */
+    int64_t expires_wall_ms;
     struct str created_by, comment;
     struct labels annotations;
-    struct str unread; /* a peer's fields that are kept for it without being evaluated, as its codec
-                          wrote them */
+    /* Encoded fields from a peer that this node preserves but does not interpret. */
+    struct str unread;
 };
 
-/* Pending before starts, active in [starts, ends), expired from ends on. */
+/* Returns SILENCE_PENDING before the start time, SILENCE_ACTIVE in [start, end), and
+ * SILENCE_EXPIRED from the end time on. */
 enum silence_state silence_state(const struct silence *s, struct now now);
-const char *silence_state_text(enum silence_state state); /* pending active expired */
+/* Returns "pending", "active" or "expired". */
+const char *silence_state_text(enum silence_state state);
 
-/* The length of Alertmanager's record (MeshSilence, without its copy of the first matcher set);
- * times are counted in whole milliseconds. */
+/* Returns the encoded size of Alertmanager's MeshSilence record, excluding its legacy copy of the
+ * first matcher set. Start, end and expiry times are counted with millisecond precision. */
 size_t silence_wire_bytes(const struct silence *s);
-uint64_t silence_hash(const struct silence *s); /* of all of it but expires_wall_ms */
+uint64_t silence_hash(const struct silence *s); /* Hashes everything except expires_wall_ms. */
 
 struct silence_options {
-    size_t silences_max;      /* stored, expired ones included; 0: SILENCES_MAX */
-    size_t silence_bytes_max; /* silence_wire_bytes; 0: SILENCE_BYTES_MAX */
-    int64_t retention_ms;     /* that expired ones are kept */
-    bool classic_names;       /* label names put here must be [a-zA-Z_][a-zA-Z0-9_]* */
+    /* Maximum number of stored silences, including expired ones. 0 means SILENCES_MAX. */
+    size_t silences_max;
+    /* Limit on silence_wire_bytes for one silence. 0 means SILENCE_BYTES_MAX. */
+    size_t silence_bytes_max;
+    int64_t retention_ms; /* How long expired silences are kept. */
+    /* If true, silence_set_put requires label names to match [a-zA-Z_][a-zA-Z0-9_]*. */
+    bool classic_names;
 };
 
 struct silence_set;
 
 struct silence_set *silence_set_new(struct silence_options options);
 void silence_set_free(struct silence_set *set);
-/* For reloads; what is stored is not judged again. */
+/* Replaces the options after a configuration reload. Stored silences are not validated again. */
 void silence_set_options(struct silence_set *set, struct silence_options options);
 
-/* on_change is told of each silence whose matches may have another verdict now: it has begun or
- * ceased to be active, was edited, or goes for another version of it (then it still mutes). It may
- * not change the set. */
+/* Registers a callback for changes that may affect which alerts are muted. on_change is called when
+ * a silence becomes active, stops being active, or is about to be replaced by a new version while
+ * active (the old version still mutes during that call). The callback must not modify the set. */
 void silence_set_watch(struct silence_set *set,
                        void (*on_change)(const struct silence *s, void *arg), void *arg);
 
-/* ---- changes; what changed is to be stored and told to the peers ---- */
+/* ---- changes, which the caller must store and replicate to peers ---- */
 
 struct silence_change {
-    const struct silence *silence; /* created or updated */
-    const struct silence *expired; /* the one that it replaces, expired by this; or NULL */
+    const struct silence *silence; /* The silence that was created or updated. */
+    const struct silence *expired; /* The silence that this change replaced and expired, or NULL. */
     bool created;
 };
 
-/* Creates one, or edits the one of that id: in place when its matchers stay and its past does not
- * change, otherwise by expiring it and creating another. -EINVAL, -ENOENT (no such id), -ENOSPC
- * (too many), -E2BIG: then nothing has changed. */
+/* Creates a silence, or edits the one with the given ID. An edit is done in place if it changes
+ * neither the matchers nor the part of the time range that has passed. Otherwise the old silence is
+ * expired and a new one is created.
+ *
+ * Returns -EINVAL (invalid), -ENOENT (unknown ID), -ENOSPC (too many silences) or -E2BIG (too
+ * large) without changing the set. */
 MUST_CHECK int silence_set_put(struct silence_set *set, const struct silence *in, struct now now,
                                struct rand *rand, struct silence_change *ret, struct err *err);
 
-/* Ends it now. *ret is NULL when it had ended before. -ENOENT. */
+/* Expires a silence immediately and sets *ret to it, or to NULL if it had already expired. Returns
+ * -ENOENT if the ID is unknown. */
 MUST_CHECK int silence_set_expire(struct silence_set *set, struct str id, struct now now,
                                   const struct silence **ret);
 
 enum silence_merge {
-    SILENCE_MERGED,  /* new, or newer than ours: to be stored and passed on */
-    SILENCE_OLD,     /* we have this or a newer one */
-    SILENCE_GONE,    /* its retention has passed */
-    SILENCE_INVALID, /* skipped: not what we would accept ourselves */
-    SILENCE_FULL     /* skipped: SILENCES_MAX */
+    /* New, or newer than the local version. The caller must store and forward it. */
+    SILENCE_MERGED,
+    SILENCE_OLD,     /* The local version is the same or newer. */
+    SILENCE_GONE,    /* Skipped because its retention period has passed. */
+    SILENCE_INVALID, /* Skipped because it failed validation. */
+    SILENCE_FULL     /* Skipped because the set has SILENCES_MAX silences. */
 };
 
-/* A peer's version, or one from the store. The later update wins; of two at the same microsecond
- * the one with the greater hash, so that all agree. */
+/* Merges a silence received from a peer or loaded from the database. The version with the later
+ * update time wins. Ties go to the version with the greater hash, so that all nodes agree. */
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,
                                      struct now now, struct err *err);
 
-/* That one will be merged next. Only for speed, when thousands are: while its row is read, what
- * the merge looks at comes into the cache. */
+/* Prefetches the memory that merging this ID will access. This is only an optimization for loading
+ * thousands of silences, in which the prefetch overlaps with parsing the row. */
 void silence_set_expect(const struct silence_set *set, struct str id);
 
-/* Follows the time; to be called before questions are asked at a new one (after a step back of the
- * clock above all: ended silences are not in the index). on_gone is told of each silence that is
- * forgotten, before it is. */
+/* Advances the set to the current time and deletes silences whose retention period has passed.
+ * on_gone is called for each of them before it is deleted.
+ *
+ * Call this before querying the set at a new time. That matters most after the clock is set back,
+ * because expired silences are not in the index. */
 void silence_set_tick(struct silence_set *set, struct now now,
                       void (*on_gone)(const struct silence *s, void *arg), void *arg);
-/* When the next one starts, ends or is forgotten (wall); TIME_NEVER. After a step of the clock it
- * may have passed. */
+/* Returns the next wall time at which a silence starts, ends or is deleted, or TIME_NEVER. The time
+ * may be in the past after a clock jump. */
 int64_t silence_set_next_wall_ms(const struct silence_set *set);
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
-/* The active silences that match, in the order of their creation here; the array lies in the
- * arena. */
+/* Sets *ret to the active silences that match the labels and returns their number. The array is
+ * allocated in the arena and ordered by when each silence was added to this set. */
 size_t silence_set_match(struct silence_set *set, struct labels l, struct now now, struct arena *a,
                          const struct silence *const **ret);
 bool silence_set_mutes(struct silence_set *set, struct labels l, struct now now);
 
-const struct silence *silence_set_find(const struct silence_set *set, struct str id); /* NULL */
+/* Returns the silence with this ID, or NULL if there is none. */
+const struct silence *silence_set_find(const struct silence_set *set, struct str id);
 
 struct silence_query {
-    unsigned states;               /* BIT(SILENCE_ACTIVE) | … */
-    const struct matchers *filter; /* NULL or: each of them stands, as it is, in some set */
+    unsigned states; /* Bit mask of the states to include, such as BIT(SILENCE_ACTIVE). */
+    /* If not NULL, each of these matchers must appear verbatim in one of the silence's sets. */
+    const struct matchers *filter;
 };
 
-/* Sorted as the API lists them: active by end, then pending by start, then expired by end, the last
- * one first; equal ones in the order of their creation. The array lies in the arena. */
+/* Sets *ret to the silences that pass the query and returns their number. The array is allocated in
+ * the arena and sorted as in the API: active silences by end time, then pending ones by start time,
+ * then expired ones by descending end time. Ties keep their creation order. */
 size_t silence_set_query(const struct silence_set *set, const struct silence_query *q,
                          struct now now, struct arena *a, const struct silence *const **ret);
 
 struct silence_stats {
     size_t by_state[3];
-    size_t unkeyed;            /* matcher sets that every alert has to be compared with */
-    uint64_t merge_invalid;    /* peers' silences skipped */
-    uint64_t merged, replaced; /* peers' accepted: new and newer */
+    size_t unkeyed; /* Matcher sets that cannot be indexed and are checked for every alert. */
+    uint64_t merge_invalid; /* Invalid silences skipped by silence_set_merge. */
+    /* Silences that silence_set_merge added and updated, respectively. */
+    uint64_t merged, replaced;
 };
 struct silence_stats silence_set_stats(const struct silence_set *set, struct now now);
-/* Equal for equal contents, in whatever order they came. */
+/* Returns a hash of all silences that does not depend on the order they were added in. */
 uint64_t silence_set_digest(const struct silence_set *set);
-/* Rises with every change of any silence, its beginning and its end included. */
+/* Returns a counter that increases whenever any silence changes, starts or ends. */
 uint64_t silence_set_changes(const struct silence_set *set);

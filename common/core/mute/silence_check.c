@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-/* ---- rules ---- */
+/* ---- validation ---- */
 
 static int quoted_err(struct err *err, const char *what, struct str text)
 {
@@ -35,7 +35,8 @@ static int copy_matcher(const struct matcher *in, bool classic_names, struct are
     return 0;
 }
 
-/* Negations are never said to match the empty string, as in Alertmanager. */
+/* Returns whether the matcher matches the empty string. As in Alertmanager, this is always false
+ * for a negation. */
 static bool matches_empty(const struct matcher *m)
 {
     return (m->op == MATCH_EQ && m->value.n == 0) ||
@@ -100,7 +101,7 @@ static int copy_sets(const struct silence *in, bool classic_names, struct arena 
         int rc = copy_set(&in->sets[i], i, classic_names, a, &ret->sets[i], err);
 
         if (rc < 0) {
-            ret->sets_n++; /* what it has so far is to be cleared, too */
+            ret->sets_n++; /* Count the partly copied set so that its regexes are freed too. */
             return rc;
         }
     }
@@ -154,7 +155,7 @@ bool silence_same_matchers(const struct silence *a, const struct silence *b)
     return true;
 }
 
-/* ---- size, as protobuf counts ---- */
+/* ---- encoded protobuf size ---- */
 
 static size_t varint_bytes(uint64_t v)
 {
@@ -165,13 +166,15 @@ static size_t varint_bytes(uint64_t v)
     return n;
 }
 
-/* A length-delimited field whose number is below 16. */
+/* Returns the encoded size of a length-delimited field with n bytes of data and a field number
+ * below 16. */
 static size_t field_bytes(size_t n)
 {
     return 1 + varint_bytes(n) + n;
 }
 
-static size_t text_bytes(struct str s) /* proto3 leaves empty ones out */
+/* Returns the encoded size of a string field. proto3 omits empty strings. */
+static size_t text_bytes(struct str s)
 {
     return s.n > 0 ? field_bytes(s.n) : 0;
 }
@@ -211,7 +214,8 @@ size_t silence_wire_bytes(const struct silence *s)
 
     for (size_t i = 0; i < s->sets_n; i++)
         n += field_bytes(set_bytes(&s->sets[i]));
-    LABELS_EACH (&s->annotations, it) /* a map's entries state both, even when empty */
+    /* Map entries always encode both key and value, even if empty. */
+    LABELS_EACH (&s->annotations, it)
         n += field_bytes(field_bytes(it->name.n) + field_bytes(it->value.n));
     return field_bytes(n) + time_ms_bytes(s->expires_wall_ms);
 }

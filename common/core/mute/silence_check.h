@@ -1,13 +1,13 @@
-/* What a silence must be like, whoever sends it. */
+/* Validation that applies to every silence, whether it comes from the API or from a peer. */
 #pragma once
 
 #include "common/core/mute/silence.h"
 
-/* A deep copy with compiled matchers, whose texts lie in the arena. -EINVAL with Alertmanager's
- * words: then there is nothing to clear. */
+/* Validates a silence and makes a deep copy in the arena with compiled matchers. On failure,
+ * returns -EINVAL with Alertmanager's error message, and *ret does not need to be cleared. */
 MUST_CHECK int silence_copy_checked(const struct silence *in, bool classic_names, struct arena *a,
                                     struct silence *ret, struct err *err);
-void silence_clear(struct silence *s); /* the regexes */
+void silence_clear(struct silence *s); /* Frees the regexes. */
 
-/* The same matcher sets in the same order. */
+/* Returns whether both silences have the same matcher sets in the same order. */
 bool silence_same_matchers(const struct silence *a, const struct silence *b);

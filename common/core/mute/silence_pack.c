@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-/* Structs come first, then texts, so that nothing lies between them. */
+/* Write positions in the buffer. All structs come before all strings, so no padding is needed. */
 struct room {
     char *structs, *texts;
 };

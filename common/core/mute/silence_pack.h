@@ -1,10 +1,11 @@
-/* A silence in one piece of memory: there may be 200 000. */
+/* Packs a silence into a single allocation, which saves memory when there are up to 200,000
+ * silences. */
 #pragma once
 
 #include "common/core/mute/silence.h"
 
-/* What silence_pack needs behind the struct itself. */
+/* Returns the buffer size that silence_pack needs, excluding the struct silence itself. */
 size_t silence_pack_bytes(const struct silence *s);
-/* A deep copy whose parts lie in `room`, which is aligned for any of them; texts end with a NUL.
- * The regexes go over to it: `from` has none afterwards. */
+/* Returns a deep copy whose arrays and NUL-terminated strings are stored in the given buffer, which
+ * must be suitably aligned. Ownership of the regexes moves from `from` to the copy. */
 struct silence silence_pack(struct silence *from, char *room);

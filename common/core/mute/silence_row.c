@@ -70,7 +70,7 @@ void silence_row_add(struct buf *b, const struct silence *s)
     json_close_object(&w);
 }
 
-/* ---- reading, without objects in between: a start reads them all ---- */
+/* ---- reading (with a streaming parser, because startup reads every row) ---- */
 
 static bool read_op(struct str text, enum matcher_op *ret)
 {
@@ -123,7 +123,7 @@ static void read_sets(struct json_reader *r, struct arena *a, struct matchers **
     if (!open_list(r, "the matcher sets are no list"))
         return;
     while (json_reader_more(r)) {
-        if ((n & (n - 1)) == 0) { /* zero or a power of two: full */
+        if ((n & (n - 1)) == 0) { /* The array is full when n is zero or a power of two. */
             struct matchers *more = ARENA_ARRAY(a, struct matchers, n != 0 ? 2 * n : 1);
 
             if (n != 0)
@@ -199,7 +199,8 @@ static void read_member(struct json_reader *r, struct str key, struct arena *a, 
         json_reader_fail(r, "a member of another kind");
 }
 
-/* True: it can be read, and has been opened. */
+/* Initializes the reader and enters the top-level object. Returns false if the input is not a UTF-8
+ * JSON object. */
 static bool begin(struct json_reader *r, struct str object)
 {
     bool valid = utf8_valid(object);

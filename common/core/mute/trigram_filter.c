@@ -12,7 +12,8 @@ static void set_bit(struct triples *t, uint8_t bit)
     t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
 }
 
-/* ascii_only: the other case of other letters has other bytes. */
+/* Adds the trigrams of `s`. If ascii_only is set, skips trigrams with non-ASCII bytes, because the
+ * filter can only ignore case for ASCII letters. */
 static void add(struct triples *t, struct str s, bool ascii_only)
 {
     const unsigned char *p = (const unsigned char *)s.p;
@@ -32,7 +33,8 @@ struct triples triples_of(struct str text)
 {
     struct triples t = {{0}};
 
-    /* The long s and the Kelvin sign are cases of s and k. */
+    /* The long s (U+017F) and the Kelvin sign (U+212A) match "s" and "k" case-insensitively, so a
+     * string that contains them always passes the filter. */
     if (str_contains(text, STR("\u017f")) || str_contains(text, STR("\u212a")))
         return (struct triples){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     add(&t, text, false);

@@ -1,16 +1,18 @@
-/* A quick no for a regular expression: which triples of bytes a text must have to match it. With
- * thousands of expressions, which fit in no cache, each takes a microsecond, and most need not run.
- */
+/* A prefilter that quickly rules out regex matches by checking for the trigrams (three-byte
+ * sequences) that a string must contain. Thousands of regexes do not fit in the CPU cache and take
+ * about a microsecond each, so it pays to skip most of them. */
 #pragma once
 
 #include "common/base/arena.h"
 
-struct triples { /* two bits for each three bytes that follow each other, whatever their case */
+struct triples { /* Bloom filter that sets two bits for each trigram, ignoring case. */
     uint64_t bits[4];
 };
 
-struct triples_needed { /* all of one of them; zeroed: nothing */
-    struct triples *v;  /* owned */
+/* The trigrams that a regex requires. A string can match only if it has all trigrams of at least
+ * one element of v. A zeroed struct requires nothing. */
+struct triples_needed {
+    struct triples *v; /* Owned array with one filter per alternative of the regex. */
     size_t n;
 };
 
@@ -18,7 +20,9 @@ struct triples triples_of(struct str text);
 
 struct triples_needed triples_needed_by(struct str pattern, struct arena *scratch);
 void triples_needed_clear(struct triples_needed *t);
-int triples_needed_least(const struct triples_needed *t); /* bits: the more, the more texts fail */
+/* Returns the smallest number of bits that any alternative requires. A higher number means that the
+ * filter rules out more strings. */
+int triples_needed_least(const struct triples_needed *t);
 
 static inline bool triples_may_match(const struct triples_needed *t, struct triples has)
 {

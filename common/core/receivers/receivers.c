@@ -14,7 +14,9 @@ static size_t found(const struct config_loader *l)
     return l->mistakes->n + l->mistakes->left_out;
 }
 
-/* Of pages. Programs are not asked for, unless the entry says so: to them it may be an alert. */
+/* Returns whether the integration is notified when a page is acknowledged. Without a
+ * send_acknowledged setting, integrations read by programs (is_itemized) are not, because they
+ * might treat the message as an alert. */
 static bool tells_acks(const struct integration *kind, const void *config)
 {
     const struct config_field *f = config_find_field(&kind->section, "send_acknowledged");
@@ -32,9 +34,9 @@ static int64_t retrigger_ms(const struct integration *kind, const void *config)
     return ms;
 }
 
-/* Whoever the global tier has paged hears of the end, unless the entry says otherwise.
- * Alertmanager's chats and mails do not by default, for it has woken nobody. Our own kinds know by
- * themselves. */
+/* Returns the effective send_resolved setting. Alertmanager's chat and email integrations default
+ * to false. In tocsin's file formats they default to true, because a person who was paged needs to
+ * know when the incident resolves. Integrations specific to tocsin keep their schema defaults. */
 static bool tells_ends(const struct config_loader *l, const struct yaml_node *node,
                        const struct integration *kind, const void *config)
 {
@@ -44,7 +46,8 @@ static bool tells_ends(const struct config_loader *l, const struct yaml_node *no
            *(const bool *)((const char *)config + f->offset);
 }
 
-/* ret: behind the n entries of the receiver before it. */
+/* Loads one integration into *ret. The receiver's n earlier integrations must directly precede
+ * `ret` in the same array. */
 static void load_one(struct config_loader *l, const struct yaml_node *node,
                      const struct integration *kind, struct receiver_integration *ret, size_t n)
 {
@@ -116,13 +119,14 @@ static uint64_t settings_hash(const struct receiver *r)
         const struct integration *kind = r->v[i].integration;
 
         buf_add_str(&b, str_from(kind->name));
-        config_write(&b, 0, &kind->section, r->v[i].config); /* but for secrets */
+        /* config_write redacts secrets, so the next call adds the raw strings. */
+        config_write(&b, 0, &kind->section, r->v[i].config);
         config_each_text(&kind->section, r->v[i].config, NULL, add_text, &b);
     }
     return xxh64(b.p, b.n, 0);
 }
 
-/* As written, and always the name. */
+/* Loads the receiver's labels and adds the implicit `name` label. */
 static void load_labels(struct config_loader *l, const struct yaml_node *node, struct receiver *r)
 {
     struct labels own = config_pairs(l, node, "labels");
@@ -185,7 +189,8 @@ static int cmp_name(const void *a, const void *b)
     return c != 0 ? c : ((*x)->index > (*y)->index) - ((*x)->index < (*y)->index);
 }
 
-/* Thousands of receivers are usual at global: no pairwise comparison. */
+/* Returns the receivers sorted by name and reports duplicate names. Sorting avoids comparing all
+ * pairs, because the global tier commonly has thousands of receivers. */
 static const struct receiver *const *sort_names(struct config_loader *l, const struct receiver *v,
                                                 size_t n)
 {

@@ -2,11 +2,13 @@
 
 #include "common/core/route/route_index.h"
 
-static void clear(const struct route *r) /* as deep as ROUTE_DEPTH_MAX */
+/* Frees the regexes of a route and its descendants. The recursion is limited by ROUTE_DEPTH_MAX. */
+static void clear(const struct route *r)
 {
     struct matchers m = r->matchers;
 
-    route_index_clear(r->finder); /* which borrows the matchers of the children */
+    /* Clear the index first because it borrows the children's matchers. */
+    route_index_clear(r->finder);
     matchers_clear(&m);
     for (size_t i = 0; i < r->children_n; i++)
         clear(r->children[i]);
@@ -31,7 +33,7 @@ static void add(struct found *f, const struct route *r)
         const struct route **v = ARENA_ARRAY(f->arena, const struct route *, cap);
 
         if (f->n != 0)
-            /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is moved */
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): the elements are pointers */
             memcpy(v, f->v, f->n * sizeof(*v));
         f->v = v;
         f->cap = cap;
@@ -41,7 +43,7 @@ static void add(struct found *f, const struct route *r)
 
 static bool match(const struct route *r, struct labels labels, struct found *f);
 
-/* True when the walk over the siblings ends at this one. */
+/* Matches one child route. Returns true if its remaining siblings must be skipped. */
 static bool take(const struct route *child, struct labels labels, struct found *f)
 {
     return match(child, labels, f) && !child->go_on;
@@ -82,7 +84,7 @@ struct route_list route_match(const struct route *root, struct labels labels, st
 {
     struct found f = {.arena = a};
 
-    (void)match(root, labels, &f); /* the root has no matchers */
+    (void)match(root, labels, &f); /* The root has no matchers, so it always matches. */
     return (struct route_list){.v = f.v, .n = f.n};
 }
 
@@ -96,7 +98,8 @@ struct labels route_group_labels(const struct route *r, struct labels labels, st
     struct label *v = ARENA_ARRAY(a, struct label, r->group_by_n + 1);
     size_t n = 0, k = 0;
 
-    for (size_t i = 0; i < labels.n; i++) { /* both are sorted */
+    for (size_t i = 0; i < labels.n; i++) {
+        /* Walk the labels and group_by together, since both are sorted. */
         struct str name = labels.v[i].name;
 
         while (k < r->group_by_n && str_cmp(r->group_by[k], name) < 0)

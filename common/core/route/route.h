@@ -1,6 +1,8 @@
-/* The routing tree: which receivers an alert goes to, and how it is grouped on the way.
- * Alertmanager's semantics. A tree is immutable once loaded; it lies in the arena of its
- * configuration, except for regexes and automata, which route_clear frees. */
+/* The routing tree, which determines an alert's receivers and how the alert is grouped. It follows
+ * Alertmanager's semantics.
+ *
+ * A tree is immutable after loading. It lives in the configuration's arena, except for its regexes
+ * and regex sets, which route_clear frees. */
 #pragma once
 
 #include "common/core/mute/interval.h"
@@ -16,54 +18,60 @@
 
 struct route_index;
 
-/* A block as the file has it. */
+/* A route block as written in the file. */
 struct route_written {
     struct str receiver;
     struct str_list group_by;
-    struct matchers_block matchers; /* .all is the route's, moved there */
+    struct matchers_block matchers; /* Loading moves matchers.all to the struct route. */
     struct str_list mute_time_intervals, active_time_intervals;
     bool go_on;
     int64_t group_wait_ms, group_interval_ms, repeat_interval_ms;
     struct labels labels;
-    bool has_group_by, has_group_wait, has_group_interval, has_repeat_interval; /* not null */
+    /* True if the key is present in the block and is not null. */
+    bool has_group_by, has_group_wait, has_group_interval, has_repeat_interval;
 };
 
 struct route {
-    const struct receiver *receiver; /* own or inherited; never NULL in a valid tree */
-    const struct str *group_by;      /* sorted, unique; of no meaning when group_by_all */
+    /* Set on this route or inherited. Never NULL in a valid tree. */
+    const struct receiver *receiver;
+    const struct str *group_by; /* Sorted and unique. Ignored if group_by_all is set. */
     size_t group_by_n;
-    bool group_by_all;     /* ['...'] */
-    int64_t group_wait_ms; /* ≥ 0 */
+    bool group_by_all;     /* True for group_by: ['...']. */
+    int64_t group_wait_ms; /* Never negative. */
     int64_t group_interval_ms;
     int64_t repeat_interval_ms;
-    struct matchers matchers;      /* own ones only, sorted as in the key */
-    struct interval_use intervals; /* own ones only */
-    struct labels labels;          /* the ancestors' and own; values are templates, maybe empty */
-    bool go_on;                    /* `continue` */
+    /* This route's matchers, without its ancestors'. Sorted in the order used in `key`. */
+    struct matchers matchers;
+    struct interval_use intervals; /* Not inherited from the parent. */
+    /* This route's labels merged over its ancestors'. Values are templates and may be empty. */
+    struct labels labels;
+    bool go_on; /* The `continue` setting. */
     const struct route *parent;
-    const struct route *const *children; /* in file order */
+    const struct route *const *children; /* In file order. */
     size_t children_n;
-    struct route_index *finder; /* of the children; NULL: they are few, look at each */
-    size_t child_index;         /* in parent->children */
-    size_t index;               /* in depth-first order over the whole tree; the root is 0 */
-    struct str key;             /* {}/{a="b"}: equal for siblings with equal matchers */
-    struct str id;              /* {}/{a="b"}/0: unique */
+    /* Index over the children, or NULL if there are few enough to scan linearly. */
+    struct route_index *finder;
+    size_t child_index; /* Position in parent->children. */
+    size_t index;       /* Position in a depth-first walk of the whole tree. The root is 0. */
+    struct str key; /* For example {}/{a="b"}. Siblings with equal matchers have the same key. */
+    struct str id;  /* For example {}/{a="b"}/0. Unique in the tree. */
     int line;
     const struct route_written *written;
 };
 
-/* Mistakes go to l, worded as Alertmanager words them. NULL when there is no usable root. *ret_n is
- * the number of routes in the tree. */
+/* Loads the routing tree and sets *ret_n to the number of routes. Returns NULL if there is no
+ * usable root. Errors are reported to `l` with Alertmanager's wording. */
 struct route *route_load(struct config_loader *l, const struct yaml_node *node,
                          const struct receivers *receivers, const struct named_intervals *intervals,
                          size_t *ret_n);
-extern const struct config_section route_section; /* a block, of struct route_written */
-void route_clear(struct route *root);             /* NULL is fine */
+extern const struct config_section route_section; /* Schema of struct route_written. */
+void route_clear(struct route *root); /* Frees the tree's regexes. `root` may be NULL. */
 
-/* Whether an earlier route has the same key: their groups of the same labels have one key, too. */
+/* Returns whether an earlier route has the same key. Groups with equal labels on two such routes
+ * also have the same group key. */
 bool route_repeats_key(const struct route *r);
 
-/* Sets used[receiver->index] for the receivers of the whole tree. */
+/* Sets used[receiver->index] for every receiver used by `r` or its descendants. */
 void route_mark_receivers(const struct route *r, bool *used);
 
 struct route_list {
@@ -71,17 +79,20 @@ struct route_list {
     size_t n;
 };
 
-/* The routes that an alert takes, in tree order: of each route that matches, its children in the
- * file's order up to the first one that matches without `continue`, or itself when none does. At
- * least one: the root always matches. */
+/* Returns the routes that handle an alert, in tree order. The children of a matching route are
+ * tried in file order until one matches that does not set `continue`. If no child matches, the
+ * route itself is returned. The result is never empty because the root always matches. */
 struct route_list route_match(const struct route *root, struct labels labels, struct arena *a);
 
-/* The labels of an alert that name its group on this route: the alert's own for group_by_all
- * (lent), else those of group_by that it has (texts lent, array in the arena). An alarm of a node
- * of ours is grouped by its label `node`, too: the others of a cluster do not know it, so in one
- * group with alerts of theirs each would find the other's notification lacking, and repeat its own.
- */
-#define ROUTE_ALARM_PREFIX "Tocsin" /* of alertname */
+/* route_group_labels returns the labels that identify an alert's group on a route. With
+ * group_by_all, it returns `labels` itself. Otherwise it returns the alert's labels that are listed
+ * in group_by, in an arena-allocated array with borrowed strings.
+ *
+ * Alerts that a tocsin node raises about itself are also grouped by their `node` label. The node's
+ * peers do not have those alerts, so if they shared a group, each peer would consider the others'
+ * notifications incomplete and send its own again. */
+/* Prefix of the alertname of alerts that tocsin raises about itself. */
+#define ROUTE_ALARM_PREFIX "Tocsin"
 struct labels route_group_labels(const struct route *r, struct labels labels, struct arena *a);
-/* The group's key: the route's key, ':', the label set. */
+/* Appends the group key, which consists of the route's key, a colon and the group labels. */
 void route_add_group_key(struct buf *b, const struct route *r, struct labels group_labels);

@@ -7,26 +7,30 @@
 
 #include <assert.h>
 
-/* From so many different expressions on one label they are asked by an automaton; below, each child
- * is a candidate. */
+/* Minimum number of distinct regexes on one label for building a regex_set. With fewer, every child
+ * indexed under those regexes is a candidate. */
 #define SET_PATTERNS_MIN 4
 
-/* Of longer runs within an expression so many bytes are a key, wherever they begin. */
+/* Maximum length of a substring key. For a longer substring, any window of this length can be the
+ * key. */
 #define RUN_BYTES_MAX 8
-/* A value that holds more of the keys is compared with every child filed under runs. */
+/* If a label value contains more substring keys than this, every child indexed under a substring of
+ * that label becomes a candidate. */
 #define RUNS_FOUND_MAX 64
 
 enum filing_kind { FILED_EXACT, FILED_PREFIX, FILED_RUN, FILED_REGEX, FILING_KINDS };
 
-/* What looking under a key of that kind costs, in candidates looked at in vain. */
+/* Estimated lookup cost for each kind of key, in units of one non-matching candidate. */
 static const size_t kind_cost[FILING_KINDS] = {0, 1, 8, 32};
 
 struct filing {
     enum filing_kind kind;
     uint32_t child;
-    uint32_t option; /* filings of one option stand together: a child is filed under all of them */
-    uint64_t hash;   /* of name, text and kind; equal ones of different keys do no harm */
-    size_t bytes;    /* of the text: FILED_PREFIX, FILED_RUN */
+    /* Identifies one way to index the child. An option's keys are adjacent in the array, and the
+     * child is indexed under all keys of the chosen option. */
+    uint32_t option;
+    uint64_t hash; /* Hash of the label name, text and kind. Collisions only add candidates. */
+    size_t bytes;  /* Length of the text, for prefix and substring keys. */
     const struct matcher *matcher;
 };
 
@@ -38,10 +42,10 @@ struct filings {
 
 struct bucket {
     uint64_t hash;
-    struct route_run run; /* empty: a free place */
+    struct route_run run; /* Empty if the bucket is unused. */
 };
 
-struct lengths { /* rising */
+struct lengths { /* Distinct key lengths in ascending order. */
     size_t *v;
     size_t n;
 };
@@ -51,16 +55,16 @@ struct indexed_name {
     uint64_t seed;
     bool exact;
     struct lengths prefixes, runs;
-    struct route_run by_run;  /* children filed under any run */
-    struct regex_set *set;    /* NULL: regexes are too few, see `regexes` */
-    struct route_run *by_set; /* of each pattern of the set */
-    struct route_run regexes; /* children filed under any of them */
+    struct route_run by_run; /* All children indexed under a substring of this label. */
+    struct regex_set *set; /* NULL if there are too few regexes, in which case `regexes` is used. */
+    struct route_run *by_set; /* Children for each pattern in `set`. */
+    struct route_run regexes; /* All children indexed under a regex on this label. */
 };
 
 struct route_index {
-    struct indexed_name *names; /* sorted */
+    struct indexed_name *names; /* Sorted by label name. */
     size_t names_n;
-    struct bucket *buckets; /* open addressing; a power of two */
+    struct bucket *buckets; /* Open-addressing hash table whose size is a power of two. */
     size_t buckets_n;
     struct route_run always;
 };
@@ -75,7 +79,7 @@ static uint64_t finish(uint64_t h, enum filing_kind kind)
     return hash_mix(h, (uint64_t)kind + 1);
 }
 
-/* ---- how a child could be filed ---- */
+/* ---- collecting candidate keys ---- */
 
 static void offer(struct filings *f, enum filing_kind kind, uint32_t child, const struct matcher *m,
                   struct str text)
@@ -90,7 +94,9 @@ static void offer(struct filings *f, enum filing_kind kind, uint32_t child, cons
                                    .matcher = m};
 }
 
-/* Each window of a single run is an option of its own; of several runs each gives its end. */
+/* Adds candidate keys for the regex's literal substrings. If there is one substring, each of its
+ * windows is a separate option. If there are several, their last windows together form one
+ * option. */
 static void offer_runs(struct filings *f, uint32_t child, const struct matcher *m,
                        struct arena *scratch)
 {
@@ -127,7 +133,8 @@ static void offer_regex(struct filings *f, uint32_t child, const struct matcher 
     arena_reset(scratch);
 }
 
-/* Nothing is offered for what an absent label matches. */
+/* Collects the candidate keys of all children. Skips matchers that accept a missing label, because
+ * lookups only use the labels that an alert has. */
 static void offer_all(struct filings *f, const struct route *const *children, size_t n)
 {
     struct arena *scratch = arena_new(0);
@@ -160,7 +167,7 @@ static int by_hash(const void *pa, const void *pb)
     return c != 0 ? c : cmp_u64(a->child, b->child);
 }
 
-/* The first filing whose hash is not less than this one's. */
+/* Returns the index of the first key whose hash is at least `hash`. */
 static size_t lower_bound(const struct filings *sorted, uint64_t hash)
 {
     size_t low = 0, high = sorted->n;
@@ -183,7 +190,7 @@ static size_t company(const struct filings *sorted, uint64_t hash)
     return end - lower_bound(sorted, hash);
 }
 
-/* ---- choosing ---- */
+/* ---- choosing keys ---- */
 
 static size_t option_end(const struct filings *f, size_t i)
 {
@@ -194,7 +201,8 @@ static size_t option_end(const struct filings *f, size_t i)
     return end;
 }
 
-/* Moves the cheapest option of each child to the front of f and drops the others. */
+/* Keeps the cheapest option of each child, compacted at the front of f, and drops the other
+ * options. */
 static void choose(struct filings *f)
 {
     struct filings sorted = {.v = xcalloc(f->n, sizeof(*f->v)), .n = f->n, .cap = f->n};
@@ -213,7 +221,8 @@ static void choose(struct filings *f)
             for (size_t k = i; k < end; k++)
                 cost += company(&sorted, f->v[k].hash) + kind_cost[f->v[k].kind];
             assert(end > i);
-            cost /= end - i; /* an alert has one of the values */
+            /* Use the average, because an alert has only one of the option's values. */
+            cost /= end - i;
             if (cost < best_cost) {
                 best = i;
                 best_end = end;
@@ -227,7 +236,7 @@ static void choose(struct filings *f)
     VEC_CLEAR(&sorted);
 }
 
-/* ---- building ---- */
+/* ---- building the index ---- */
 
 static struct route_run run_of(const struct filing *v, size_t n, struct arena *a)
 {
@@ -235,7 +244,8 @@ static struct route_run run_of(const struct filing *v, size_t n, struct arena *a
 
     size_t kept = 0;
 
-    for (size_t i = 0; i < n; i++) { /* a child may be under one key twice */
+    for (size_t i = 0; i < n; i++) {
+        /* Skip duplicates, because a child can have the same key twice. */
         if (i == 0 || v[i].child != v[i - 1].child)
             children[kept++] = v[i].child;
     }
@@ -268,7 +278,8 @@ static void build_buckets(struct route_index *ix, struct filings *f, struct aren
     }
 }
 
-/* By name, then what its parts need: lengths together, equal expressions together. */
+/* Orders keys by label name, kind, length, regex and child, so that add_name finds equal lengths
+ * and equal regexes next to each other. */
 static int by_name(const void *pa, const void *pb)
 {
     const struct filing *a = pa, *b = pb;
@@ -290,7 +301,7 @@ static int by_child(const void *pa, const void *pb)
     return cmp_u64(a->child, b->child);
 }
 
-/* v: the filings of a name under expressions, equal ones together. */
+/* Indexes the regex keys of one label. Keys with equal regexes must be adjacent in `v`. */
 static void add_regexes(struct indexed_name *name, struct filing *v, size_t n, struct arena *a)
 {
     const struct regex **patterns = ARENA_ARRAY(a, const struct regex *, n);
@@ -317,7 +328,7 @@ static size_t kind_end(const struct filing *v, size_t n, size_t i, enum filing_k
     return i;
 }
 
-/* v: rising by bytes. */
+/* Returns the distinct key lengths in `v`, which must be sorted by length. */
 static struct lengths lengths_of(const struct filing *v, size_t n, struct arena *a)
 {
     struct lengths l = {.v = ARENA_ARRAY(a, size_t, n)};
@@ -365,7 +376,8 @@ static void build_names(struct route_index *ix, struct filings *f, struct arena 
     }
 }
 
-/* f: by child. */
+/* Collects the children that have no key and are therefore always candidates. `f` must be sorted by
+ * child. */
 static void build_always(struct route_index *ix, const struct filings *f, size_t n, struct arena *a)
 {
     uint32_t *children = ARENA_ARRAY(a, uint32_t, n);
@@ -405,7 +417,7 @@ void route_index_clear(struct route_index *ix)
     }
 }
 
-/* ---- walking ---- */
+/* ---- lookup ---- */
 
 static void add_run(struct route_walk *w, struct route_run run)
 {
@@ -428,7 +440,8 @@ static int cmp_child(const void *pa, const void *pb)
     return *a < *b ? -1 : *a > *b;
 }
 
-/* Many patterns can match at once: their children become one run. */
+/* Adds the children whose regex matches the value. Many regexes can match at once, so their
+ * children are merged into one sorted list. */
 static void add_set(struct route_walk *w, const struct indexed_name *name, struct str value)
 {
     size_t *hits, hits_n = regex_set_match(name->set, value, w->arena, &hits), total = 0;
@@ -462,7 +475,7 @@ static bool has_run(const struct route_walk *w, size_t from, struct route_run ru
     return false;
 }
 
-/* The keys that stand somewhere in the value. */
+/* Adds the children whose substring key occurs anywhere in the value. */
 static void add_within(struct route_walk *w, const struct route_index *ix,
                        const struct indexed_name *name, struct str value)
 {

@@ -1,37 +1,40 @@
-/* Which of a route's children an alert may take, at a cost that grows with the alert's labels and
- * not with the number of children.
+/* Finds the children of a route that may match an alert, in time that depends on the alert's labels
+ * instead of the number of children.
  *
- * Each child is filed under one of its matchers, the one that it shares with the fewest siblings:
- * name and value of an equality, the values of an alternation of literals, the literal prefixes of
- * another regular expression or a run of bytes within it (model/literals.h), or the regular
- * expression itself: those of one name are asked by one automaton (regex_set). Children with none
- * of these (only negations, or what an absent label may match) are candidates for every alert.
- * Candidates come in file order and are matched in full by the caller, who stops behind the first
- * match without `continue`: the index can cost time, never change an answer.
+ * Each child is indexed under the matcher that it shares with the fewest siblings. The key is the
+ * label name plus an equality value, the values of an alternation of literals, or the literal
+ * prefixes or substrings of a regex (see model/regex_prefixes.h). A child can also be indexed under
+ * the regex itself, and such regexes on one label are evaluated together in a regex_set. A child
+ * that has only negations or matchers that accept a missing label is a candidate for every alert.
  *
- * Unlike mute/match_index.h it never changes and hands out candidates one by one, so that a list
- * full of equal children costs what the first of them costs. */
+ * Candidates are returned in file order. The caller evaluates all their matchers and stops after
+ * the first match without `continue`, so the index affects only speed, never the result.
+ *
+ * Unlike mute/match_index.h, this index is immutable and returns candidates one at a time, so a
+ * long list of identical children costs no more than the first one. */
 #pragma once
 
 #include "common/core/model/labels.h"
 
-#define ROUTE_INDEX_CHILDREN_MIN 8 /* fewer are simply walked */
+#define ROUTE_INDEX_CHILDREN_MIN 8 /* Routes with fewer children are scanned without an index. */
 
 struct route;
 struct route_index;
 
-/* Lies in the arena, but for its automata. children is lent for as long as the index lives. */
+/* Builds an index in the arena. Only its regex sets are allocated separately. `children` is
+ * borrowed for the lifetime of the index. */
 struct route_index *route_index_new(const struct route *const *children, size_t n, struct arena *a);
-void route_index_clear(struct route_index *ix); /* frees the automata; NULL is fine */
+void route_index_clear(struct route_index *ix); /* Frees the regex sets. `ix` may be NULL. */
 
-struct route_run { /* of children, by number, rising */
+struct route_run { /* A list of child positions in ascending order. */
     const uint32_t *v;
     size_t n;
 };
 
-#define ROUTE_WALK_RUNS 8 /* more lie in the arena */
+#define ROUTE_WALK_RUNS 8 /* Candidate lists stored inline in a walk. Larger walks use the arena. \
+                           */
 
-/* A walk over the candidates. All of it is route_index.c's own. */
+/* Iterator over the candidate children. Its members are private to route_index.c. */
 struct route_walk {
     struct arena *arena;
     struct route_run *runs;
@@ -43,4 +46,5 @@ struct route_walk {
 
 void route_walk_begin(struct route_walk *w, const struct route_index *ix, struct labels labels,
                       struct arena *a);
-size_t route_walk_next(struct route_walk *w); /* the next child's number, rising */
+/* Returns the next candidate's position in ascending order, or ROUTE_WALK_END. */
+size_t route_walk_next(struct route_walk *w);

@@ -1,4 +1,4 @@
-/* From the `route` block to the tree. */
+/* Builds the routing tree from the `route` section of the configuration. */
 #include "common/core/route/route.h"
 
 #include "common/base/text/typo.h"
@@ -25,7 +25,7 @@ static const struct config_field fields[] = {
     KEY(active_time_intervals, STR_LIST, "Names of intervals outside of which nothing is sent."),
     KEY_AT(continue, go_on, BOOL, "Look at the following siblings too."),
     KEY_WHOLE(routes, IGNORED, "Children, in order."),
-    /* load_children */
+    /* `routes` is loaded by load_children. */
     KEY_AT(group_wait, group_wait_ms, DURATION,
            "From a group's first alert to its first message; default 30s; inherited."),
     KEY_AT(group_interval, group_interval_ms, DURATION,
@@ -68,7 +68,8 @@ static int cmp_str(const void *a, const void *b)
     return str_cmp(*(const struct str *)a, *(const struct str *)b);
 }
 
-/* The list stays as it was written; the route gets a sorted copy without the wildcard. */
+/* Validates group_by and stores a sorted copy without the "..." wildcard in the route. `list` is
+ * not modified. */
 static void set_group_by(struct config_loader *l, int line, struct str_list list, struct route *r)
 {
     struct str *v = ARENA_ARRAY(l->arena, struct str, list.n);
@@ -132,7 +133,7 @@ static bool set_interval(struct config_loader *l, const struct yaml_node *node, 
     return true;
 }
 
-/* Own labels win over the ancestors'. */
+/* Merges a route's labels with its inherited labels. The route's values take precedence. */
 static struct labels merge_labels(struct arena *a, struct labels inherited, struct labels own)
 {
     struct label *v;
@@ -279,7 +280,7 @@ static void load_children(struct route_loader *rl, const struct yaml_node *list,
         r->finder = route_index_new(v, r->children_n, rl->l->arena);
 }
 
-/* NULL when the node is no map. */
+/* Loads a route and its descendants. Returns NULL if the node is not a map. */
 static struct route *load(struct route_loader *rl, const struct yaml_node *node,
                           const struct route *parent, size_t child_index, unsigned depth)
 {

@@ -61,8 +61,9 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
     bool token = g->slack_app_token.n > 0 || g->slack_app_token_file.n > 0;
     bool url = g->slack_api_url.n > 0 || g->slack_api_url_file.n > 0;
 
-    /* A URL equal to that of the token's method is an old way to write the latter; a dumped
-     * configuration does not tell which URL it had. */
+    /* Setting both a token and a URL is allowed if the URL equals slack_app_url, which is the
+     * legacy way to configure a token. It is also allowed for "<secret>", because a dumped
+     * configuration hides the real URL. */
     if (token && url &&
         (g->slack_api_url.n == 0 ||
          (!str_eq(g->slack_api_url, g->slack_app_url) && !str_eq_c(g->slack_api_url, "<secret>"))))

@@ -1,11 +1,12 @@
-/* Alertmanager's `global`: what receivers inherit. alertmanager.yml and global.yml share it. */
+/* Alertmanager's `global` section, which holds the defaults that receivers inherit. Both
+ * alertmanager.yml and global.yml use it. */
 #pragma once
 
 #include "common/core/schema/http_config.h"
 
 struct am_global {
-    int64_t resolve_timeout_ms;            /* default 5m */
-    const struct http_config *http_config; /* never NULL once loaded */
+    int64_t resolve_timeout_ms;            /* Defaults to 5 minutes. */
+    const struct http_config *http_config; /* Never NULL after loading. */
 
     struct str smtp_from, smtp_hello, smtp_smarthost;
     struct str smtp_auth_username, smtp_auth_password, smtp_auth_password_file;
@@ -30,5 +31,5 @@ struct am_global {
 
 extern const struct config_section am_global_section;
 
-/* node NULL: the defaults. */
+/* Loads the section from `node`, or loads only the defaults if `node` is NULL. */
 void am_global_load(struct config_loader *l, const struct yaml_node *node, struct am_global *ret);

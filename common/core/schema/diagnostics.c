@@ -22,7 +22,8 @@ void config_report_clear(struct config_report *r)
     mistakes_clear(&r->warnings);
 }
 
-static void sort(struct mistakes *m) /* at most MISTAKES_MAX of them */
+/* Insertion sort is fast enough for at most MISTAKES_MAX messages. */
+static void sort(struct mistakes *m)
 {
     for (size_t i = 1; i < m->n; i++) {
         struct mistake moved = m->v[i];

@@ -3,7 +3,8 @@
 #include "common/core/model/matcher_suggest.h"
 #include "common/core/schema/schema_text.h"
 
-/* It is a warning only if the author probably meant a different matcher than the one in effect. */
+/* Reports a matcher on which the two parsers disagree. This is a warning if the author probably
+ * intended a different matcher than the one in effect, and a note otherwise. */
 static void warn(struct config_loader *l, const struct yaml_node *n, const struct matcher *m)
 {
     struct buf meant CLEARED = BUF_EMPTY, taken CLEARED = BUF_EMPTY;
@@ -36,7 +37,8 @@ static void refuse(struct config_loader *l, const struct yaml_node *n, const cha
         config_mistake(l, n->line, "%s: %s", what, err->text);
 }
 
-/* "- severity: critical", as `match` has it, makes a map. */
+/* Reports an error and returns false if the list item is a YAML map such as "- severity: critical".
+ * That is the syntax of `match`, not of `matchers`. */
 static bool is_text(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
     struct matcher m = {.op = MATCH_EQ};
@@ -101,7 +103,7 @@ static void add_old(struct config_loader *l, int line, enum matcher_op op, struc
         matchers_add(ret, m, l->arena);
 }
 
-/* What is no text has been complained of by then. */
+/* Returns the text of a scalar, or "" for other nodes, which config_pairs has already reported. */
 static struct str text_of(const struct yaml_node *n)
 {
     return n->kind == YAML_SCALAR ? n->text : STR_EMPTY;
@@ -129,7 +131,9 @@ void matchers_parse_match_re(struct config_loader *l, const struct yaml_node *n,
         if (n->items[i]->kind == YAML_NULL)
             config_mistake(l, n->key_lines[i], "invalid regexp value for \"" STR_FMT "\"",
                            STR_ARG(str_sub(n->keys[i], 0, 128)));
-        else /* anchored here and again when compiled: keys show it, as upstream's do */
+        /* regex_new anchors the pattern anyway, but Alertmanager's route keys include these
+         * anchors. */
+        else
             add_old(l, n->key_lines[i], MATCH_RE, n->keys[i],
                     arena_fmt(l->arena, "^(?:" STR_FMT ")$", STR_ARG(text_of(n->items[i]))),
                     &b->all);

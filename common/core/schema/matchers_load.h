@@ -1,30 +1,31 @@
-/* Lists of matchers in configuration files. */
+/* Loads matcher lists from configuration files and writes them back as YAML. */
 #pragma once
 
 #include "common/core/model/matcher.h"
 #include "common/core/schema/schema.h"
 
-/* A list of texts, each one or several matchers; appended to *ret. A text that cannot be read is a
- * mistake, one that the two syntaxes read differently a warning. */
+/* Loads a list of strings, each containing one or more matchers, and appends the matchers to *ret.
+ * Reports an error for an invalid string, and a warning or note if the two matcher syntaxes
+ * disagree about it. */
 void matchers_load(struct config_loader *l, const struct yaml_node *node, const char *what,
                    enum matcher_mode mode, struct matchers *ret);
 
-/* The three keys that matchers are written in, of a route or of one side of an inhibition. `all` is
- * what holds; the rest remembers what was written where. */
+/* The `match`, `match_re` and `matchers` keys of a route or of one side of an inhibition rule.
+ * `all` holds the effective matchers. The other members record what was set under each key. */
 struct matchers_block {
-    struct matchers all;      /* unsorted; the owner of the regexes */
-    struct labels match;      /* the old form: equality */
-    struct labels match_re;   /* the old form: expressions, as written */
-    struct str_list matchers; /* each as text */
+    struct matchers all;      /* Matchers from all three keys, unsorted. Owns the regexes. */
+    struct labels match;      /* Deprecated equality matchers. */
+    struct labels match_re;   /* Deprecated regex matchers, as written in the file. */
+    struct str_list matchers; /* Each matcher under `matchers`, formatted as a string. */
 };
 
-/* Parsers of fields at the block's address, in l's mode. The expressions of match_re are kept in
- * `all` as ^(?:…)$, which keys of routes show. */
+/* Custom field parsers that fill a struct matchers_block using the loader's matcher mode. Patterns
+ * from match_re are stored in `all` as ^(?:pattern)$, which is how they appear in route keys. */
 void matchers_parse_list(struct config_loader *l, const struct yaml_node *n, void *block);
 void matchers_parse_match(struct config_loader *l, const struct yaml_node *n, void *block);
 void matchers_parse_match_re(struct config_loader *l, const struct yaml_node *n, void *block);
 
-/* And back. */
+/* The `shown` and `write` callbacks that write a matchers_block back as YAML. */
 bool matchers_shown_list(const void *block);
 bool matchers_shown_match(const void *block);
 bool matchers_shown_match_re(const void *block);
@@ -32,7 +33,7 @@ void matchers_write_list(struct buf *b, unsigned indent, const void *block);
 void matchers_write_match(struct buf *b, unsigned indent, const void *block);
 void matchers_write_match_re(struct buf *b, unsigned indent, const void *block);
 
-/* The three rows of a table for a block. */
+/* Expands to the three schema fields for a struct matchers_block. */
 #define MATCHERS_KEYS(prefix, member, what) \
     KEY_AT(prefix##match, member, CUSTOM, "Old form of " #prefix "matchers: equality.", \
            .joined = true, .parse = matchers_parse_match, .shown = matchers_shown_match, \
@@ -45,5 +46,5 @@ void matchers_write_match_re(struct buf *b, unsigned indent, const void *block);
                .parse = matchers_parse_list, .shown = matchers_shown_list, \
                .write = matchers_write_list)
 
-/* As l's mode says. */
+/* Returns whether the label name is valid in the loader's matcher mode. */
 bool config_label_name_valid(const struct config_loader *l, struct str name);

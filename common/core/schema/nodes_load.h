@@ -1,4 +1,4 @@
-/* Lists of a tier's nodes: [{name: g1, url: "https://g1:9195"}, …]. */
+/* Loads a list of nodes, such as [{name: g1, url: "https://g1:9195"}]. */
 #pragma once
 
 #include "common/core/schema/schema.h"
@@ -6,8 +6,8 @@
 #define CONFIG_NODES_MAX 16
 
 struct config_node {
-    struct str name; /* [a-z0-9-]{1,63}, unique */
-    struct str url;  /* without a trailing slash */
+    struct str name; /* Matches [a-z0-9-]{1,63} and is unique in the list. */
+    struct str url;  /* Has no trailing slash. */
 };
 
 struct config_nodes {
@@ -16,6 +16,7 @@ struct config_nodes {
 };
 
 extern const struct config_section config_node_section;
-/* URLs are https and nothing behind host and port; with any_http also http and a path. */
+/* Loads the list into *ret. Each URL must be https://host:port with nothing after it. If any_http
+ * is set, plain HTTP and a path are also allowed. */
 void config_nodes_load(struct config_loader *l, const struct yaml_node *node, const char *what,
                        bool any_http, struct config_nodes *ret);

@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <math.h>
 
-#define SHOWN_BYTES_MAX 60 /* of a value in a mistake */
+#define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
 static struct str shown(struct str s)
 {
@@ -30,7 +30,8 @@ bool scalar_to_i64(struct str s, int64_t *ret)
     }
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        unsigned d = (unsigned)hex_digit(c); /* no digit is too large for any base */
+        /* For a non-digit, -1 converts to a value that exceeds every base. */
+        unsigned d = (unsigned)hex_digit(c);
 
         if (c == '_')
             continue;
@@ -92,7 +93,8 @@ bool scalar_to_whole(struct str s, int64_t *ret)
 
 /* ---- URLs ---- */
 
-/* Go looks at the escapes of all but the query. */
+/* Returns an error message if the URL has a control character or an invalid percent escape, or NULL
+ * otherwise. Like Go, it does not check escapes in the query. */
 static const char *check_url_bytes(struct str s)
 {
     size_t fragment = str_find_char(s, '#');
@@ -158,14 +160,15 @@ int config_check_url(struct str url, struct err *err)
             end++;
         wrong = check_authority(str_sub(rest, 2, end), &host);
     }
-    if (wrong != NULL) /* without the URL: it may hold a secret */
+    if (wrong != NULL) /* Leave the URL out of the message because it may contain a secret. */
         return err_set(err, -EINVAL, "parse URL: %s", wrong);
     if (host.n == 0)
         return err_set(err, -EINVAL, "missing host for URL");
     return 0;
 }
 
-/* Where the scheme ends, 0 when there is none. */
+/* Sets *ret to the length of the URL's scheme, or 0 if there is none. Returns an error message, or
+ * NULL on success. */
 static const char *find_scheme(struct str url, size_t *ret)
 {
     *ret = 0;

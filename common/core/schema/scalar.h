@@ -1,26 +1,31 @@
-/* Single values as Go reads them: YAML's numbers, URLs, addresses, names of headers. */
+/* Parses and validates YAML numbers, URLs, network addresses and header names the same way as the
+ * Go libraries that Alertmanager uses. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
-/* YAML 1.1 as Go reads it: sign, underscores, 0x, 0o, 0b and a leading 0 for octal. */
+/* Parses a YAML 1.1 integer as Go does. Accepts a sign, underscores, the prefixes 0x, 0o and 0b,
+ * and a leading 0 for octal. */
 MUST_CHECK bool scalar_to_i64(struct str s, int64_t *ret);
-/* A number with point or exponent, .inf or .nan in their spellings. */
+/* Parses a YAML float, including exponents and the spellings of .inf and .nan. */
 MUST_CHECK bool scalar_to_float(struct str s, double *ret);
-/* The first, or the second cut towards zero when it fits. */
+/* Parses an integer, or a float that is then truncated toward zero. Fails if the value does not fit
+ * in an int64_t. */
 MUST_CHECK bool scalar_to_whole(struct str s, int64_t *ret);
 
-/* Absolute http or https URL as Go's net/url takes it: host, numeric port, no spaces or control
- * characters, whole percent escapes. Worded as Alertmanager words it. */
+/* Checks that `url` is an absolute HTTP or HTTPS URL that Go's net/url accepts. It needs a host, a
+ * numeric port if any, and valid percent escapes. Control characters and spaces in the host are
+ * rejected. Error messages match Alertmanager's. */
 MUST_CHECK int config_check_url(struct str url, struct err *err);
-/* Whatever net/url parses: neither scheme nor host is asked for. */
+/* Checks that Go's net/url can parse `url`. The scheme and host are optional. */
 MUST_CHECK int config_check_proxy_url(struct str url, struct err *err);
-/* host:port, [v6]:port, :port; the port may be a name but not empty. */
+/* Checks that `address` has the form host:port, [ipv6]:port or :port. The port may be a service
+ * name but must not be empty. */
 MUST_CHECK int config_check_hostport(struct str address, struct err *err);
 
-/* The spelling that HTTP headers and e-mail headers are compared in: Message-Id. What is no header
- * name stays as it is. */
+/* Returns the canonical capitalization of an HTTP or email header name, such as "Message-Id". An
+ * invalid header name is returned unchanged. */
 struct str header_canonical(struct arena *a, struct str name);
-/* With a slash at the end of its path. */
+/* Returns `url` with a trailing slash added to its path if it has none. */
 struct str url_with_slash(struct arena *a, struct str url);

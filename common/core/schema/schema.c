@@ -10,9 +10,10 @@
 #include <stdlib.h>
 
 static const struct kind {
-    size_t size;      /* of its place in the struct */
-    bool counted;     /* which ends with a count; 0 is unset */
-    const char *text; /* for the reference page */
+    size_t size; /* Size of the member that stores this kind. */
+    /* True if the member ends with a size_t count, which is 0 when the value is unset. */
+    bool counted;
+    const char *text; /* Type name in the reference document. */
 } kinds[] = {
     [CONFIG_STR] = {sizeof(struct str), true, "text"},
     [CONFIG_SECRET] = {sizeof(struct str), true, "secret"},
@@ -69,7 +70,8 @@ static void set_list(struct config_loader *l, const struct config_field *f,
 
 static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
 {
-    struct yaml_node *c = ARENA_NEW(a, struct yaml_node); /* YAML_DEPTH_MAX bounds the depth */
+    /* The recursion is limited by YAML_DEPTH_MAX. */
+    struct yaml_node *c = ARENA_NEW(a, struct yaml_node);
 
     *c = *n;
     c->text = arena_str(a, n->text);
@@ -124,7 +126,7 @@ static void set_sections(struct config_loader *l, const struct config_field *f,
     *to = (struct config_list){.v = v, .n = n->n};
 }
 
-struct place { /* of an entry in its map */
+struct place { /* One key and value of a YAML map, used for sorting. */
     struct str key;
     const struct yaml_node *value;
 };
@@ -165,7 +167,7 @@ static void set_map(struct config_loader *l, const struct config_field *f,
     *to = m;
 }
 
-/* False when the kind is none of these. */
+/* Loads a list, map or nested block. Returns false if the field is not of a collection kind. */
 static bool set_collection(struct config_loader *l, const struct config_field *f,
                            const struct yaml_node *n, void *to)
 {
@@ -221,7 +223,8 @@ static void set_field(struct config_loader *l, const struct config_field *f,
     if (f->kind == CONFIG_IGNORED)
         return;
     if (f->kind == CONFIG_NOT_YET) {
-        if (n->kind == YAML_SCALAR || n->n > 0) /* an empty one asks for nothing */
+        /* An empty value enables nothing, so it is allowed. */
+        if (n->kind == YAML_SCALAR || n->n > 0)
             config_mistake(l, n->line, "%s is not supported yet", f->name);
         return;
     }
@@ -240,7 +243,7 @@ static void set_field(struct config_loader *l, const struct config_field *f,
         return;
     }
     if (n->kind == YAML_NULL) {
-        if (f->min <= 0) /* else the fallback stays */
+        if (f->min <= 0) /* Keep the default if zero is not a valid value. */
             memset(to, 0, f->size);
         return;
     }
@@ -370,7 +373,7 @@ void config_load(struct config_loader *l, const struct yaml_node *node,
     size_t before = found(l);
     int r;
 
-    l->whose = NULL; /* the blocks within it say nothing */
+    l->whose = NULL; /* Do not prefix errors from nested blocks. */
     load_keys(l, node, section, ret);
     if (section->line > 0 && node != NULL)
         *(int *)((char *)ret + section->line) = node->line;
@@ -384,7 +387,7 @@ void config_load(struct config_loader *l, const struct yaml_node *node,
                        whose != NULL ? ": " : "", err.text);
 }
 
-/* ---- what is unset ---- */
+/* ---- unset fields and inheritance ---- */
 
 bool config_is_unset(const struct config_field *f, const void *value)
 {
@@ -421,7 +424,8 @@ void config_inherit(const struct config_section *section, void *config,
                     const struct config_section *global_section, const void *global)
 {
     const struct config_field *fields = section->fields;
-    /* A pair is taken as it was before either of it was inherited. */
+    /* Record which fields are unset before inheriting any, so that inheriting one field of a
+     * `global_with` pair does not block the other. */
     bool unset[CONFIG_FIELDS_MAX] = {0};
 
     assert(section->fields_n <= CONFIG_FIELDS_MAX);

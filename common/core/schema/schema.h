@@ -1,11 +1,12 @@
-/* Tables over code: one row a key drives parsing, defaults, checks, inheritance from `global`,
- * redaction, the configuration as text and the generated reference page.
+/* Table-driven configuration schema. Each key is described by one struct config_field, which
+ * controls its parsing, default, validation, inheritance from `global`, redaction, YAML output and
+ * entry in the generated reference document.
  *
- *     #define KEYS_OF struct slack_confirm          the struct that the rows fill
+ *     #define KEYS_OF struct slack_confirm          the struct that the fields fill
  *     static const struct config_field fields[] = {
- *         KEY(text, TEMPLATE, "Required."),         member, kind, what the reference says
- *         KEY_AT(timeout, timeout_ms, DURATION, "Of one attempt.", .fallback = "10s", .max = …),
- *     };                                            key and member; then what else the row has
+ *         KEY(text, TEMPLATE, "Required."),         member, kind, description
+ *         KEY_AT(timeout, timeout_ms, DURATION, "Per attempt.", .fallback = "10s", .max = …),
+ *     };                                            KEY_AT: key, member, kind, description, options
  *     static const struct config_section section = {"Slack confirmation", KEYS(fields)}; */
 #pragma once
 
@@ -16,51 +17,65 @@
 #include "common/core/model/matcher.h"
 
 enum config_kind {
-    CONFIG_STR,          /* struct str */
-    CONFIG_SECRET,       /* struct str, shown as <secret> */
-    CONFIG_URL,          /* struct str, absolute http(s) URL */
-    CONFIG_SECRET_URL,   /* the same or the placeholder <secret>; shown as <secret> */
-    CONFIG_TEMPLATE_URL, /* struct str: the same, or a template; shown as <secret> */
-    CONFIG_PROXY_URL,    /* struct str, any URL; its password is shown as xxxxx */
-    CONFIG_HOSTPORT,     /* struct str: host:port, the host may be empty */
-    CONFIG_FILE,         /* struct str: a file's path, as written */
-    CONFIG_PATH,         /* struct str: the same, joined to the configuration's folder */
-    CONFIG_BOOL,         /* bool */
-    CONFIG_MAYBE,        /* enum config_maybe */
-    CONFIG_WORD,         /* an enum whose constants are `words`, in their order; or a bool of two */
-    CONFIG_INT,          /* int64_t */
-    CONFIG_FLOAT,        /* double */
-    CONFIG_DURATION,     /* int64_t milliseconds, Prometheus syntax */
-    CONFIG_GO_DURATION,  /* int64_t milliseconds, Go syntax or a bare number of nanoseconds */
-    CONFIG_GO_TEXT,      /* int64_t milliseconds, Go syntax; of numbers only 0 */
-    CONFIG_SIZE,         /* uint64_t bytes */
-    CONFIG_STR_LIST,     /* struct str_list */
-    CONFIG_SECRET_LIST,  /* struct str_list, each shown as <secret> */
-    CONFIG_PATH_LIST,    /* struct str_list, each as CONFIG_PATH */
-    CONFIG_MAP,          /* struct labels: names to texts, sorted, values may be empty */
-    CONFIG_SECRETS_MAP,  /* struct config_map of struct str_list, shown as <secret> */
-    CONFIG_MATCHERS,     /* struct matchers, whose regexes are the caller's to clear */
-    CONFIG_ANY,          /* const struct yaml_node *; NULL when absent or null */
-    CONFIG_ANY_MAP,      /* the same, but a map */
-    CONFIG_NODE,         /* the same as it stands, null too; only until the tree goes */
-    CONFIG_PART,         /* a block whose keys belong to the same struct: those of `section` */
-    CONFIG_SECTION,      /* the struct of `section`; null: all zero */
-    CONFIG_SECTION_REF,  /* a pointer to one; NULL when absent or null */
-    CONFIG_SECTIONS,     /* struct config_list of them */
-    CONFIG_SECTION_MAP,  /* struct config_map of them */
-    CONFIG_CUSTOM,       /* `parse` is called with the node and the field's address */
-    CONFIG_IGNORED,      /* accepted and left to a later reader */
-    CONFIG_NOT_YET       /* known, but refused: it must not be silently without effect */
+    CONFIG_STR,    /* Stored as struct str. */
+    CONFIG_SECRET, /* Stored as struct str and displayed as <secret>. */
+    CONFIG_URL,    /* Absolute HTTP or HTTPS URL, stored as struct str. */
+    /* Like CONFIG_URL, but displayed as <secret>. Also accepts the placeholder <secret>. */
+    CONFIG_SECRET_URL,
+    CONFIG_TEMPLATE_URL, /* Like CONFIG_SECRET_URL, but may be a template. */
+    /* URL of any scheme, stored as struct str. Its password is displayed as xxxxx. */
+    CONFIG_PROXY_URL,
+    CONFIG_HOSTPORT, /* host:port, stored as struct str. The host may be empty. */
+    CONFIG_FILE,     /* File path, stored unchanged as struct str. */
+    /* File path resolved against the configuration file's directory, stored as struct str. */
+    CONFIG_PATH,
+    CONFIG_BOOL,  /* Stored as bool. */
+    CONFIG_MAYBE, /* Optional boolean, stored as enum config_maybe. */
+    /* One of the field's `words`, stored as its index in an enum, or in a bool for two words. */
+    CONFIG_WORD,
+    CONFIG_INT,      /* Stored as int64_t. */
+    CONFIG_FLOAT,    /* Stored as double. */
+    CONFIG_DURATION, /* Prometheus duration, stored as int64_t milliseconds. */
+    /* Go duration or a bare number, stored as int64_t milliseconds. A bare number means seconds if
+     * it is below 1,000,000, and nanoseconds otherwise. */
+    CONFIG_GO_DURATION,
+    CONFIG_GO_TEXT,     /* Like CONFIG_GO_DURATION, but the only bare number allowed is 0. */
+    CONFIG_SIZE,        /* Size in bytes, stored as uint64_t. */
+    CONFIG_STR_LIST,    /* Stored as struct str_list. */
+    CONFIG_SECRET_LIST, /* Stored as struct str_list. Each item is displayed as <secret>. */
+    CONFIG_PATH_LIST,   /* Stored as struct str_list. Each item is resolved like CONFIG_PATH. */
+    CONFIG_MAP,         /* Map of strings, stored as sorted struct labels. Values may be empty. */
+    /* Stored as a struct config_map of struct str_list. Values are displayed as <secret>. */
+    CONFIG_SECRETS_MAP,
+    CONFIG_MATCHERS, /* Stored as struct matchers. The caller must free the regexes. */
+    /* Copy of any YAML value, stored as const struct yaml_node *. NULL if absent or null. */
+    CONFIG_ANY,
+    CONFIG_ANY_MAP, /* Like CONFIG_ANY, but the value must be a map. */
+    /* Pointer to the original YAML node, even a null node. Valid only until the tree is freed. */
+    CONFIG_NODE,
+    /* Nested block whose keys, listed in `section`, fill members of the enclosing struct. */
+    CONFIG_PART,
+    /* Nested block stored as an embedded struct described by `section`. A YAML null zeroes it. */
+    CONFIG_SECTION,
+    /* Like CONFIG_SECTION, but stored as a pointer that is NULL if the key is absent or null. */
+    CONFIG_SECTION_REF,
+    CONFIG_SECTIONS,    /* List of blocks described by `section`, stored as struct config_list. */
+    CONFIG_SECTION_MAP, /* Map of blocks described by `section`, stored as struct config_map. */
+    /* Parsed by the field's `parse` callback, which receives the node and the member's address. */
+    CONFIG_CUSTOM,
+    CONFIG_IGNORED, /* Accepted but not loaded, because other code reads the key later. */
+    /* Known but unsupported key. It is rejected so that it is never silently ignored. */
+    CONFIG_NOT_YET
 };
 
 enum config_maybe { CONFIG_UNSET, CONFIG_NO, CONFIG_YES };
 
-/* How a text is made when it is sent. */
+/* How a configured string is rendered when a notification is sent. */
 enum config_rendering {
     CONFIG_LITERAL,
-    CONFIG_AS_TEXT, /* a template */
-    CONFIG_AS_HTML, /* a template whose values are escaped for HTML */
-    CONFIG_DEEP     /* every text in it is a template whose result is read as YAML */
+    CONFIG_AS_TEXT, /* Text template. */
+    CONFIG_AS_HTML, /* Template whose values are HTML-escaped. */
+    CONFIG_DEEP     /* Every nested string is a template whose output is parsed as YAML. */
 };
 
 struct str_list {
@@ -69,47 +84,58 @@ struct str_list {
 };
 
 struct config_list {
-    void *v; /* structs of the section, one behind the other */
+    void *v; /* Array of the section's structs. */
     size_t n;
 };
 
 struct config_map {
-    struct str *keys; /* sorted */
-    void *v;          /* structs of the section; for SECRETS_MAP struct str_list */
+    struct str *keys; /* Sorted in ascending order. */
+    void *v; /* Array of the section's structs, or of struct str_list for CONFIG_SECRETS_MAP. */
     size_t n;
 };
 
-#define CONFIG_FIELDS_MAX 64 /* of one table */
+#define CONFIG_FIELDS_MAX 64 /* Maximum number of fields in one section. */
 
-struct config_loader; /* where mistakes go and memory comes from */
+struct config_loader; /* Provides the arena and collects errors while loading. */
 struct config_section;
 
 struct config_field {
     const char *name;
     enum config_kind kind;
-    size_t offset, size;  /* of its place in the struct */
-    const char *fallback; /* default as text in the field's syntax; NULL: zero value */
+    size_t offset, size; /* Offset and size of the member that stores the value. */
+    /* Default value in the field's YAML syntax, or NULL to default to zero. */
+    const char *fallback;
     bool required;
-    int64_t min, max; /* of INT, DURATION (ms), SIZE (bytes) and how many SECTIONS, inclusive; both
-                         0: unbounded, but never negative (except GO_DURATION, which may be) */
-    const char *doc;  /* one line for the reference page */
+    /* Inclusive limits for an integer, a duration (ms), a size (bytes) or the length of a
+     * CONFIG_SECTIONS list. If both are 0, any nonnegative value is allowed, and Go durations may
+     * also be negative. */
+    int64_t min, max;
+    const char *doc; /* One-line description for the reference document. */
     void (*parse)(struct config_loader *l, const struct yaml_node *n, void *ret);
 
-    const struct config_section *section; /* of SECTION… */
+    /* Schema of the nested block, for CONFIG_PART and the CONFIG_SECTION kinds. */
+    const struct config_section *section;
     enum config_rendering rendering;
-    const char *global;      /* an unset one is taken from this field of `global` */
-    const char *global_with; /* but only if this field of the same table is unset, too */
-    bool always;             /* shown even when it is zero */
-    bool recent;             /* older tools do not know it: shown only when it is not its default */
-    bool own;                /* ours: unknown in a file that is Alertmanager's */
-    bool null_items;         /* of SECTIONS: a null is an empty one, not a mistake */
-    bool as_written;         /* of SECTION…: no path in it is joined to the folder */
-    bool apart;              /* not together with the row before it */
-    bool either;             /* one of the two must be there */
-    const char *words[3];    /* of WORD */
-    const char *type;        /* CUSTOM: for the reference page */
-    bool joined;             /* CUSTOM: << and the key's own value add up, as in MAP */
-    /* CUSTOM: whether and how it is shown, behind "name:"; NULL: never */
+    const char *global; /* Key in `global` to inherit from if this field is unset. */
+    /* If not NULL, inherit from `global` only if this other field of the section is also unset. */
+    const char *global_with;
+    bool always; /* Write the field to YAML output even if it is zero. */
+    /* Older tools do not know this key, so write it only if it differs from its default. */
+    bool recent;
+    bool own; /* The key is a tocsin extension and is rejected as unknown in Alertmanager's file. */
+    /* For CONFIG_SECTIONS, treat a null item as an empty block instead of an error. */
+    bool null_items;
+    /* Do not resolve paths in the nested block against the configuration file's directory. */
+    bool as_written;
+    bool apart;           /* This field and the previous field are mutually exclusive. */
+    bool either;          /* At least one of this field and the previous field must be set. */
+    const char *words[3]; /* Allowed values for CONFIG_WORD. */
+    const char *type;     /* Type name of a CONFIG_CUSTOM field in the reference document. */
+    /* For CONFIG_CUSTOM, combine the key's value with values merged in by "<<", as CONFIG_MAP
+     * does. */
+    bool joined;
+    /* For CONFIG_CUSTOM, `shown` returns whether the field appears in YAML output, and `write`
+     * writes the value after "name:". If they are NULL, the field is never written. */
     bool (*shown)(const void *value);
     void (*write)(struct buf *b, unsigned indent, const void *value);
 };
@@ -120,32 +146,36 @@ struct config_field {
         .name = #key, .kind = CONFIG_##type, .offset = offsetof(KEYS_OF, member), \
         .size = sizeof(((KEYS_OF *)0)->member), .doc = __VA_ARGS__ \
     }
-/* Without a place: a parser or a PART is given the whole struct. */
+/* Defines a field without a member. Its custom parser or CONFIG_PART section receives the whole
+ * struct. */
 #define KEY_WHOLE(key, type, ...) \
     { \
         .name = #key, .kind = CONFIG_##type, .doc = __VA_ARGS__ \
     }
-/* A list whose place is two members, NAME and NAME_n. */
+/* Defines a list field stored in two adjacent members, NAME and NAME_n. */
 #define KEY_LIST(key, member, type, ...) \
     { \
         .name = #key, .kind = CONFIG_##type, .offset = offsetof(KEYS_OF, member), \
         .size = offsetof(KEYS_OF, member##_n) + sizeof(size_t) - offsetof(KEYS_OF, member), \
         .doc = __VA_ARGS__ \
     }
-/* Behind the row of `member`: that it may be in a file instead. */
+/* Defines the key `member`_file, which reads the value from a file instead. It must directly follow
+ * the field for `member`. */
 #define KEY_FILE(member, ...) \
     KEY(member##_file, FILE, "The same from a file.", .apart = true, __VA_ARGS__)
-/* Two more words for the kind: a CONFIG_STR that is a template. */
+/* Shorthand kinds for a CONFIG_STR field that contains a text or HTML template. */
 #define CONFIG_TEMPLATE CONFIG_STR, .rendering = CONFIG_AS_TEXT
 #define CONFIG_HTML CONFIG_STR, .rendering = CONFIG_AS_HTML
 
 struct config_section {
-    const char *name; /* as messages and the reference page name it */
+    const char *name; /* Name used in error messages and the reference document. */
     const struct config_field *fields;
     size_t fields_n;
-    size_t size; /* of its struct */
-    size_t line; /* where in it the line goes that the block stands on; 0: nowhere */
-    /* Rules across fields, only called when no field is wrong. It may complete what it is given. */
+    size_t size; /* Size of the struct that the section fills. */
+    /* Offset of an int member that receives the block's line number, or 0 if there is none. */
+    size_t line;
+    /* Validates constraints between fields, and may fill in derived values. It is called only if
+     * every field loaded without errors. */
     int (*check)(void *config, struct arena *a, struct err *err);
 };
 
@@ -154,44 +184,54 @@ struct config_section {
 struct config_loader {
     struct arena *arena;
     struct mistakes *mistakes;
-    struct mistakes *warnings;      /* may be NULL: nobody asks */
-    enum matcher_mode mode;         /* how matchers are read, and which label names are valid */
-    bool own;                       /* the file is ours: it may have what Alertmanager lacks */
-    struct str folder;              /* for CONFIG_PATH: "" or with a slash at its end */
-    const struct am_global *global; /* what receivers inherit; NULL: nothing */
-    const char *whose; /* "slack": said before what the next check finds; NULL: nothing */
-    const struct config_field *field; /* whose value a custom parser has been given */
+    struct mistakes *warnings; /* NULL to discard warnings. */
+    enum matcher_mode mode;    /* Selects the matcher syntax and which label names are valid. */
+    bool own; /* True for tocsin's file formats, which may use keys that Alertmanager lacks. */
+    struct str folder; /* Base directory for CONFIG_PATH, with a trailing slash, or "". */
+    const struct am_global *global; /* Defaults that receivers inherit. May be NULL. */
+    /* Prefix, such as "slack", for validation errors from the next config_load. May be NULL. */
+    const char *whose;
+    const struct config_field *field; /* Field that the current custom parser was called for. */
 };
 
-/* Sets every field from its fallback, then from the map; unknown keys, wrong types, values out of
- * bounds and missing required fields are mistakes with their lines. node NULL sets the fallbacks
- * only. A null value means the zero value, as in Alertmanager; where min is above 0, the fallback.
- * Texts are copied into the loader's arena: the tree may go afterwards. */
+/* Sets every field to its default and then loads the values in the YAML map. If `node` is NULL,
+ * only the defaults are set. Unknown keys, wrong types, out-of-range values and missing required
+ * fields are reported as errors with line numbers.
+ *
+ * As in Alertmanager, a YAML null sets a field to zero, except that a field whose `min` is above 0
+ * keeps its default. Strings are copied into the loader's arena, so the tree can be freed
+ * afterwards. */
 void config_load(struct config_loader *l, const struct yaml_node *node,
                  const struct config_section *section, void *ret);
 
-/* Takes unset fields from `global`, as their rows say. */
+/* Copies values from `global` into the unset fields that are declared to inherit them. */
 void config_inherit(const struct config_section *section, void *config,
                     const struct config_section *global_section, const void *global);
 
-const char *config_kind_text(enum config_kind kind); /* for the reference page; may be NULL */
-void config_add_bounds(struct buf *b, const struct config_field *f); /* "1s to 10s" */
-/* Zero: what `always` is about, and what is inherited over. */
+/* Returns the type name shown in the reference document, or NULL if the kind has none. */
+const char *config_kind_text(enum config_kind kind);
+/* Appends the field's allowed range, such as "1s to 10s". */
+void config_add_bounds(struct buf *b, const struct config_field *f);
+/* Returns whether the value is zero or empty. An unset field can inherit from `global`, and is
+ * normally left out of YAML output unless it is marked `always`. */
 bool config_is_unset(const struct config_field *f, const void *value);
+/* Returns the field with this name, or NULL if there is none. */
 const struct config_field *config_find_field(const struct config_section *section,
-                                             const char *name); /* NULL */
+                                             const char *name);
 
-/* For custom parsers. Each says what is wrong and returns false or "" when the node is not such a
- * thing; null is an empty one. `what` names the value in the mistake. */
+/* Helpers for custom parsers. If the node has the wrong type, each one reports an error and returns
+ * false or an empty value. A YAML null is treated as empty and is not an error. `what` names the
+ * value in the error message. */
 bool config_is_list(struct config_loader *l, const struct yaml_node *n, const char *what);
 bool config_is_map(struct config_loader *l, const struct yaml_node *n, const char *what);
 struct str config_str(struct config_loader *l, const struct yaml_node *n, const char *what);
 struct str_list config_str_list(struct config_loader *l, const struct yaml_node *n,
                                 const char *what);
-/* Sorted by name; values may be empty. */
+/* Loads a map of strings, sorted by name. Values may be empty. */
 struct labels config_pairs(struct config_loader *l, const struct yaml_node *n, const char *what);
+/* Loads a nonnegative integer. Leaves *ret unchanged when it returns false. */
 bool config_u64(struct config_loader *l, const struct yaml_node *n, const char *what,
-                uint64_t *ret); /* untouched when false */
+                uint64_t *ret);
 bool config_bool(struct config_loader *l, const struct yaml_node *n, const char *what);
 struct str config_path(struct config_loader *l, struct str written);
 

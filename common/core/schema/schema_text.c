@@ -16,7 +16,8 @@ void config_write_indent(struct buf *b, unsigned indent)
 
 /* ---- scalars ---- */
 
-/* Words of letters that YAML takes for no boolean and no null: the usual name. */
+/* Returns whether `s` can be written without quotes, which is true for a simple name that YAML does
+ * not read as a boolean or null. */
 static bool is_plain(struct str s)
 {
     static const char *const taken[] = {"y",   "n",    "yes",   "no",  "on",
@@ -36,8 +37,8 @@ static bool is_plain(struct str s)
     return s.n > 0;
 }
 
-/* What single quotes cannot hold: control characters, and what some parser takes for a line break.
- */
+/* Returns whether `s` needs double quotes. Single quotes cannot hold control characters, and some
+ * parsers treat certain non-ASCII characters as line breaks. */
 static bool needs_escapes(struct str s)
 {
     for (size_t i = 0; i < s.n; i++) {
@@ -65,10 +66,12 @@ static void write_escaped(struct buf *b, struct str s)
             buf_add_fmt(b, "\\x%02X", c);
         else if (c == '"' || c == '\\')
             buf_add_fmt(b, "\\%c", c);
+        /* C1 control characters, including NEL. */
         else if (c == 0xC2 && i + 1 < s.n && (unsigned char)s.p[i + 1] < 0xA0)
-            buf_add_fmt(b, "\\x%02X", (unsigned char)s.p[++i]); /* C1 controls, NEL among them */
+            buf_add_fmt(b, "\\x%02X", (unsigned char)s.p[++i]);
+        /* Line separator U+2028 or paragraph separator U+2029. */
         else if (c == 0xE2 && i + 2 < s.n && (unsigned char)s.p[i + 1] == 0x80 &&
-                 ((unsigned char)s.p[i + 2] & 0xFE) == 0xA8) { /* U+2028, U+2029 */
+                 ((unsigned char)s.p[i + 2] & 0xFE) == 0xA8) {
             buf_add_fmt(b, "\\u20%02X", (unsigned char)s.p[i + 2] - 0x80);
             i += 2;
         } else if (c == 0xEF && i + 2 < s.n && (unsigned char)s.p[i + 1] == 0xBB &&
@@ -105,7 +108,7 @@ static void write_secret(struct buf *b)
     buf_add_str(b, STR("<secret>"));
 }
 
-/* The password of scheme://user:password@host. */
+/* Writes a URL, replacing the password in scheme://user:password@host with "xxxxx". */
 static void write_proxy_url(struct buf *b, struct str url)
 {
     struct buf shown CLEARED = BUF_EMPTY;
@@ -158,7 +161,7 @@ static void write_float(struct buf *b, double v)
     char text[32] = "";
     double back = 0;
 
-    for (int digits = 6; digits <= 17; digits++) { /* the fewest that read back as v */
+    for (int digits = 6; digits <= 17; digits++) { /* Use the fewest digits that parse back to v. */
         (void)snprintf(text, sizeof(text), "%.*g", digits, v);
         if (float_parse(str_from(text), &back) && !(back < v) && !(back > v))
             break;
@@ -199,8 +202,9 @@ void config_write_items(struct buf *b, unsigned indent, struct str_list list)
     write_items(b, indent, list, false);
 }
 
-/* Behind "key:" or "-"; the depth is the file's. A plain scalar stays plain, for what it means may
- * be a number; it came from one line of block or flow style, so it may stand here. */
+/* Writes any YAML value after "key:" or "-". The recursion is as deep as the input file's nesting.
+ * An unquoted scalar stays unquoted because it may be a number. That is safe because it was parsed
+ * from a single line. */
 static void write_any(struct buf *b, unsigned indent, const struct yaml_node *n)
 {
     bool plain = n->kind == YAML_SCALAR && !n->quoted && !needs_escapes(n->text);
@@ -274,7 +278,7 @@ static void write_sections(struct buf *b, unsigned indent, const struct config_f
         config_write_item(b, indent, f->section, (const char *)list->v + i * f->section->size);
 }
 
-/* False when the kind is none of these. */
+/* Writes a list, map, nested block or custom value. Returns false if the field is a scalar. */
 static bool write_collection(struct buf *b, unsigned indent, const struct config_field *f,
                              const void *value)
 {
@@ -359,7 +363,8 @@ static void write_scalar(struct buf *b, const struct config_field *f, const void
 static bool is_shown(const struct config_field *f)
 {
     switch (f->kind) {
-    case CONFIG_MATCHERS: /* their rows are in matchers_load.h */
+    /* Matchers that must be written use MATCHERS_KEYS from matchers_load.h. */
+    case CONFIG_MATCHERS:
     case CONFIG_NODE:
     case CONFIG_PART:
     case CONFIG_IGNORED:
@@ -389,7 +394,9 @@ static bool is_default(const struct config_field *f, const void *value)
            str_eq_c(*(const struct str *)value, f->fallback);
 }
 
-static bool is_url(const struct config_field *f) /* which cannot be empty, but null */
+/* Returns whether the field is a URL. An unset URL must be written as null, because "" is
+ * invalid. */
+static bool is_url(const struct config_field *f)
 {
     return f->kind == CONFIG_URL || f->kind == CONFIG_SECRET_URL;
 }
@@ -406,7 +413,8 @@ void config_write(struct buf *b, unsigned indent, const struct config_section *s
             continue;
         config_write_indent(b, indent);
         buf_add_fmt(b, "%s:", f->name);
-        if (off || (unset && is_url(f))) { /* an absent key would bring the default back */
+        if (off || (unset && is_url(f))) {
+            /* Write null, because omitting the key would restore its default on reload. */
             buf_add_str(b, STR(" null\n"));
             continue;
         }
@@ -428,6 +436,6 @@ void config_write_item(struct buf *b, unsigned indent, const struct config_secti
         config_write_indent(b, indent);
         buf_add_str(b, STR("- {}\n"));
     } else if (!b->overflow) {
-        b->p[start + indent] = '-'; /* of the first key's indentation */
+        b->p[start + indent] = '-'; /* Put the dash into the first key's indentation. */
     }
 }

@@ -1,20 +1,23 @@
-/* What a table's struct holds, as YAML that reads back as the same: defaults included, secrets as
- * <secret>. Keys come in the table's order. */
+/* Writes a loaded configuration struct as YAML that can be loaded again. Defaults are included,
+ * secrets are replaced with <secret>, and keys appear in schema order. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 
-/* Each field on lines of its own, indented by so many spaces; nothing when all are unset. */
+/* Writes each field on a new line, indented by `indent` spaces. Writes nothing if all fields are
+ * unset. */
 void config_write(struct buf *b, unsigned indent, const struct config_section *section,
                   const void *base);
-/* The same as an item of a list: "- key: …" with the dash at indent; "- {}" when all are unset. */
+/* Like config_write, but writes a YAML list item with the dash at `indent`. Writes "- {}" if all
+ * fields are unset. */
 void config_write_item(struct buf *b, unsigned indent, const struct config_section *section,
                        const void *base);
 
 void config_write_indent(struct buf *b, unsigned indent);
-/* A scalar that is a string whatever it looks like. */
+/* Writes a YAML string, quoting it if it could be read as another type. */
 void config_write_str(struct buf *b, struct str s);
-/* A list and a map behind "key:" that stands at indent. */
+/* These functions write a list or a map after a "key:" that the caller wrote at `indent`. */
 void config_write_items(struct buf *b, unsigned indent, struct str_list list);
 void config_write_pairs(struct buf *b, unsigned indent, struct labels pairs);
-void config_write_go_duration(struct buf *b, int64_t ms); /* as Go prints it: 1m30s, 0s */
+/* Writes a duration in Go's format, such as 1m30s or 0s. */
+void config_write_go_duration(struct buf *b, int64_t ms);

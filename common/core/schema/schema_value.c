@@ -1,4 +1,5 @@
-/* Single values of a configuration: by the rows of tables, and for custom parsers. */
+/* Loads scalar configuration values for schema fields, and provides the helpers and error reporting
+ * for custom parsers. */
 #include "common/core/schema/schema_value.h"
 
 #include "common/base/text/confusables.h"
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 
 #define NS_PER_MS INT64_C(1000000)
-#define SHOWN_BYTES_MAX 60 /* of a value in a mistake */
+#define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
 void config_mistake(struct config_loader *l, int line, const char *fmt, ...)
 {
@@ -65,7 +66,8 @@ static const char *kind_text(const struct yaml_node *n)
     return "something else";
 }
 
-/* A key whose colon is followed by such a character is no key. */
+/* Returns the name of a look-alike character in the scalar, or "". For example, a no-break space
+ * after a key's colon makes YAML read the whole line as a scalar. */
 static const char *odd_text(const struct yaml_node *n)
 {
     const char *odd = n->kind == YAML_SCALAR ? odd_char_name(n->text) : NULL;
@@ -152,7 +154,7 @@ struct labels config_pairs(struct config_loader *l, const struct yaml_node *n, c
     for (size_t i = 0; i < n->n; i++)
         v[i] = (struct label){.name = arena_str(l->arena, n->keys[i]),
                               .value = config_str(l, n->items[i], what)};
-    if (n->n > 1) /* the keys of a map differ */
+    if (n->n > 1) /* Map keys are unique, so the sort need not be stable. */
         qsort(v, n->n, sizeof(*v), cmp_label);
     return (struct labels){.v = v, .n = n->n};
 }
@@ -232,9 +234,10 @@ static bool has_digit_but_0(struct str s)
     return false;
 }
 
-/* Go takes a bare number for nanoseconds; who writes "timeout: 10" means seconds, and with ten
- * nanoseconds would be sent everything again and again. What is shorter than our unit is one of it,
- * not none. */
+/* Parses a Go duration into milliseconds. Go treats a bare number as nanoseconds, but "timeout: 10"
+ * almost certainly means seconds, and a timeout of 10 ns would resend every notification endlessly.
+ * Bare numbers below 1,000,000 are therefore read as seconds. A positive duration below 1 ms is
+ * rounded up to 1 ms. */
 static int go_duration(struct config_loader *l, const struct config_field *f,
                        const struct yaml_node *n, int64_t *ret, struct err *err)
 {
@@ -278,7 +281,7 @@ static void set_number(struct config_loader *l, const struct config_field *f,
     if (rc < 0)
         config_mistake(l, n->line, "%s: %s", f->name, err.text);
     else if (in_bounds(l, f, n->line, v))
-        memcpy(to, &v, sizeof(v)); /* int64_t or uint64_t */
+        memcpy(to, &v, sizeof(v)); /* The member is an int64_t or a uint64_t. */
 }
 
 static void set_word(struct config_loader *l, const struct config_field *f,
@@ -315,7 +318,8 @@ static void set_float(struct config_loader *l, const struct config_field *f,
                        STR_ARG(config_shown(n->text)));
 }
 
-/* A dumped configuration must load: <secret> stands for a URL that is not told. */
+/* Returns true, with a warning, if a secret URL is the placeholder <secret>. The placeholder is
+ * accepted so that a dumped configuration can be loaded again. */
 static bool is_placeholder(struct config_loader *l, const struct config_field *f,
                            const struct yaml_node *n)
 {
@@ -334,7 +338,7 @@ static void set_url(struct config_loader *l, const struct config_field *f,
     if (is_placeholder(l, f, n) || (n->text.n == 0 && f->kind == CONFIG_TEMPLATE_URL))
         return;
     if (f->kind == CONFIG_TEMPLATE_URL && str_contains(n->text, STR("{{")))
-        return; /* the integration parses it */
+        return; /* The URL is a template, which the integration parses later. */
     if (config_check_url(n->text, &err) < 0)
         config_mistake(l, n->line, "%s: %s%s", f->name,
                        f->kind == CONFIG_TEMPLATE_URL ? "invalid URL: " : "", err.text);

@@ -1,9 +1,10 @@
-/* What schema.c reads values with. */
+/* Scalar loading helpers used by schema.c. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 
-/* n, which is no list and no map, as the row's kind wants it. */
+/* Parses the scalar `n` according to the field's kind and stores the result in *to. Reports an
+ * error if `n` is a list or a map. */
 void config_set_value(struct config_loader *l, const struct config_field *f,
                       const struct yaml_node *n, void *to);
-struct str config_shown(struct str s); /* as much of it as a mistake repeats */
+struct str config_shown(struct str s); /* Truncates a value for quoting in an error message. */

@@ -75,7 +75,7 @@ static void value(const struct walk *w, const struct config_field *f, const void
     case CONFIG_SECTION_MAP:
         sections(w, f, ((const struct config_map *)at)->v, ((const struct config_map *)at)->n);
         break;
-    default: /* no texts, or nobody knows what */
+    default: /* The remaining kinds contain no strings or have an unknown layout. */
         break;
     }
 }

@@ -1,12 +1,13 @@
-/* Every text of a loaded configuration, found by its tables. */
+/* Visits every string in a loaded configuration by following its schema. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 
-/* f: the row it stands in; lists and maps give each of their texts. Empty ones are left out. */
+/* Called for each nonempty string, including list items and map values. `f` is the field that
+ * contains the string. */
 typedef void (*config_text_fn)(const struct config_field *f, struct str text, void *arg);
 
-/* Sections are entered, but for the one named by `except` (a section's name; NULL: none). What is
- * CONFIG_ANY or CUSTOM is not looked into. */
+/* Calls `fn` for each string in `config`. Descends into nested sections, except the section named
+ * `except`, which may be NULL. Skips CONFIG_ANY and CONFIG_CUSTOM fields. */
 void config_each_text(const struct config_section *section, const void *config, const char *except,
                       config_text_fn fn, void *arg);
