@@ -5,27 +5,28 @@
 
 #include <assert.h>
 
-#define CLASS_BITS 5 /* sizes within 32 bytes of each other share a list */
+#define CLASS_BITS 5 /* Each size class covers 32 bytes. */
 #define CLASSES (BROADCAST_BYTES_MAX / (1 << CLASS_BITS) + 1)
-#define TRIES 8 /* in the one list of which only a part fits */
+#define TRIES 8 /* Maximum number of messages examined in a size class that only partly fits. */
 
 struct item {
     TAILQ_ENTRY(item) link;
-    UT_hash_handle hh; /* by name; not in the map when it has none */
+    UT_hash_handle hh; /* Entry in by_name. Unused if the message has no name. */
     size_t sent, name_n, n;
-    char data[]; /* name, then bytes */
+    char data[]; /* The name followed by the message. */
 };
 
 TAILQ_HEAD(items, item);
 
 struct tier {
-    struct items v[CLASSES]; /* newest first */
-    uint64_t used;           /* bit: that list is not empty */
+    struct items v[CLASSES]; /* One list per size class, newest first. */
+    uint64_t used;           /* Bit i is set if v[i] is not empty. */
 };
 
 struct broadcasts {
-    struct tier *tiers[BROADCAST_TIERS_MAX]; /* by how often sent; made when needed */
-    size_t tiers_n;                          /* above the highest that was ever made */
+    /* Indexed by transmission count. Allocated on demand. */
+    struct tier *tiers[BROADCAST_TIERS_MAX];
+    size_t tiers_n; /* One more than the index of the highest allocated tier. */
     struct item *by_name;
     size_t n, max;
     uint64_t dropped;
@@ -77,10 +78,11 @@ static void unfile(struct broadcasts *b, struct item *it)
         t->used &= ~(UINT64_C(1) << class);
 }
 
-static void item_free(struct broadcasts *b, struct item *it) /* which is in no list */
+/* Frees an item, which must already be unlinked from its list. */
+static void item_free(struct broadcasts *b, struct item *it)
 {
     if (it->name_n > 0) {
-        assert(b->by_name != NULL); /* it is in there */
+        assert(b->by_name != NULL); /* A named item is always in the table. */
         HASH_DEL(b->by_name, it);
     }
     b->n--;
@@ -122,7 +124,8 @@ void broadcasts_drop(struct broadcasts *b, struct str name)
     item_free(b, it);
 }
 
-/* The one that is missed least: sent most, then shortest, then oldest. */
+/* Drops the least valuable message, which is the most transmitted, then the shortest, then the
+ * oldest. */
 static void drop_one(struct broadcasts *b)
 {
     for (size_t i = b->tiers_n; i-- > 0;) {
@@ -178,8 +181,8 @@ uint64_t broadcasts_dropped(const struct broadcasts *b)
     return b->dropped;
 }
 
-/* The longest, as classes go, that has at most n bytes. In the one class where some are longer, the
- * first few are looked at. */
+/* Returns a message of at most n bytes from the largest possible size class, or NULL. In the class
+ * that contains n, only the first TRIES messages are examined. */
 static struct item *longest(const struct tier *t, size_t n)
 {
     size_t class = n >> CLASS_BITS;
@@ -225,7 +228,8 @@ size_t broadcasts_fill(struct broadcasts *b, size_t *budget, size_t overhead, si
             if (it == NULL)
                 break;
             unfile(b, it);
-            TAILQ_INSERT_HEAD(&taken, it, link); /* filed again oldest last, as it was */
+            /* Reverse the order, so that reinserting at the head keeps the newest first. */
+            TAILQ_INSERT_HEAD(&taken, it, link);
             *budget -= overhead + it->n;
             ret[n++] = arena_str(a, (struct str){.p = it->data + it->name_n, .n = it->n});
         }

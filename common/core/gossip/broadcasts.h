@@ -1,9 +1,9 @@
-/* What is to be sent to everybody by gossip: each message goes out a limited number of times in
- * all, the least sent first, of those the longest, of those the newest. A message with a name
- * replaces an older one of that name, which it makes untrue.
+/* Queue of messages to broadcast by gossip. Each message is transmitted a limited number of times.
+ * Messages with the fewest transmissions go first, with ties going to the longest and then the
+ * newest. A named message replaces any queued message with the same name, which it supersedes.
  *
- * Messages lie in lists by how often they went out and by size class, so that filling a packet
- * costs what it takes, not what is queued. Pure; bounded. */
+ * Messages are kept in lists by transmission count and size class, so the cost of filling a packet
+ * does not depend on the queue length. The queue has a size limit and does no I/O. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -13,20 +13,24 @@ struct broadcasts;
 #define BROADCAST_BYTES_MAX 1400
 #define BROADCAST_TIERS_MAX 64
 
-struct broadcasts *broadcasts_new(size_t max); /* messages; one more drops the most sent one */
+/* Creates a queue for up to `max` messages. On overflow, the most transmitted one is dropped. */
+struct broadcasts *broadcasts_new(size_t max);
 void broadcasts_free(struct broadcasts *b);
 
-/* Copies. name empty: replaces nothing. bytes: at most BROADCAST_BYTES_MAX. */
+/* Queues a copy of a message of at most BROADCAST_BYTES_MAX bytes. A message with an empty name
+ * does not replace any other. */
 void broadcasts_put(struct broadcasts *b, struct str name, struct str bytes);
 bool broadcasts_has(const struct broadcasts *b, struct str name);
-void broadcasts_drop(struct broadcasts *b, struct str name); /* what has become untrue */
+void broadcasts_drop(struct broadcasts *b, struct str name); /* Removes an outdated message. */
 size_t broadcasts_count(const struct broadcasts *b);
-/* Whether one has not gone out yet. */
+/* Returns whether any queued message has not been transmitted yet. */
 bool broadcasts_unsent(const struct broadcasts *b);
-uint64_t broadcasts_dropped(const struct broadcasts *b); /* by the bound; for metrics */
+/* Returns the number of messages dropped because the queue was full. */
+uint64_t broadcasts_dropped(const struct broadcasts *b);
 
-/* Messages, copied into the arena, that fit into `budget` bytes at `overhead` extra each; at most
- * `room` of them are written to ret. Each counts as sent `times` times more, and is forgotten when
- * it has been sent `limit` times. Returns how many; *budget is what is left. */
+/* Selects messages that fit in *budget bytes, counting `overhead` extra bytes for each, and stores
+ * arena copies in `ret`, up to its capacity. Adds `times` to each message's transmission count and
+ * removes messages that reach `limit`. Returns the number selected and leaves the remaining space
+ * in *budget. */
 size_t broadcasts_fill(struct broadcasts *b, size_t *budget, size_t overhead, size_t times,
                        size_t limit, struct arena *a, struct str *ret, size_t room);

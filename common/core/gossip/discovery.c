@@ -5,15 +5,17 @@
 
 #include <assert.h>
 
-#define SETTLED_AFTER 3           /* equal counts after the first */
-#define UNSEEN_MS (10 * MS_PER_S) /* whoever died before is missed by then */
+/* Number of consecutive checks in which the peer count must be unchanged. */
+#define SETTLED_AFTER 3
+/* Time within which peers detect that a previous instance of this node has died. */
+#define UNSEEN_MS (10 * MS_PER_S)
 
 struct failed {
     struct gossip_address address;
     int64_t since_ms;
-    uint64_t name;   /* hash of the peer's that was there; 0: of none */
-    bool trying;     /* a join is under way */
-    bool configured; /* that join is for a configured peer */
+    uint64_t name;   /* Hash of the name of the peer last seen at this address, or 0 if unknown. */
+    bool trying;     /* True while a join is in progress. */
+    bool configured; /* True if the join in progress is for a configured peer. */
 };
 
 struct discovery {
@@ -22,19 +24,24 @@ struct discovery {
         struct failed *v;
         size_t n, cap;
     } failed;
-    int64_t reconnect_ms, refresh_ms, settle_ms; /* next */
+    /* Monotonic time at which each task is next due. */
+    int64_t reconnect_ms, refresh_ms, settle_ms;
     int64_t began_ms;
-    int64_t unseen_ms; /* since when others know our name at another address; 0: never */
+    /* When a peer first reported this node's name at another address, or 0 if never. */
+    int64_t unseen_ms;
     size_t peers_before;
-    size_t expected; /* of ours */
+    size_t expected; /* Number of tocsin nodes to wait for. */
     unsigned equal;
     bool ready;
-    bool again;     /* settling after a standstill */
-    bool looked;    /* the configured names were looked up, */
-    bool found;     /* and gave an address that is not ours */
-    bool exchanged; /* a join has succeeded */
-    bool in_vain;   /* a configured peer did not answer, or none was found for long */
-    bool ask_again; /* others know our name at another address */
+    bool again;     /* True when settling again after a process pause. */
+    bool looked;    /* True once the configured names have been resolved. */
+    bool found;     /* True once a lookup has returned another node's address. */
+    bool exchanged; /* True once a join has succeeded. */
+    /* True once a join of a configured peer has failed, or lookups have run for
+     * refresh_interval_ms. */
+    bool in_vain;
+    /* True if a join must be repeated because the peer has this node's name at another address. */
+    bool ask_again;
     struct discovery_stats stats;
 };
 
@@ -70,7 +77,7 @@ void discovery_free(struct discovery *p)
     free(p);
 }
 
-/* ---- the list of those to be tried ---- */
+/* ---- addresses to retry ---- */
 
 static struct failed *failed_find(const struct discovery *p, const struct gossip_address *a)
 {
@@ -80,7 +87,8 @@ static struct failed *failed_find(const struct discovery *p, const struct gossip
     return NULL;
 }
 
-/* With no room the one that has failed longest makes some. */
+/* Returns the entry for the address, adding it if necessary. If the list is full, evicts the entry
+ * that has been failing longest. */
 static struct failed *failed_put(struct discovery *p, struct now now,
                                  const struct gossip_address *a)
 {
@@ -115,7 +123,8 @@ static uint64_t name_hash(struct str name)
     return name.n > 0 ? xxh64(name.p, name.n, 0) : 0;
 }
 
-/* It may have come back at another address, and somebody else's be the old one by now. */
+/* Stops retrying the old addresses of the named peer. The peer may have returned at a new address,
+ * and its old address may have been reassigned. */
 static void failed_drop_named(struct discovery *p, struct str name)
 {
     uint64_t hash = name_hash(name);
@@ -125,13 +134,13 @@ static void failed_drop_named(struct discovery *p, struct str name)
             VEC_REMOVE(&p->failed, i);
 }
 
-/* Even when we have left. */
+/* Returns whether `a` is this node's address, even if the node has left the cluster. */
 static bool is_ours(const struct gossip *g, const struct gossip_address *a)
 {
     return gossip_address_eq(&gossip_self(g)->address, a);
 }
 
-/* A present peer's, or our own. */
+/* Returns whether `a` is the address of this node or of one of the peers in `v`. */
 static bool is_somebody(const struct gossip *g, const struct gossip_address *a,
                         const struct gossip_peer *const *v, size_t n)
 {
@@ -158,7 +167,7 @@ static void reconnect(struct discovery *p, struct now now, struct gossip *g,
     for (size_t i = p->failed.n; i-- > 0;) {
         struct failed *f = &p->failed.v[i];
 
-        if (is_somebody(g, &f->address, v, n)) { /* a new name lives there */
+        if (is_somebody(g, &f->address, v, n)) { /* A present node uses this address. */
             VEC_REMOVE(&p->failed, i);
         } else if (now.mono_ms - f->since_ms > p->options.reconnect_timeout_ms) {
             VEC_REMOVE(&p->failed, i);
@@ -182,11 +191,12 @@ void discovery_resolved(struct discovery *p, struct now now, struct gossip *g,
         struct failed *f;
 
         p->found |= !is_ours(g, &v[i]);
-        /* Whoever greeted us before we asked is a peer, but has not told what it knows. */
+        /* Until a join has succeeded, join known peers too. A peer that contacted this node first
+         * may not have sent its state yet. */
         if (p->exchanged ? is_somebody(g, &v[i], peers, peers_n) : is_ours(g, &v[i]))
             continue;
         f = failed_put(p, now, &v[i]);
-        f->since_ms = now.mono_ms; /* as long as it is configured it is not given up */
+        f->since_ms = now.mono_ms; /* Never give up on an address while it is configured. */
         if (f->trying)
             continue;
         f->configured = true;
@@ -194,15 +204,16 @@ void discovery_resolved(struct discovery *p, struct now now, struct gossip *g,
     }
 }
 
-/* ---- what has happened ---- */
+/* ---- gossip events ---- */
 
 static void settle_again(struct discovery *p, struct now now)
 {
     if (p->options.settle_timeout_ms < 0)
         return;
     p->equal = 0;
-    if (!p->ready) /* under way: it ends when it would have, or a machine that is too busy for its
-                      work would notify nobody */
+    /* If settling is in progress, keep its deadline. Otherwise an overloaded machine that pauses
+     * repeatedly would never send notifications. */
+    if (!p->ready)
         return;
     p->ready = false;
     p->again = true;
@@ -232,8 +243,10 @@ static void joined(struct discovery *p, const struct gossip_address *a, bool ok)
         failed_drop(p, a);
 }
 
-/* It has told what it knows, but takes us for a peer only when it has missed who was there under
- * our name. When that lasts, another machine has the name: it shall not keep us silent. */
+/* Handles a join with a peer that has this node's name at another address. The peer has sent its
+ * state, but will not accept this node until it detects that the old instance is dead, so the join
+ * is repeated. If this lasts for UNSEEN_MS, another machine must have the same name. The join then
+ * counts as successful, so that the conflict does not block notifications. */
 static void unseen(struct discovery *p, struct now now, const struct gossip_address *a)
 {
     if (p->unseen_ms == 0)
@@ -285,16 +298,17 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
     }
 }
 
-/* ---- time ---- */
+/* ---- settling and timers ---- */
 
 void discovery_expect(struct discovery *p, size_t ours)
 {
     p->expected = ours;
 }
 
-/* Whoever might know what has been told and silenced while we were away has been asked, or is not
- * there. A join that leaves us alone was with ourselves: a host may have its name for an address of
- * its own. */
+/* Returns whether the initial state sync is done, meaning that a peer has sent the silences and
+ * notifications that this node missed, or that no configured peer is reachable. A join that leaves
+ * the node alone does not count, because a peer name may resolve to one of this host's
+ * addresses. */
 static bool have_asked(const struct discovery *p, const struct gossip *g)
 {
     if (!p->options.asks || (p->exchanged && (p->again || gossip_present(g) > 1)))
@@ -319,7 +333,8 @@ static void settle(struct discovery *p, struct now now, const struct gossip *g)
     p->peers_before = n;
 }
 
-/* On its grid; what was missed is not made up for. */
+/* Returns whether a periodic task is due and, if so, schedules the next run at a fixed rate. Missed
+ * runs are skipped. */
 static bool due(int64_t *at_ms, int64_t interval_ms, struct now now)
 {
     if (now.mono_ms < *at_ms)

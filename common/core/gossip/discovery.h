@@ -1,8 +1,9 @@
-/* Whom to join: the configured peers, whose names are looked up again and again, and peers that
- * have gone and may be back. And when the cluster has settled enough to act on who is there.
+/* Decides which addresses to join and when the cluster has settled. It periodically re-resolves the
+ * configured peer names and retries peers that were lost. The cluster is settled once its
+ * membership is stable enough to act on.
  *
- * Pure. Addresses and the events of a gossip come in; joins go out through it. An address is tried
- * by one join at a time. */
+ * This module does no I/O. It receives resolved addresses and gossip events, and starts joins
+ * through gossip_join. At most one join per address is in progress at a time. */
 #pragma once
 
 #include "common/core/gossip/gossip.h"
@@ -11,51 +12,62 @@ struct discovery;
 
 #define DISCOVERY_FAILED_MAX 1024
 
-struct discovery_options {         /* zero fields are filled with Alertmanager's defaults */
-    int64_t reconnect_interval_ms; /* 10 s */
-    int64_t reconnect_timeout_ms;  /* 6 h; whoever has gone for longer is given up */
-    int64_t refresh_interval_ms;   /* 15 s: between two look-ups of the configured names */
-    int64_t settle_interval_ms;    /* 2 s: between two looks at how many there are */
-    int64_t settle_timeout_ms;     /* 60 s: settled or not; negative: do not wait */
-    bool asks; /* there are configured peers: one must have answered, or all have failed to, or none
-                  but ourselves be found for refresh_interval */
-    bool alone; /* nobody is waited for at the start, but after a standstill */
+struct discovery_options {         /* Fields that are 0 get Alertmanager's defaults. */
+    int64_t reconnect_interval_ms; /* Time between attempts to rejoin lost peers. Default 10 s. */
+    int64_t reconnect_timeout_ms;  /* How long to keep retrying a lost peer. Default 6 h. */
+    /* Time between DNS lookups of the configured peers. Default 15 s. */
+    int64_t refresh_interval_ms;
+    /* Time between checks of the peer count while settling. Default 2 s. */
+    int64_t settle_interval_ms;
+    /* Maximum time to wait for the cluster to settle, or negative to not wait. Default 60 s. */
+    int64_t settle_timeout_ms;
+    /* True if peers are configured. Settling then also waits until one of them has answered, all
+     * joins have failed, or their names have resolved only to this node for refresh_interval_ms. */
+    bool asks;
+    /* If true, skip settling at startup. The node still settles again after a process pause. */
+    bool alone;
 };
 
 struct discovery *discovery_new(struct discovery_options options, struct now now);
 void discovery_free(struct discovery *p);
 
-/* Does what is due. True: the configured names are to be looked up, and discovery_resolved called
- * with what was found. True at the first call. */
+/* Runs the timers that are due. Returns true if the caller must resolve the configured peer names
+ * and pass the result to discovery_resolved. The first call always returns true. */
 bool discovery_tick(struct discovery *p, struct now now, struct gossip *g,
                     struct gossip_output *out);
 int64_t discovery_next_ms(const struct discovery *p);
 
-/* Joins what is nobody's address; until one join has succeeded, peers', too. What is not reached is
- * tried again with those that have gone. */
+/* Joins each resolved address that does not belong to this node or a present peer. Until the first
+ * join succeeds, present peers are joined too. Unreachable addresses are retried together with lost
+ * peers. */
 void discovery_resolved(struct discovery *p, struct now now, struct gossip *g,
                         const struct gossip_address *v, size_t n, struct gossip_output *out);
 
 void discovery_event(struct discovery *p, struct now now, const struct gossip_event *e);
 
-/* We settle only with so many peers of ours present, ourselves included; 0: any number. Not when we
- * settle again: a missing one shall keep a survivor from nothing. */
+/* Sets the number of tocsin nodes, including this one, that must be present for the cluster to
+ * settle. 0 means any number. This does not apply when settling again after a process pause, so
+ * that a missing node cannot block the surviving ones. */
 void discovery_expect(struct discovery *p, size_t ours);
 
-/* True when the number of peers has stayed the same four times in a row, those expected among them,
- * or the time for that is over; it stays so until we have stood still. Until then nobody shall be
- * notified: others may be about to, or may have done it. */
+/* Returns whether the cluster has settled. That happens when the peer count is the same in four
+ * consecutive checks with all expected nodes present, or when the settle timeout expires. The
+ * result stays true until the process is paused (GOSSIP_STOOD_STILL).
+ *
+ * Do not send notifications before the cluster has settled, because a peer may have sent them or be
+ * about to. */
 bool discovery_ready(const struct discovery *p);
 
-/* Whether the configured names have stood for nobody but ourselves so far. Where they stand for
- * those only that call themselves ready, somebody has to do so first. */
+/* Returns whether the configured peer names have so far resolved to no address except this node's.
+ * If DNS lists only nodes that report ready, some node has to report ready first. */
 bool discovery_found_nobody(const struct discovery *p);
 
 struct discovery_stats {
-    size_t failed;                  /* addresses that are being tried */
-    uint64_t joined, left, updated; /* events about peers */
+    size_t failed;                  /* Number of addresses being retried. */
+    uint64_t joined, left, updated; /* Counts of peer events. */
     uint64_t reconnections, reconnections_failed;
-    uint64_t refreshes, refreshes_failed; /* joins of configured peers */
-    uint64_t given_up, forgotten;         /* after reconnect_timeout; for want of room */
+    uint64_t refreshes, refreshes_failed; /* Successful and failed joins of configured peers. */
+    /* Addresses dropped after reconnect_timeout_ms, and addresses evicted from a full list. */
+    uint64_t given_up, forgotten;
 };
 struct discovery_stats discovery_stats(const struct discovery *p);

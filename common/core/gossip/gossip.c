@@ -12,7 +12,7 @@
 
 static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-/* The address without its v4-in-v6 clothes. */
+/* Returns the address bytes, converting an IPv4-mapped IPv6 address to IPv4. */
 static struct str plain_address(const struct gossip_address *a)
 {
     struct str s = {.p = (const char *)a->bytes, .n = a->n};
@@ -25,7 +25,8 @@ bool gossip_address_eq(const struct gossip_address *a, const struct gossip_addre
     return a->port == b->port && str_eq(plain_address(a), plain_address(b));
 }
 
-/* The longest run of zero groups, of two at least, in *ret_n; the first one of several. */
+/* Returns the index of the longest run of zero groups, preferring the first. Sets *ret_n to its
+ * length, or to 0 if no run has at least two groups. */
 static size_t longest_zeroes(const uint16_t groups[8], size_t *ret_n)
 {
     size_t at = 0, n = 0, best = 0, best_n = 1;
@@ -42,7 +43,7 @@ static size_t longest_zeroes(const uint16_t groups[8], size_t *ret_n)
     return best;
 }
 
-/* As RFC 5952 has it. */
+/* Appends an IPv6 address in the canonical format of RFC 5952. */
 static void add_v6(struct buf *b, const uint8_t u[16])
 {
     uint16_t groups[8];
@@ -90,7 +91,8 @@ static bool all_zero(struct str s)
     return true;
 }
 
-/* False for what is nobody's: another length, unspecified, multicast, port 0. */
+/* Converts an address from the wire. Returns false for an invalid length, an unspecified or
+ * multicast address, or port 0. */
 bool address_read(struct gossip_address *ret, struct str bytes, uint16_t port)
 {
     struct gossip_address a = {.n = (uint8_t)bytes.n, .port = port};
@@ -134,8 +136,8 @@ static void list_put(struct gossip *g, size_t place, struct peer *m)
     m->place = place;
 }
 
-/* Somewhere in the list, so that newcomers are not all probed at once at its end, and each node has
- * an order of its own. */
+/* Adds a peer at a random position in the probe list. This spreads out the probes of new peers and
+ * gives each node a different probe order. */
 struct peer *peer_add(struct gossip *g, struct str name, const struct gossip_address *address)
 {
     struct peer *m = xcalloc(1, sizeof(*m));
@@ -185,8 +187,8 @@ void peer_enter(struct gossip *g, struct peer *m, enum gossip_state state, struc
         g->present++;
 }
 
-/* Forgets whoever has been dead or gone for long. Only while no probe is under way, which would
- * point at it. */
+/* Removes peers that died or left more than gossip_to_dead_ms ago. Must not be called during a
+ * probe, because the probe points to its target peer. */
 void peers_reap(struct gossip *g, struct now now)
 {
     size_t kept = 0;
@@ -204,7 +206,7 @@ void peers_reap(struct gossip *g, struct now now)
     g->n = kept;
 }
 
-/* Vitter's reservoir: each that is wanted is picked with equal chance. */
+/* Uses reservoir sampling, so every eligible peer is equally likely to be picked. */
 size_t peers_pick(struct gossip *g, size_t n, struct peer **ret,
                   bool (*want)(const struct peer *m, const void *arg), const void *arg)
 {
@@ -229,7 +231,7 @@ void health_change(struct gossip *g, int by)
         g->health = (unsigned)clamp_i64((int64_t)g->health + by, 0, g->timing.awareness_max - 1);
 }
 
-/* ---- refusals ---- */
+/* ---- rejected input ---- */
 
 const char *gossip_refusal_text(enum gossip_refusal r)
 {
@@ -248,7 +250,8 @@ const char *gossip_refusal_text(enum gossip_refusal r)
     return texts[r];
 }
 
-/* Counted always, told now and then: who sends garbage sends much of it. */
+/* Counts rejected input and reports it as an event. The events are rate-limited because a bad
+ * sender usually sends a lot. */
 void refuse(struct gossip *g, struct now now, enum gossip_refusal why,
             const struct gossip_address *from, const char *text, struct gossip_output *out)
 {
@@ -341,7 +344,8 @@ void timer_stop(struct gossip *g, struct timer *t)
     heap_remove(&g->timers, &t->node);
 }
 
-/* The periodic jobs of different nodes shall not fall together. */
+/* Starts a periodic timer with a random initial delay, so that different nodes do not run it at the
+ * same moment. */
 static void timer_begin(struct gossip *g, struct timer *t, enum timer_kind kind, struct now now,
                         int64_t interval_ms)
 {
@@ -349,7 +353,7 @@ static void timer_begin(struct gossip *g, struct timer *t, enum timer_kind kind,
     timer_set(g, t, now.mono_ms + rand_between(&g->rand, 0, interval_ms - 1));
 }
 
-/* On its grid; what was missed is not made up for. */
+/* Schedules a periodic timer's next run at a fixed rate. Missed runs are skipped. */
 static void timer_again(struct gossip *g, struct timer *t, struct now now, int64_t interval_ms)
 {
     int64_t at = t->node.at_ms + interval_ms;
@@ -357,7 +361,7 @@ static void timer_again(struct gossip *g, struct timer *t, struct now now, int64
     timer_set(g, t, at > now.mono_ms ? at : now.mono_ms + interval_ms);
 }
 
-/* ---- life ---- */
+/* ---- creation and destruction ---- */
 
 struct gossip *gossip_new(const struct gossip_options *o, struct now now)
 {
@@ -375,7 +379,8 @@ struct gossip *gossip_new(const struct gossip_options *o, struct now now)
     g->news = broadcasts_new(2 * g->options.peers_max);
     for (size_t i = 0; i < ARRAY_SIZE(g->user); i++)
         g->user[i] = broadcasts_new(g->options.broadcasts_max);
-    g->seq = (uint32_t)rand_u64(&g->rand); /* a stranger shall not guess what to acknowledge */
+    /* Start at a random sequence number so that an attacker cannot forge acks. */
+    g->seq = (uint32_t)rand_u64(&g->rand);
     g->next_conn = 1;
     g->self = peer_add(g, o->name, &o->address);
     g->self->m.self = true;
@@ -411,7 +416,7 @@ void gossip_free(struct gossip *g)
     free(g);
 }
 
-/* ---- time ---- */
+/* ---- periodic work ---- */
 
 static bool is_present_other(const struct peer *m, const void *arg)
 {
@@ -424,7 +429,8 @@ struct sent {
     int64_t now_ms;
 };
 
-/* The dead, too, for a while: who is not dead at all learns of it, and refutes. */
+/* Returns whether to gossip to this peer. Recently dead peers are included, so that a peer wrongly
+ * declared dead finds out and can refute it. */
 static bool is_listener(const struct peer *m, const void *arg)
 {
     const struct sent *t = arg;
@@ -493,9 +499,10 @@ static void dispatch(struct gossip *g, struct now now, struct timer *t, struct g
     }
 }
 
-/* After how long of it others may have acted in our place: a probe that begins just then fails
- * after an interval. The timer by which we notice may have been due a gossip interval later, and
- * their news take a moment: so much earlier. */
+/* Returns how long this process can be paused before peers may have taken over its work. A probe
+ * that starts at the beginning of the pause fails after one probe interval, and peers then wait for
+ * hold_ms. Two gossip intervals are subtracted, because the timer that detects the pause may be due
+ * one interval later and the peers' updates take time to arrive. */
 static int64_t standstill_ms(const struct gossip_timing *t)
 {
     int64_t acted_ms = t->probe_interval_ms + t->hold_ms;
@@ -505,9 +512,9 @@ static int64_t standstill_ms(const struct gossip_timing *t)
     return max_i64(acted_ms - 2 * t->gossip_interval_ms, t->probe_interval_ms);
 }
 
-/* We did not run for a while, and heard nobody meanwhile: what ends by our clock shall not end for
- * that. The time is given back to the accused and to the probe under way. After a long time there
- * may be much that we have not heard. */
+/* Detects that the process was paused and compensates for it. No packets were read during the
+ * pause, so suspicion timers and the current probe are extended by its length instead of expiring.
+ * After a long pause, also starts a state exchange to catch up on missed updates. */
 static void after_standstill(struct gossip *g, struct now now, struct gossip_output *out)
 {
     int64_t late_ms = now.mono_ms - heap_next_ms(&g->timers);
@@ -612,7 +619,7 @@ void gossip_packet(struct gossip *g, struct now now, const struct gossip_address
     }
 }
 
-/* ---- leaving, and questions ---- */
+/* ---- leaving the cluster, and queries ---- */
 
 void gossip_leave(struct gossip *g, struct now now, struct gossip_output *out)
 {

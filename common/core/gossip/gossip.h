@@ -1,16 +1,17 @@
-/* Who is in a cluster, and what its peers send each other: SWIM with Lifeguard's health awareness
- * and suspicion, as memberlist speaks it, so that Alertmanagers and our own nodes form one cluster.
- * docs/formats/gossip.md has the bytes, docs/decisions/gossip-core.md what is done otherwise and
- * why.
+/* Cluster membership and messaging between peers. This implements memberlist's protocol, which is
+ * SWIM with Lifeguard's health awareness and suspicion, so Alertmanager and tocsin nodes can form
+ * one cluster. docs/formats/gossip.md describes the wire format, and docs/decisions/gossip-core.md
+ * explains the differences from memberlist.
  *
- * Pure. Packets, connections and time go in; packets, operations on connections and events come
- * out, into a gossip_output whose memory is an arena's. Several inputs may write to one output.
- * Randomness is a generator seeded by the options. Texts in events live as long as that arena;
- * those of peers (gossip_find, gossip_peers) until the next input.
+ * The module is a state machine without I/O. Its inputs are packets, connection data and the time.
+ * It appends packets, connection operations and events to an arena-backed gossip_output, which
+ * several calls may share. All randomness comes from the seed in the options. Strings in events
+ * live as long as the output's arena. Strings returned by gossip_find and gossip_peers are valid
+ * until the next input.
  *
- * A peer is alive, suspect (accused, may still refute), dead or left; alive and suspect ones are
- * present. Dead and left ones are kept for a while, so that late news about them are known to be
- * late. */
+ * A peer is alive, suspect (it may still refute the suspicion), dead or left. Alive and suspect
+ * peers are called present. Dead and left peers are remembered for a while so that stale messages
+ * about them can be recognized. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -20,17 +21,20 @@
 
 struct gossip;
 
-#define GOSSIP_OURS "tocsin/1" /* our nodes' meta begins so: they also get what is only for us */
+/* Metadata prefix that identifies a tocsin node. Only these nodes receive tocsin-specific
+ * messages. */
+#define GOSSIP_OURS "tocsin/1"
 #define GOSSIP_VERSIONS 6
 
 struct gossip_address {
-    uint8_t n; /* of bytes: 4 or 16; 0: unknown */
+    uint8_t n; /* Address length in bytes (4 or 16), or 0 if the address is unknown. */
     uint8_t bytes[16];
     uint16_t port;
 };
-/* An IPv4 address that came mapped into IPv6 equals the plain one. */
+/* Compares two addresses. An IPv4-mapped IPv6 address equals the plain IPv4 address. */
 bool gossip_address_eq(const struct gossip_address *a, const struct gossip_address *b);
-struct str gossip_address_text(const struct gossip_address *a, struct arena *arena); /* host:port */
+/* Formats the address as host:port. */
+struct str gossip_address_text(const struct gossip_address *a, struct arena *arena);
 
 enum gossip_state { GOSSIP_ALIVE, GOSSIP_SUSPECT, GOSSIP_DEAD, GOSSIP_LEFT };
 const char *gossip_state_text(enum gossip_state state);
@@ -40,52 +44,64 @@ struct gossip_peer {
     struct gossip_address address;
     enum gossip_state state;
     uint32_t incarnation;
-    int64_t since_mono_ms; /* of the state */
+    int64_t since_mono_ms; /* When the peer entered its current state. */
     uint8_t versions[GOSSIP_VERSIONS];
     bool self;
-    bool ours; /* runs tocsin */
+    bool ours; /* True if the peer runs tocsin. */
 };
 
-/* Zero fields are filled with the defaults (memberlist's LAN profile, Alertmanager's exchange
- * interval). */
+/* Protocol timing. Fields that are 0 get the defaults, which are memberlist's LAN profile and
+ * Alertmanager's push/pull interval. */
 struct gossip_timing {
-    int64_t probe_interval_ms;     /* 1000 */
-    int64_t probe_timeout_ms;      /* 500 */
-    int64_t gossip_interval_ms;    /* 200 */
-    int64_t push_pull_interval_ms; /* 60000 */
-    int64_t gossip_to_dead_ms;     /* 30000; later they are forgotten */
-    int64_t tcp_timeout_ms;        /* 10000 */
-    int64_t hold_ms;               /* users stand in for suspects after it; 0: for the dead */
-    unsigned indirect_checks;      /* 3 */
-    unsigned suspicion_mult;       /* 4 */
-    unsigned suspicion_max_mult;   /* 6 */
-    unsigned awareness_max;        /* 8: the probe interval is stretched at most so many times */
-    unsigned retransmit_mult;      /* 4: of news about peers */
-    unsigned user_mult;            /* 3: of broadcasts */
-    unsigned gossip_nodes;         /* 3 */
+    int64_t probe_interval_ms;     /* Time between probes. Default 1 s. */
+    int64_t probe_timeout_ms;      /* Time to wait for a direct ack. Default 500 ms. */
+    int64_t gossip_interval_ms;    /* Time between gossip rounds. Default 200 ms. */
+    int64_t push_pull_interval_ms; /* Time between full state exchanges. Default 60 s. */
+    /* How long dead peers are remembered and gossiped to. Default 30 s. */
+    int64_t gossip_to_dead_ms;
+    int64_t tcp_timeout_ms; /* Timeout for TCP connections. Default 10 s. */
+    /* How long the application waits before it takes over a suspect peer's work. 0 means that it
+     * takes over only from dead peers. */
+    int64_t hold_ms;
+    unsigned indirect_checks;    /* Number of peers asked to probe indirectly. Default 3. */
+    unsigned suspicion_mult;     /* Multiplier for the minimum suspicion timeout. Default 4. */
+    unsigned suspicion_max_mult; /* Ratio of maximum to minimum suspicion timeout. Default 6. */
+    /* Maximum factor by which poor local health stretches the probe interval. Default 8. */
+    unsigned awareness_max;
+    unsigned retransmit_mult; /* Retransmit multiplier for membership updates. Default 4. */
+    unsigned user_mult;       /* Retransmit multiplier for application broadcasts. Default 3. */
+    unsigned gossip_nodes;    /* Number of peers contacted per gossip round. Default 3. */
 };
 
 struct gossip_options {
-    struct str name; /* 1 to 255 bytes of UTF-8 without control characters; unique in the cluster */
-    struct gossip_address address; /* where others reach us */
-    struct str meta;               /* at most 512 bytes; GOSSIP_OURS for a node of ours */
-    struct str label;              /* of the cluster, at most 255 bytes; empty: none */
-    uint64_t seed;                 /* unpredictable outside of tests */
+    /* Node name, unique in the cluster. Must be 1 to 255 bytes of UTF-8 without control
+     * characters. */
+    struct str name;
+    struct gossip_address address; /* Address advertised to peers. */
+    struct str meta;  /* Node metadata, at most 512 bytes. A tocsin node uses GOSSIP_OURS. */
+    struct str label; /* Cluster label, at most 255 bytes. May be empty. */
+    uint64_t seed;    /* Random seed. Must be unpredictable except in tests. */
     struct gossip_timing timing;
-    size_t peers_max;      /* 1024; dead ones included */
-    size_t broadcasts_max; /* 4096 */
-    size_t oversize_max;   /* 200: broadcasts waiting that are too long for a packet */
-    size_t conns_max;      /* 256 that others opened */
-    size_t per_source_max; /* 64 of those from one address: see OVERSIZE_OPEN_MAX */
-    bool no_awareness;     /* for measuring what it brings */
-    /* Appends our state for a full exchange; peer is NULL when it is not known who will read it. */
+    size_t peers_max;      /* Maximum number of peers, including dead ones. Default 1024. */
+    size_t broadcasts_max; /* Maximum number of queued broadcasts per scope. Default 4096. */
+    /* Maximum number of queued broadcasts that are too long for a packet. Default 200. */
+    size_t oversize_max;
+    size_t conns_max; /* Maximum number of incoming connections. Default 256. */
+    /* Maximum number of incoming connections from one address. Default 64. See
+     * OVERSIZE_OPEN_MAX. */
+    size_t per_source_max;
+    bool no_awareness; /* Disables Lifeguard's health awareness, to measure its effect. */
+    /* Appends the application's state for a full state exchange. `peer` is the recipient, or NULL
+     * if it is unknown. */
     void (*local_state)(struct buf *b, const struct gossip_peer *peer, void *arg);
     void *arg;
 };
 
-/* -EINVAL when name, address, meta or label are not as they should be. */
+/* Validates the options. Returns -EINVAL if the name, address, metadata, label or a multiplier is
+ * invalid. */
 MUST_CHECK int gossip_options_check(const struct gossip_options *o, struct err *err);
-struct gossip *gossip_new(const struct gossip_options *o, struct now now); /* checked options */
+/* Creates a gossip instance. The options must have passed gossip_options_check. */
+struct gossip *gossip_new(const struct gossip_options *o, struct now now);
 void gossip_free(struct gossip *g);
 
 /* ---- output ---- */
@@ -95,12 +111,14 @@ struct gossip_packet {
     struct str bytes;
 };
 
-/* A connection is known by its id, given by gossip when it is asked to be opened or is accepted. */
+/* Operations that the caller must perform on a connection. The gossip module assigns each
+ * connection an ID when it requests or accepts the connection. */
 enum gossip_conn_do {
-    GOSSIP_CONN_OPEN,  /* connect to `to`, then call gossip_conn_opened, or _closed */
-    GOSSIP_CONN_WRITE, /* bytes */
-    GOSSIP_CONN_CLOSE, /* when what was written has gone out; the id is over */
-    GOSSIP_CONN_DROP   /* at once, so that the other side hears of a break; the id is over */
+    GOSSIP_CONN_OPEN,  /* Connect to `to`, then call gossip_conn_opened or gossip_conn_closed. */
+    GOSSIP_CONN_WRITE, /* Write `bytes`. */
+    GOSSIP_CONN_CLOSE, /* Flush pending writes and close. The ID becomes invalid. */
+    /* Abort the connection so that the other side sees an error. The ID becomes invalid. */
+    GOSSIP_CONN_DROP
 };
 
 struct gossip_conn_op {
@@ -111,23 +129,30 @@ struct gossip_conn_op {
 };
 
 enum gossip_event_kind {
-    GOSSIP_JOINED, /* peer is alive that was unknown, dead or left */
-    GOSSIP_GONE,   /* peer is dead or left: see its state */
+    GOSSIP_JOINED, /* A peer that was unknown, dead or left is alive. */
+    GOSSIP_GONE,   /* A peer died or left. peer.state says which. */
     GOSSIP_SUSPECTED,
-    GOSSIP_REFUTED,     /* a suspect is alive */
-    GOSSIP_UPDATED,     /* meta or address have changed */
-    GOSSIP_CONFLICT,    /* somebody at `address` uses the name of peer (ours, when it is self) */
-    GOSSIP_ACCUSED,     /* we were called suspect or dead (by text), and have refuted */
-    GOSSIP_MESSAGE,     /* bytes: a user message, from a packet or a connection */
-    GOSSIP_STATE,       /* bytes: a peer's whole state */
-    GOSSIP_JOIN_OK,     /* gossip_join of `address`: states were exchanged */
-    GOSSIP_JOIN_UNSEEN, /* the same, but there our name has another address: we are no peer of it */
-    GOSSIP_JOIN_FAILED, /* the same: text says why */
-    GOSSIP_UNDELIVERED, /* peer was not reached with bytes, a message over a connection; text */
-    GOSSIP_LEFT_DONE,   /* the others have been told that we leave */
-    GOSSIP_ONLY_TCP,    /* peer answers over TCP, but not over UDP */
-    GOSSIP_STOOD_STILL, /* we did not run for so long that others may have called us dead */
-    GOSSIP_REFUSED      /* something from `address` was not understood; rate-limited; text */
+    GOSSIP_REFUTED,  /* A suspect peer turned out to be alive. */
+    GOSSIP_UPDATED,  /* A peer's metadata or address changed. */
+    GOSSIP_CONFLICT, /* A node at `address` uses the same name as `peer`, which may be this node. */
+    /* This node refuted a claim that it is suspect or dead. `text` describes the claim. */
+    GOSSIP_ACCUSED,
+    GOSSIP_MESSAGE, /* An application message arrived by packet or connection. It is in `bytes`. */
+    GOSSIP_STATE,   /* A peer's full application state arrived. It is in `bytes`. */
+    GOSSIP_JOIN_OK, /* gossip_join exchanged state with `address`. */
+    /* gossip_join exchanged state with `address`, but that peer has this node's name at another
+     * address, so it has not accepted this node. */
+    GOSSIP_JOIN_UNSEEN,
+    GOSSIP_JOIN_FAILED, /* gossip_join to `address` failed. `text` gives the reason. */
+    /* The message in `bytes` could not be delivered to `peer` over a connection. `text` gives the
+     * reason. */
+    GOSSIP_UNDELIVERED,
+    GOSSIP_LEFT_DONE, /* This node has finished announcing that it is leaving. */
+    GOSSIP_ONLY_TCP,  /* A peer answers probes over TCP but not over UDP. */
+    /* This process was paused for so long that peers may have declared it dead. */
+    GOSSIP_STOOD_STILL,
+    /* Input from `address` was rejected for the reason in `text`. This event is rate-limited. */
+    GOSSIP_REFUSED
 };
 
 struct gossip_event {
@@ -135,14 +160,14 @@ struct gossip_event {
     struct gossip_peer peer;
     struct gossip_address address;
     struct str bytes;
-    struct str text; /* for people */
+    struct str text; /* Human-readable detail. */
 };
 
 struct gossip_output {
     struct arena *arena;
     struct gossip_packet *packets;
     size_t packets_n, packets_cap;
-    struct gossip_conn_op *ops; /* in this order */
+    struct gossip_conn_op *ops; /* Must be performed in order. */
     size_t ops_n, ops_cap;
     struct gossip_event *events;
     size_t events_n, events_cap;
@@ -151,75 +176,87 @@ void gossip_output_init(struct gossip_output *out, struct arena *arena);
 
 /* ---- inputs ---- */
 
-/* Does what is due; to be called at gossip_next_ms (mono) or whenever. */
+/* Runs the timers that are due. Call it at the monotonic time returned by gossip_next_ms. Extra
+ * calls are harmless. */
 void gossip_tick(struct gossip *g, struct now now, struct gossip_output *out);
 int64_t gossip_next_ms(const struct gossip *g);
 
 void gossip_packet(struct gossip *g, struct now now, const struct gossip_address *from,
                    struct str bytes, struct gossip_output *out);
 
-/* Somebody connected. 0: refused, break it; else the connection's id. */
+/* Registers an incoming connection and returns its ID. Returns 0 if the connection is rejected, in
+ * which case the caller must abort it. */
 uint64_t gossip_accept(struct gossip *g, struct now now, const struct gossip_address *from);
 void gossip_conn_opened(struct gossip *g, struct now now, uint64_t id, struct gossip_output *out);
 void gossip_conn_bytes(struct gossip *g, struct now now, uint64_t id, struct str bytes,
                        struct gossip_output *out);
-/* Broken or never opened, and why; empty: the other side has closed it in order. Unknown ids are
- * ignored by all three. */
+/* Reports that a connection has closed or could not be opened. `why` is the error, or empty if the
+ * other side closed it cleanly. All three gossip_conn functions ignore unknown IDs. */
 void gossip_conn_closed(struct gossip *g, struct now now, uint64_t id, struct str why,
                         struct gossip_output *out);
 
-/* Exchanges states with whoever is there; ends in GOSSIP_JOIN_OK or _FAILED. */
+/* Starts a state exchange with the node at `to`. The result is reported as GOSSIP_JOIN_OK,
+ * GOSSIP_JOIN_UNSEEN or GOSSIP_JOIN_FAILED. */
 void gossip_join(struct gossip *g, struct now now, const struct gossip_address *to,
                  struct gossip_output *out);
-/* Exchanges states with a peer at once, and not when its time comes. False: it is not present, or
- * such an exchange is under way. */
+/* Starts a state exchange with a peer without waiting for the periodic one. Returns false if the
+ * peer is not present or an exchange with it is already in progress. */
 bool gossip_exchange(struct gossip *g, struct now now, struct str peer, struct gossip_output *out);
 void gossip_leave(struct gossip *g, struct now now, struct gossip_output *out);
 
 enum gossip_scope { GOSSIP_TO_ALL, GOSSIP_TO_OURS };
 
-/* Sends to everybody, or to every node of ours. name: see broadcasts.h; only names of one scope
- * meet. What is too long for packets goes to each over a connection. False: too long altogether, or
- * too many are waiting. */
+/* Broadcasts a message to all peers or only to tocsin peers. It replaces any queued message with
+ * the same name in the same scope (see broadcasts.h). A message that is too long for a packet is
+ * sent to each peer over a connection. Returns false if the message exceeds GOSSIP_MESSAGE_MAX or
+ * too many long messages are queued. */
 bool gossip_broadcast(struct gossip *g, struct now now, enum gossip_scope scope, struct str name,
                       struct str bytes, struct gossip_output *out);
-/* To every node of ours that is present, at once and in one packet each, which may be lost. bytes:
- * GOSSIP_ALONE_MAX at most. False: there are more than GOSSIP_SEND_ALL_MAX; the first ones were
- * sent to. */
+/* Immediately sends one packet with the message to each present tocsin peer. Delivery is not
+ * guaranteed. The message must not exceed GOSSIP_ALONE_MAX bytes. If there are more than
+ * GOSSIP_SEND_ALL_MAX such peers, sends to that many and returns false. */
 bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *out);
 #define GOSSIP_SEND_ALL_MAX 64
-/* Over a connection, to one. False: not present, or too many connections. */
+/* Sends a message to one peer over a connection. Returns false if the peer is not present or too
+ * many connections are open. */
 bool gossip_send(struct gossip *g, struct now now, struct str peer, struct str bytes,
                  struct gossip_output *out);
 
-#define GOSSIP_PACKED_MAX 700                /* a broadcast up to this length goes by packet */
-#define GOSSIP_ALONE_MAX 1300                /* … and so long if a packet is its own */
-#define GOSSIP_MESSAGE_MAX (MIB(4) + KIB(1)) /* and this is the longest */
+#define GOSSIP_PACKED_MAX 700 /* Longest broadcast that is sent in packets. */
+#define GOSSIP_ALONE_MAX 1300 /* Longest message that fits in a dedicated packet. */
+/* Longest message that can be sent over a connection. */
+#define GOSSIP_MESSAGE_MAX (MIB(4) + KIB(1))
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
-const struct gossip_peer *gossip_find(const struct gossip *g, struct str name); /* NULL */
+/* Returns the peer with this name, or NULL if it is unknown. */
+const struct gossip_peer *gossip_find(const struct gossip *g, struct str name);
 const struct gossip_peer *gossip_self(const struct gossip *g);
-/* Sorted by name, in the arena; present ones only, or all. */
+/* Sets *ret to an arena-allocated array of peers sorted by name, and returns its length. Dead and
+ * left peers are included only if `all` is set. */
 size_t gossip_peers(const struct gossip *g, bool all, struct arena *a,
                     const struct gossip_peer ***ret);
-size_t gossip_present(const struct gossip *g);      /* peers alive or suspect, ourselves included */
-size_t gossip_present_ours(const struct gossip *g); /* those of them that run tocsin */
-size_t gossip_position(const struct gossip *g);     /* present peers whose names come before ours */
-unsigned gossip_health(const struct gossip *g);     /* Lifeguard's score; 0: well */
-/* Whether something that is for everybody has not gone out yet, or not to each over its
- * connection. */
+/* Returns the number of alive or suspect nodes, including this one. */
+size_t gossip_present(const struct gossip *g);
+/* Returns the number of alive or suspect nodes that run tocsin. */
+size_t gossip_present_ours(const struct gossip *g);
+/* Returns the number of present peers whose names sort before this node's. */
+size_t gossip_position(const struct gossip *g);
+/* Returns Lifeguard's local health score. 0 is healthy, and higher is worse. */
+unsigned gossip_health(const struct gossip *g);
+/* Returns whether a broadcast to all peers has not been transmitted yet, or a long broadcast has
+ * not yet been written to every peer's connection. */
 bool gossip_is_sending(const struct gossip *g);
 
-enum gossip_refusal { /* why something was not taken */
+enum gossip_refusal { /* Reasons for rejecting input. */
                       GOSSIP_BAD_FORM,
                       GOSSIP_BAD_VERSIONS,
-                      GOSSIP_BAD_NODE, /* a name, address or port that cannot be */
+                      GOSSIP_BAD_NODE, /* Invalid node name, address or port. */
                       GOSSIP_FOREIGN_LABEL,
                       GOSSIP_FAR_INCARNATION,
                       GOSSIP_TOO_MANY_PEERS,
                       GOSSIP_TOO_MANY_CONNS,
-                      GOSSIP_NOT_A_PEER, /* asked to probe somebody we do not know */
+                      GOSSIP_NOT_A_PEER, /* Asked to probe an unknown node. */
                       GOSSIP_TIMED_OUT,
                       GOSSIP_REFUSALS
 };
@@ -232,25 +269,30 @@ struct gossip_count {
 struct gossip_stats {
     struct gossip_count packets_in, packets_out;
     struct gossip_count conns_in, conns_out;
-    struct gossip_count states_in, states_out;   /* of users, whole */
-    struct gossip_count updates_in, updates_out; /* messages of users, each time one goes out */
+    struct gossip_count states_in, states_out; /* Full application states. */
+    /* Application messages. Every retransmission is counted. */
+    struct gossip_count updates_in, updates_out;
     uint64_t refused[GOSSIP_REFUSALS];
     uint64_t probes, probes_failed, indirect_probes, tcp_probes_ok;
-    uint64_t suspicions, deaths, refutations; /* refutations: our own */
-    uint64_t conflicts;                       /* of names */
+    /* `refutations` counts only refutations by this node. */
+    uint64_t suspicions, deaths, refutations;
+    uint64_t conflicts; /* Node name conflicts. */
     uint64_t broadcasts_dropped, oversize, oversize_dropped;
-    uint64_t untold; /* messages over connections, each to one, that did not arrive */
-    size_t broadcasts_waiting, oversize_waiting; /* waiting: of users */
+    uint64_t untold; /* Messages that could not be delivered over a connection, counted per peer. */
+    size_t broadcasts_waiting, oversize_waiting; /* Application broadcasts currently queued. */
     size_t by_state[4];
 };
 struct gossip_stats gossip_stats(const struct gossip *g);
 
-/* Round trips of answered probes of a peer, and how often it was said to be alive. */
+/* Per-peer statistics, which cover the round-trip times of successful probes and the number of
+ * alive messages received about the peer. */
 #define GOSSIP_PING_BUCKETS 8
-extern const int gossip_ping_bounds_ms[GOSSIP_PING_BUCKETS - 1]; /* upper; the last has none */
+/* Upper bounds of the round-trip histogram buckets. The last bucket is unbounded. */
+extern const int gossip_ping_bounds_ms[GOSSIP_PING_BUCKETS - 1];
 
 struct gossip_peer_stats {
-    uint64_t pings[GOSSIP_PING_BUCKETS]; /* each ping in one of them */
+    /* Histogram of round-trip times. The counts are not cumulative. */
+    uint64_t pings[GOSSIP_PING_BUCKETS];
     uint64_t pings_ms, alive_messages;
 };
 struct gossip_peer_stats gossip_peer_stats(const struct gossip *g, struct str name);

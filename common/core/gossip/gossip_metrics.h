@@ -1,5 +1,5 @@
-/* What a cluster says of itself to Prometheus: Alertmanager's names where they mean the same, ours
- * where it has none. */
+/* Exports the cluster's Prometheus metrics. Metrics that Alertmanager also has use its names, and
+ * the others start with tocsin_. */
 #pragma once
 
 #include "common/core/gossip/discovery.h"

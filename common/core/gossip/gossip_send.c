@@ -4,17 +4,18 @@
 
 #include <assert.h>
 
-#define BUDGET 1400     /* bytes of a packet, as real nodes count them */
-#define PART_OVERHEAD 2 /* its length in the compound's table */
+#define BUDGET 1400     /* Maximum packet size in bytes, counted as memberlist does. */
+#define PART_OVERHEAD 2 /* Size of the length field that each part adds to a compound message. */
 
-/* ---- the output ---- */
+/* ---- output ---- */
 
 void gossip_output_init(struct gossip_output *out, struct arena *arena)
 {
     *out = (struct gossip_output){.arena = arena};
 }
 
-/* Arrays in the arena grow by being left behind. */
+/* Makes space for one more element. A full array is copied to a larger one, and the old one stays
+ * in the arena. */
 static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
 {
     void *larger;
@@ -76,7 +77,7 @@ struct str wire_text(struct arena *a, const struct wire_message *m)
     return buf_take(&b, a);
 }
 
-/* ---- what is sent ---- */
+/* ---- membership broadcasts ---- */
 
 void broadcast_state(struct gossip *g, const struct wire_message *m, struct str about)
 {
@@ -86,7 +87,8 @@ void broadcast_state(struct gossip *g, const struct wire_message *m, struct str 
     broadcasts_put(g->news, about, buf_str(&b));
 }
 
-/* Unlike memberlist's a refutation replaces what we said of ourselves before. */
+/* Queues an alive message for this node. Unlike in memberlist, a refutation replaces the node's
+ * previously queued alive message. */
 void broadcast_self(struct gossip *g)
 {
     const struct gossip_peer *s = &g->self->m;
@@ -109,7 +111,7 @@ static size_t label_overhead(const struct gossip *g)
     return g->options.label.n > 0 ? 2 + g->options.label.n : 0;
 }
 
-/* What one packet may still take. */
+/* A packet being filled, with its remaining capacity. */
 struct filling {
     struct str *parts;
     size_t n, room, budget;
@@ -140,8 +142,9 @@ static void count_updates(struct gossip *g, const struct str *v, size_t n)
         count(&g->stats.updates_out, v[i].n - 1);
 }
 
-/* To one peer (NULL: who that is is not known). Changes do not count as sent: several such packets
- * may go to the same peer before the next one has had its turn. */
+/* Piggybacks queued broadcasts on a packet for one peer (NULL if the recipient is unknown).
+ * Application messages do not count as transmitted here, because several such packets may go to the
+ * same peer before any other peer gets one. */
 static void fill_by_the_way(struct gossip *g, const struct peer *to, struct filling *f,
                             struct arena *a)
 {
@@ -155,7 +158,8 @@ static void fill_by_the_way(struct gossip *g, const struct peer *to, struct fill
     count_updates(g, f->parts + about, f->n - about);
 }
 
-/* Probe traffic goes without CRC, as real nodes send it. */
+/* Sends a message in one packet, optionally with piggybacked broadcasts. The packet has no CRC,
+ * like memberlist's probe traffic. */
 void send_first(struct gossip *g, const struct gossip_address *to, const struct peer *m,
                 const struct wire_message *first, bool piggyback, struct gossip_output *out)
 {
@@ -185,8 +189,9 @@ void send_both(struct gossip *g, const struct peer *to, const struct wire_messag
     out_packet(g, &to->m.address, takes_crc(to), parts, ARRAY_SIZE(parts), out);
 }
 
-/* All are sent the same: if each had what is sent least, then with more waiting than a packet takes
- * a message could go to one of two peers every time, and never to the other. */
+/* Sends the same queued broadcasts to all n peers. If messages were selected per peer and the queue
+ * held more than one packet's worth, a message could go to the same one of two peers every time and
+ * never reach the other. */
 void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct gossip_output *out)
 {
     struct str parts[PACKET_PARTS_MAX];
@@ -194,7 +199,7 @@ void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct goss
         .parts = parts, .room = PACKET_PARTS_MAX, .budget = BUDGET - 2 - label_overhead(g)};
     size_t about, for_all, ours = 0;
 
-    if (n == 0) /* what waits is still to be sent */
+    if (n == 0) /* With no recipients, leave the queued messages unsent. */
         return;
     for (size_t i = 0; i < n; i++)
         ours += to[i]->m.ours;

@@ -1,4 +1,5 @@
-/* What gossip.c, news.c, probe.c, exchange.c and gossip_send.c share. Nobody else includes this. */
+/* Internal state shared by gossip.c, gossip_send.c, peer_state.c, probe.c and state_exchange.c. No
+ * other file should include this header. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -13,12 +14,15 @@
 #define ACCUSERS_MAX 16
 #define RELAYS_MAX 256
 #define INCARNATION_JUMP_MAX (UINT32_C(1) << 20)
-#define INCARNATION_FIRST_MAX (UINT32_C(1) << 31) /* of a peer that was not known */
-/* Far below what a peer takes from one address at once: what was written to one that stands still
- * waits there, ten a second in a burst. */
+/* Highest incarnation accepted for a previously unknown peer. */
+#define INCARNATION_FIRST_MAX (UINT32_C(1) << 31)
+/* Maximum number of long broadcasts written concurrently. It is far below a peer's limit on
+ * connections from one address, because connections to a paused peer pile up there, at ten per
+ * second during a burst. */
 #define OVERSIZE_OPEN_MAX 4
-#define SEND_AGAIN_MS MS_PER_S /* to a peer that refused a message */
-#define CONN_HELD_MAX MIB(64)  /* bytes of all connections that wait for the rest */
+#define SEND_AGAIN_MS MS_PER_S /* Delay before retrying a failed message to a peer. */
+/* Limit on the bytes of incomplete messages buffered over all connections. */
+#define CONN_HELD_MAX MIB(64)
 
 enum timer_kind {
     TIMER_PROBE_TICK,
@@ -36,48 +40,53 @@ struct timer {
     enum timer_kind kind;
 };
 
-/* A peer and, while it is suspect, the case against it. */
+/* A peer, with the state of its suspicion while it is suspect. */
 struct peer {
-    struct gossip_peer m; /* its texts are owned */
+    struct gossip_peer m; /* Owns its strings. */
     UT_hash_handle hh;
-    size_t place; /* in the list */
+    size_t place; /* Index in gossip.list. */
     struct timer suspicion;
-    uint64_t accusers[ACCUSERS_MAX]; /* hashes of their names */
+    uint64_t accusers[ACCUSERS_MAX]; /* Hashes of the names of the nodes that suspect this peer. */
     unsigned accusers_n;
-    unsigned wanted; /* confirmations that shorten the time to its least */
+    /* Number of confirmations that reduces the suspicion timeout to its minimum. */
+    unsigned wanted;
     int64_t suspected_ms, min_ms, max_ms;
     int64_t conflict_logged_ms;
-    unsigned roundabout; /* probes in a row that it answered late, or by way of others */
+    /* Number of consecutive probes that the peer answered late or only indirectly. */
+    unsigned roundabout;
     struct gossip_peer_stats stats;
 };
 
-/* A ping on behalf of somebody else. */
+/* An indirect ping that this node performs for another node. */
 struct relay {
     UT_hash_handle hh;
     uint32_t seq, asker_seq;
     struct gossip_address asker;
-    bool nack; /* is wanted, and has not been sent */
+    bool nack; /* True if the requester wants a nack and none has been sent yet. */
     struct timer timer;
 };
 
-/* One probe at a time: wait for the ack, then ask others and try TCP until the end. */
+/* The current probe. Only one runs at a time. It first waits for a direct ack, then tries indirect
+ * pings and TCP until the `end` timer fires. */
 struct probe {
-    struct peer *target; /* NULL: none is under way */
+    struct peer *target; /* NULL if no probe is in progress. */
     int64_t began_ms;
     uint32_t seq;
     unsigned expected, nacks;
     bool tcp_ok;
-    bool refused;     /* nobody listens there any more */
-    bool tick_missed; /* the next one starts as soon as this one is over */
-    uint64_t conn_id; /* 0: none */
+    /* True if the TCP connection was refused or closed, so the peer is not listening. */
+    bool refused;
+    bool tick_missed; /* True if the next probe is overdue and starts as soon as this one ends. */
+    uint64_t conn_id; /* ID of the TCP ping's connection, or 0 if there is none. */
     struct timer wait, end;
 };
 
-struct shared { /* a message on its way over several connections */
+struct shared { /* A reference-counted message that is sent over one or more connections. */
     TAILQ_ENTRY(shared) link;
     size_t refs;
     bool ours_only;
-    size_t unwritten; /* of an oversize broadcast under way: connections still to be written */
+    /* For a long broadcast in progress, the number of connections not yet written to. */
+    size_t unwritten;
     size_t n;
     char data[];
 };
@@ -89,27 +98,27 @@ struct conn {
     uint64_t id;
     enum purpose purpose;
     struct gossip_address address;
-    char *peer; /* whom we dialled, by name; NULL when it is not known */
+    char *peer; /* Name of the peer that was dialed, or NULL if unknown. */
     struct conn_reader reader;
-    struct { /* CONN_SEND */
+    struct { /* Used only for CONN_SEND. */
         struct shared *message;
-        bool holds_up; /* it is one of the message's unwritten ones */
+        bool holds_up; /* True if this connection is counted in message->unwritten. */
         bool written;
-        bool again; /* after it was refused once */
-        bool waits; /* it is dialled when its time comes */
+        bool again; /* True if this is the retry after a failed attempt. */
+        bool waits; /* True if the connection will be dialed when its timer fires. */
     } send;
     struct timer timer;
 };
 
 struct gossip {
-    struct gossip_options options; /* its texts are owned */
+    struct gossip_options options; /* Owns its strings. */
     struct gossip_timing timing;
     struct rand rand;
     struct heap timers;
     struct timer probe_tick, gossip_tick, push_pull_tick;
 
     struct peer *by_name;
-    struct peer **list; /* in the order in which they are probed */
+    struct peer **list; /* All peers, in probe order. */
     size_t n, cap, next;
     struct peer *self;
     size_t present;
@@ -120,18 +129,19 @@ struct gossip {
     struct probe probe;
     struct relay *relays;
 
-    struct broadcasts *news;    /* about peers */
-    struct broadcasts *user[2]; /* by gossip_scope */
+    struct broadcasts *news;    /* Queued membership updates. */
+    struct broadcasts *user[2]; /* Queued application broadcasts, indexed by enum gossip_scope. */
     TAILQ_HEAD(, shared) oversize;
-    size_t oversize_n, oversize_open; /* waiting; under way */
+    size_t oversize_n, oversize_open; /* Numbers of long broadcasts queued and in progress. */
 
     struct conn *conns;
     uint64_t next_conn;
     size_t accepted;
     int64_t refusal_logged_ms;
-    int64_t detour_ms; /* the next exchange because of peers that we hear by way of others only */
-    int64_t ask_pinger_ms; /* the next join because of a ping */
-    bool informed;         /* another has told us all that it knows */
+    /* Earliest time for the next extra state exchange caused by an indirectly reachable peer. */
+    int64_t detour_ms;
+    int64_t ask_pinger_ms; /* Earliest time for the next join triggered by an incoming ping. */
+    bool informed;         /* True once this node has received another node's full state. */
     struct gossip_stats stats;
 };
 
@@ -155,23 +165,23 @@ static inline bool is_present(const struct peer *m)
     return m->m.state == GOSSIP_ALIVE || m->m.state == GOSSIP_SUSPECT;
 }
 
-/* gossip.c */
+/* Defined in gossip.c. */
 bool address_read(struct gossip_address *ret, struct str bytes, uint16_t port);
-struct str address_bytes(const struct gossip_address *a); /* lends */
+struct str address_bytes(const struct gossip_address *a); /* The result points into `a`. */
 void timer_set(struct gossip *g, struct timer *t, int64_t at_ms);
 void timer_stop(struct gossip *g, struct timer *t);
 struct peer *peer_add(struct gossip *g, struct str name, const struct gossip_address *address);
 void peer_set_meta(struct peer *m, struct str meta);
 void peer_enter(struct gossip *g, struct peer *m, enum gossip_state state, struct now now);
 void peers_reap(struct gossip *g, struct now now);
-/* Up to n random ones for which want says yes; writes them to ret. */
+/* Stores up to n random peers for which `want` returns true in `ret`, and returns their number. */
 size_t peers_pick(struct gossip *g, size_t n, struct peer **ret,
                   bool (*want)(const struct peer *m, const void *arg), const void *arg);
 void health_change(struct gossip *g, int by);
 void refuse(struct gossip *g, struct now now, enum gossip_refusal why,
             const struct gossip_address *from, const char *text, struct gossip_output *out);
 
-/* gossip_send.c */
+/* Defined in gossip_send.c. */
 struct gossip_event *out_event(struct gossip_output *out, enum gossip_event_kind kind,
                                const struct peer *m);
 struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_do what, uint64_t id);
@@ -184,7 +194,7 @@ void send_both(struct gossip *g, const struct peer *to, const struct wire_messag
                const struct wire_message *second, struct gossip_output *out);
 void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct gossip_output *out);
 
-/* news.c */
+/* Defined in peer_state.c. */
 void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
                 struct gossip_output *out);
 void peer_suspect(struct gossip *g, struct now now, const struct wire_accusation *s,
@@ -196,7 +206,7 @@ const char *merge_refused(const struct gossip *g, const struct wire_record *reco
 void merge_records(struct gossip *g, struct now now, const struct wire_record *records, size_t n,
                    struct gossip_output *out);
 
-/* probe.c */
+/* Defined in probe.c. */
 void probe_tick(struct gossip *g, struct now now, struct gossip_output *out);
 void probe_wait_due(struct gossip *g, struct now now, struct gossip_output *out);
 void probe_end_due(struct gossip *g, struct now now, struct gossip_output *out);
@@ -212,8 +222,8 @@ struct wire_ping probe_ping_of(const struct gossip *g, struct str node, uint32_t
 void relay_due(struct gossip *g, struct relay *r, struct gossip_output *out);
 void relays_clear(struct gossip *g);
 
-/* exchange.c */
-/* With a random live peer, but not with that one (NULL: any). */
+/* Defined in state_exchange.c. */
+/* Starts a state exchange with a random alive peer other than `except`, which may be NULL. */
 void exchange_with_another(struct gossip *g, struct now now, const struct peer *except,
                            struct gossip_output *out);
 uint64_t conn_dial(struct gossip *g, struct now now, enum purpose purpose,

@@ -1,6 +1,6 @@
-/* What is heard about peers: alive, suspect, dead, left; and whole lists of them. Every message may
- * come late, twice and out of order: the incarnation, which only the peer itself raises, decides
- * what is news. */
+/* Applies membership messages (alive, suspect, dead and left) and full member lists to the peer
+ * table. Messages can be delayed, duplicated or reordered, so the incarnation number, which only
+ * the peer itself increments, determines whether a message is new. */
 #include "common/base/utf8.h"
 #include "common/core/gossip/gossip_state.h"
 #include "common/core/gossip/timing.h"
@@ -19,8 +19,9 @@ static bool name_ok(struct str name)
     return true;
 }
 
-/* Six of them, and such that we could speak: one that nobody understands would spoil every exchange
- * of those who took it in. */
+/* Returns whether `v` holds six version bytes that are compatible with this node. An incompatible
+ * peer must be rejected, because every state exchange would fail for a node that has it in its
+ * member list. */
 static bool versions_ok(const struct gossip *g, struct str v)
 {
     const uint8_t *theirs = (const uint8_t *)v.p, *ours = g->self->m.versions;
@@ -34,16 +35,19 @@ static bool versions_ok(const struct gossip *g, struct str v)
     return true;
 }
 
-/* More than refutations could have brought: such news would leave the accused no number to refute
- * with. Whoever is accused believes more than others do, and what the living say is believed
- * further yet: a refutation has to be news to those, too, who have not heard the accusation. */
+/* Multipliers for the largest accepted jump in incarnation. Without a limit, a huge incarnation
+ * could leave a node no higher number to refute with.
+ *
+ * A node accepts a larger jump in an accusation against itself than its peers do, so it can refute
+ * anything that they accept. Alive messages may jump further still, because a refutation must also
+ * be accepted by peers that never saw the accusation. */
 enum believed { OF_ANOTHER = 1, OF_OURSELVES = 2, OF_THE_LIVING = 4 };
 
 static bool too_far(uint32_t incarnation, uint32_t known, enum believed by)
 {
     uint32_t jump_max = (uint32_t)by * INCARNATION_JUMP_MAX;
 
-    if (known == 0) /* not known at all: it may have refuted much */
+    if (known == 0) /* An unknown peer may already have refuted many times. */
         jump_max = INCARNATION_FIRST_MAX;
     return incarnation > known && incarnation - known > jump_max;
 }
@@ -61,7 +65,7 @@ static void suspicion_begin(struct gossip *g, struct now now, struct peer *m, st
     unsigned k = g->timing.suspicion_mult > 2 ? g->timing.suspicion_mult - 2 : 0;
 
     if (g->n < 2 || g->n - 2 < k)
-        k = 0; /* so few that nobody could confirm it */
+        k = 0; /* The cluster is too small to provide the confirmations. */
     m->wanted = k < ACCUSERS_MAX ? k : ACCUSERS_MAX - 1;
     m->min_ms =
         timing_suspicion_min_ms(g->timing.suspicion_mult, g->n, g->timing.probe_interval_ms);
@@ -72,7 +76,8 @@ static void suspicion_begin(struct gossip *g, struct now now, struct peer *m, st
     timer_set(g, &m->suspicion, now.mono_ms + (m->wanted == 0 ? m->min_ms : m->max_ms));
 }
 
-/* One more who says so: true when that was not known and counts. */
+/* Records that `from` also suspects the peer, and shortens the timeout. Returns false if `from` was
+ * already counted or no more confirmations are needed. */
 static bool suspicion_confirm(struct gossip *g, struct peer *m, struct str from)
 {
     uint64_t hash = xxh64(from.p, from.n, 0);
@@ -98,9 +103,10 @@ void suspicion_due(struct gossip *g, struct now now, struct peer *m, struct goss
     peer_dead(g, now, &d, out);
 }
 
-/* ---- about ourselves ---- */
+/* ---- messages about this node ---- */
 
-/* Whoever thinks otherwise is outbid. Having to say so is a sign that we are slow. */
+/* Refutes a claim about this node by broadcasting a higher incarnation. Needing to refute suggests
+ * that this node is slow, so its health score gets worse. */
 static void refute(struct gossip *g, uint32_t heard, const char *what, struct gossip_output *out)
 {
     struct gossip_peer *s = &g->self->m;
@@ -115,7 +121,7 @@ static void refute(struct gossip *g, uint32_t heard, const char *what, struct go
     out_event(out, GOSSIP_ACCUSED, g->self)->text = str_from(what);
 }
 
-/* ---- alive ---- */
+/* ---- alive messages ---- */
 
 static void conflict(struct gossip *g, struct now now, struct peer *m,
                      const struct gossip_address *theirs, struct gossip_output *out)
@@ -131,7 +137,7 @@ static struct peer *newcomer(struct gossip *g, struct now now, const struct wire
                              const struct gossip_address *address, struct gossip_output *out)
 {
     if (a->incarnation == 0)
-        return NULL; /* never said by the living */
+        return NULL; /* A running node never uses incarnation 0. */
     if (too_far(a->incarnation, 0, OF_THE_LIVING)) {
         refuse(g, now, GOSSIP_FAR_INCARNATION, address, NULL, out);
         return NULL;
@@ -143,7 +149,7 @@ static struct peer *newcomer(struct gossip *g, struct now now, const struct wire
     return peer_add(g, a->node, address);
 }
 
-/* Takes over what is said of a peer that is not ourselves. */
+/* Applies an alive message about another node and rebroadcasts it. */
 static void accept_alive(struct gossip *g, struct now now, struct peer *m,
                          const struct wire_alive *a, struct gossip_output *out)
 {
@@ -205,7 +211,7 @@ void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
             conflict(g, now, m, &address, out);
             return;
         }
-        moved = true; /* whoever has gone may come back anywhere */
+        moved = true; /* A dead or left peer may return at a new address. */
     }
     if (too_far(a->incarnation, m->m.incarnation, OF_THE_LIVING)) {
         refuse(g, now, GOSSIP_FAR_INCARNATION, &address, NULL, out);
@@ -222,9 +228,10 @@ void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
     accept_alive(g, now, m, a, out);
 }
 
-/* ---- suspect and dead ---- */
+/* ---- suspect and dead messages ---- */
 
-/* The peer that an accusation is news about; NULL when it is none. */
+/* Returns the peer that a suspect or dead message refers to, or NULL if the peer is unknown or the
+ * incarnation is stale or too far ahead. */
 static struct peer *accused(struct gossip *g, struct now now, const struct wire_accusation *s,
                             struct gossip_output *out)
 {
@@ -279,7 +286,7 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
         return;
     }
     suspicion_end(g, m);
-    said.accusation.node = m->m.name; /* d may lend from what changes below */
+    said.accusation.node = m->m.name; /* `d` may borrow from data that is modified below. */
     broadcast_state(g, &said, m->m.name);
     m->m.incarnation = d->incarnation;
     peer_enter(g, m, str_eq(d->from, d->node) ? GOSSIP_LEFT : GOSSIP_DEAD, now);
@@ -287,9 +294,9 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
     out_event(out, GOSSIP_GONE, m)->text = arena_str(out->arena, d->from);
 }
 
-/* ---- whole lists ---- */
+/* ---- full member lists ---- */
 
-/* What all can speak, as far as the living say. */
+/* Range of versions that all alive nodes support. */
 struct span {
     uint8_t min, max;
 };
@@ -307,8 +314,8 @@ static bool within(const struct span *s, const uint8_t *v)
     return v[2] >= s->min && v[2] <= s->max;
 }
 
-/* Why nothing of a list may be taken over; NULL: it may. One that speaks what others do not
- * understand spoils it all: so it is between real nodes, too. */
+/* Returns the reason why a member list must not be merged, or NULL if it can be. As in memberlist,
+ * one node with an incompatible version causes the whole list to be rejected. */
 const char *merge_refused(const struct gossip *g, const struct wire_record *records, size_t n)
 {
     struct span protocol = {0, UINT8_MAX}, delegate = {0, UINT8_MAX};
@@ -361,7 +368,8 @@ static void merge_record(struct gossip *g, struct now now, const struct wire_rec
         d.from = r->name;
         peer_dead(g, now, &d, out);
         break;
-    case GOSSIP_SUSPECT: /* nor is "dead" believed at once: it may refute */
+    /* A dead record also only starts a suspicion, so that the peer can refute it. */
+    case GOSSIP_SUSPECT:
     case GOSSIP_DEAD:
         d.from = g->self->m.name;
         peer_suspect(g, now, &d, out);

@@ -1,5 +1,6 @@
-/* Who answers: one probe at a time, round after round in one random order; then by others, and over
- * TCP. And the other side of it: acks, and pings on behalf of others. */
+/* Failure detection. Peers are probed one at a time, in the same random order every round. If a
+ * peer does not answer, it is probed through other peers and over TCP. This file also answers pings
+ * and relays indirect pings for other nodes. */
 #include "common/core/gossip/gossip_state.h"
 
 #include <assert.h>
@@ -19,7 +20,7 @@ struct wire_ping probe_ping_of(const struct gossip *g, struct str node, uint32_t
                               .source_node = s->name};
 }
 
-/* ---- our probes ---- */
+/* ---- outgoing probes ---- */
 
 static void probe_start(struct gossip *g, struct now now, struct peer *m, struct gossip_output *out)
 {
@@ -44,7 +45,8 @@ static void probe_start(struct gossip *g, struct now now, struct peer *m, struct
     }
     suspect.accusation = (struct wire_accusation){
         .incarnation = m->m.incarnation, .node = m->m.name, .from = g->self->m.name};
-    send_both(g, m, &ping, &suspect, out); /* so that it can refute at once */
+    /* Include the suspicion so that the peer can refute it immediately. */
+    send_both(g, m, &ping, &suspect, out);
 }
 
 static void probe_next(struct gossip *g, struct now now, struct gossip_output *out)
@@ -121,7 +123,7 @@ static void ask_others(struct gossip *g, struct gossip_output *out)
     }
 }
 
-/* No ack in time: ask others, and try TCP meanwhile. */
+/* Handles a direct ping timeout by sending indirect pings and a TCP ping in parallel. */
 void probe_wait_due(struct gossip *g, struct now now, struct gossip_output *out)
 {
     struct probe *p = &g->probe;
@@ -132,7 +134,8 @@ void probe_wait_due(struct gossip *g, struct now now, struct gossip_output *out)
         p->conn_id = conn_dial(g, now, CONN_PROBE, &t->address, t->name, p->end.node.at_ms, out);
 }
 
-/* Helpers that do not even say that they failed are a sign that it is us who is slow. */
+/* Worsens the local health score after a failed probe. Missing nacks from the relaying peers
+ * suggest that this node is the slow one. */
 static void doubt_ourselves(struct gossip *g)
 {
     const struct probe *p = &g->probe;
@@ -169,8 +172,8 @@ void probe_tcp_ack(struct gossip *g, uint32_t seq)
         g->probe.tcp_ok = true;
 }
 
-/* Its host answers, and nobody is there: the others need not be waited for as long as they might
- * take, and it is not us who is slow. */
+/* Handles a refused TCP ping, which means that the host is up but the peer is not listening. The
+ * probe ends early, and its failure does not count against this node's health. */
 void probe_refused(struct gossip *g, struct now now, uint64_t conn_id)
 {
     struct probe *p = &g->probe;
@@ -202,7 +205,7 @@ static void note_round_trip(struct peer *m, int64_t ms)
     m->stats.pings_ms += (uint64_t)max_i64(ms, 0);
 }
 
-/* ---- pings from others ---- */
+/* ---- incoming pings ---- */
 
 static bool has_address(const struct gossip *g, const struct gossip_address *a, struct str name)
 {
@@ -216,9 +219,10 @@ static bool has_address(const struct gossip *g, const struct gossip_address *a, 
     return false;
 }
 
-/* Where an answer goes: to the source that the message gives, if that is where it came from or a
- * peer's address. Anywhere else would make us throw packets at whomever a stranger names. False: to
- * where it came from, and nothing more than was asked for. */
+/* Sets *ret to the address to reply to. The source address in the message is used only if it is the
+ * packet's real source or a known peer's address, because anything else would allow reflection
+ * attacks. Returns false if the sender is not trusted, in which case the reply goes to `from` and
+ * must not carry piggybacked broadcasts. */
 static bool answer_address(const struct gossip *g, const struct gossip_address *from,
                            struct str source, uint16_t port, struct str name,
                            struct gossip_address *ret)
@@ -236,9 +240,10 @@ static bool answer_address(const struct gossip *g, const struct gossip_address *
     return false;
 }
 
-/* Whoever pings a node that nobody has told anything yet takes it for the one that ran here before
- * a crash, and does not look for it: it has to ask by itself. Only where the ping came from, and
- * rarely, for a stranger may have sent it. */
+/* Joins the sender of a ping if this node has not received any cluster state yet. The sender
+ * probably mistakes this node for the instance that ran here before a crash, so it will not start a
+ * join itself. The ping may be forged, so joins are rate-limited and go only to the packet's
+ * source. */
 static void ask_pinger(struct gossip *g, struct now now, const struct gossip_address *from,
                        struct gossip_output *out)
 {
@@ -257,13 +262,13 @@ void probe_ping(struct gossip *g, struct now now, const struct gossip_address *f
 
     ask_pinger(g, now, from, out);
     if (p->node.n > 0 && !str_eq(p->node, g->self->m.name))
-        return; /* meant for who was here before */
+        return; /* The ping is for a node that previously had this address. */
     known = answer_address(g, from, p->source_address, p->source_port, p->source_node, &to);
     if (to.n != 0)
         send_first(g, &to, known ? peer_find(g, p->source_node) : NULL, &ack, known, out);
 }
 
-/* ---- pings on behalf of others ---- */
+/* ---- indirect pings for other nodes ---- */
 
 static struct relay *relay_find(const struct gossip *g, uint32_t seq)
 {
@@ -288,8 +293,9 @@ void relays_clear(struct gossip *g)
         relay_free(g, r);
 }
 
-/* Whoever asks waits for as long as we do from its asking on. Sent at the end of our time, as
- * memberlist does, a nack comes too late, and the asker takes itself for slow. */
+/* Returns how long to wait before sending a nack. The requester's timeout is as long as this node's
+ * but starts earlier. A nack sent after the full timeout, as in memberlist, would arrive too late,
+ * and the requester would wrongly consider itself slow. */
 static int64_t nack_after_ms(const struct gossip *g)
 {
     return g->timing.probe_timeout_ms * 4 / 5;
@@ -332,13 +338,14 @@ void relay_due(struct gossip *g, struct relay *r, struct gossip_output *out)
     }
     if (r->asker.n != 0)
         send_first(g, &r->asker, NULL, &nack, true, out);
-    r->nack = false; /* an ack may still come */
+    r->nack = false; /* Keep the relay, because an ack may still arrive. */
     timer_set(g, &r->timer, r->timer.node.at_ms + g->timing.probe_timeout_ms - nack_after_ms(g));
 }
 
-/* Packets between us and it are lost in one direction at least, so connections do not work in
- * either, and what goes over them does not come by way of others by itself. Unless it is us who is
- * slow. */
+/* Exchanges state with a third peer if `m` repeatedly answers probes late or only indirectly. That
+ * indicates packet loss in at least one direction, which breaks TCP in both, and messages sent over
+ * TCP are not forwarded by gossip. This is skipped if this node's health score shows that it is
+ * slow itself. */
 static void detour(struct gossip *g, struct now now, struct peer *m, struct gossip_output *out)
 {
     bool late = !heap_has(&g->probe.wait.node);

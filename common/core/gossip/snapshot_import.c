@@ -1,6 +1,6 @@
 #include "common/core/gossip/snapshot_import.h"
 
-#define RECORD_BYTES_MAX SILENCE_RECORD_BYTES_MAX /* which is NFLOG_RECORD_BYTES_MAX, too */
+#define RECORD_BYTES_MAX SILENCE_RECORD_BYTES_MAX /* Also equal to NFLOG_RECORD_BYTES_MAX. */
 
 size_t import_piece(struct str rest, size_t bytes_max)
 {
@@ -14,10 +14,10 @@ size_t import_piece(struct str rest, size_t bytes_max)
             return whole;
         whole = r.at;
     }
-    return rest.n; /* the end of it, or what no length leads through */
+    return rest.n; /* Reached the end of the data or a corrupt length prefix. */
 }
 
-/* The next record, whose content begins at *ret_at in the file. */
+/* Sets *ret to the next record's contents and *ret_at to their offset in the file. */
 static enum import_step next(struct import *im, struct str *ret, size_t *ret_at, struct err *err)
 {
     struct pb_fault fault = {0};

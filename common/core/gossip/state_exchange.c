@@ -1,5 +1,5 @@
-/* Connections: full exchanges (join, and now and then with anybody), messages too long for a
- * packet, and pings where packets fail. */
+/* The TCP side of the gossip protocol. It handles full state exchanges (on join and periodically),
+ * messages that are too long for a packet, and fallback pings when UDP fails. */
 #include "common/core/gossip/gossip_state.h"
 
 #include <assert.h>
@@ -39,8 +39,8 @@ static void shared_unref(struct shared *m)
         free(m);
 }
 
-/* One connection less that others wait for. Whoever has been written to holds up nobody any more,
- * however long it takes to read. */
+/* Records that one more connection of a long broadcast has been written or has failed. Once all
+ * have, the next broadcast can start, no matter how long the peers take to read this one. */
 static void pass_on(struct gossip *g, struct shared *m)
 {
     if (--m->unwritten == 0)
@@ -114,13 +114,13 @@ void conn_drop(struct gossip *g, uint64_t id, struct gossip_output *out)
         finish(g, s, GOSSIP_CONN_DROP, out);
 }
 
-/* ---- what is written ---- */
+/* ---- writing ---- */
 
 static void write_out(struct gossip *g, const struct conn *s, struct buf *b,
                       struct gossip_output *out)
 {
     out_op(out, GOSSIP_CONN_WRITE, s->id)->bytes = arena_str(out->arena, buf_str(b));
-    g->stats.conns_out.bytes += b->n; /* answers, too */
+    g->stats.conns_out.bytes += b->n; /* Includes replies on incoming connections. */
     buf_clear(b);
 }
 
@@ -136,7 +136,8 @@ static struct wire_record record_of(const struct peer *m)
         .versions = {.p = (const char *)m->m.versions, .n = GOSSIP_VERSIONS}};
 }
 
-/* All that we know: peers, dead ones included, and the state of whoever uses us. */
+/* Writes this node's full state, which consists of all peers (including dead ones) and the
+ * application's state. */
 static void write_state(struct gossip *g, struct now now, const struct conn *s, bool join,
                         struct gossip_output *out)
 {
@@ -149,7 +150,7 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
         records[i] = record_of(g->list[i]);
     if (g->options.local_state != NULL)
         g->options.local_state(&state, peer != NULL ? &peer->m : NULL, g->options.arg);
-    if (state.overflow) { /* cut off it would be of no use to anybody */
+    if (state.overflow) { /* A truncated state would be useless, so send none. */
         buf_reset(&state);
         refuse(g, now, GOSSIP_BAD_FORM, &s->address, "our own state is too long to be sent", out);
     }
@@ -185,9 +186,9 @@ static void write_user(struct gossip *g, const struct conn *s, struct gossip_out
     write_out(g, s, &b, out);
 }
 
-/* ---- ends ---- */
+/* ---- failures and closing ---- */
 
-/* Tells whoever asked for it that it did not happen. */
+/* Emits the failure event for a message or a join. Other connections fail without an event. */
 static void failed(struct gossip *g, const struct conn *s, struct str why,
                    struct gossip_output *out)
 {
@@ -207,8 +208,9 @@ static void failed(struct gossip *g, const struct conn *s, struct str why,
     e->text = arena_str(out->arena, why);
 }
 
-/* It did not take it, for too many connections wait there, or was not reached at that moment. A
- * peer that remains out of reach learns all when it is back, by an exchange. */
+/* Schedules one retry of a message, because the peer may have been at its connection limit or
+ * briefly unreachable. A peer that stays unreachable catches up through a state exchange when it
+ * returns. */
 static void send_again(struct gossip *g, struct now now, const struct conn *refused)
 {
     struct conn *s = conn_new(g, CONN_SEND, &refused->address, now.mono_ms + SEND_AGAIN_MS);
@@ -229,7 +231,7 @@ void conn_due(struct gossip *g, struct now now, struct conn *s, struct gossip_ou
     }
     refuse(g, now, GOSSIP_TIMED_OUT, &s->address, NULL, out);
     failed(g, s, STR("no answer in time"), out);
-    /* What was written may be read yet, by one that stands still. */
+    /* If the message was written, close cleanly, because a paused peer may still read it. */
     finish(g, s, s->send.written ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
     oversize_next(g, now, out);
 }
@@ -266,9 +268,11 @@ static void give_up(struct gossip *g, struct now now, struct conn *s, const char
     finish(g, s, say ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
 }
 
-/* ---- what is read ---- */
+/* ---- reading ---- */
 
-/* We were there before a crash and have not been missed yet, or another machine has our name. */
+/* Returns whether the peer lists this node's name as present at a different address. Either a
+ * crashed previous instance has not been declared dead yet, or another machine has the same
+ * name. */
 static bool knows_us_elsewhere(const struct gossip *g, const struct conn_message *m)
 {
     for (size_t i = 0; i < m->head.nodes; i++) {
@@ -296,7 +300,8 @@ static void merge(struct gossip *g, struct now now, struct conn *s, const struct
     }
     count(&g->stats.states_in, m->user.n);
     merge_records(g, now, m->records, m->head.nodes, out);
-    g->informed |= g->present > 1; /* a configured peer may be ourselves */
+    /* An exchange with this node itself, which may be a configured peer, does not count. */
+    g->informed |= g->present > 1;
     if (m->user.n > 0) {
         e = out_event(out, GOSSIP_STATE, NULL);
         e->address = s->address;
@@ -307,7 +312,8 @@ static void merge(struct gossip *g, struct now now, struct conn *s, const struct
             ->address = s->address;
 }
 
-/* The answer goes out before anything is merged: it tells what we knew. */
+/* Handles a message on an incoming connection. A push/pull is answered before merging, so the reply
+ * contains the state from before the exchange. */
 static void take_accepted(struct gossip *g, struct now now, struct conn *s,
                           const struct conn_message *m, struct gossip_output *out)
 {
@@ -403,7 +409,7 @@ void gossip_conn_opened(struct gossip *g, struct now now, uint64_t id, struct go
         timer_set(g, &s->timer, now.mono_ms + g->timing.tcp_timeout_ms);
         break;
     case CONN_SEND:
-        write_user(g, s, out); /* whoever has read it closes */
+        write_user(g, s, out); /* The receiver closes the connection after reading the message. */
         s->send.written = true;
         timer_set(g, &s->timer, now.mono_ms + g->timing.tcp_timeout_ms);
         send_written(g, s);
@@ -418,7 +424,7 @@ void gossip_conn_opened(struct gossip *g, struct now now, uint64_t id, struct go
     }
 }
 
-/* ---- beginnings ---- */
+/* ---- accepting and opening connections ---- */
 
 uint64_t gossip_accept(struct gossip *g, struct now now, const struct gossip_address *from)
 {
@@ -505,7 +511,8 @@ static struct conn *send_to(struct gossip *g, struct now now, const struct peer 
     return s;
 }
 
-/* A few at a time, each to all at once, so that one peer that does not answer delays only some. */
+/* Starts queued long broadcasts, up to OVERSIZE_OPEN_MAX at a time. Each goes to all peers in
+ * parallel, so one unresponsive peer delays only some of the messages. */
 void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
 {
     while (g->oversize_open < OVERSIZE_OPEN_MAX && !TAILQ_EMPTY(&g->oversize)) {
@@ -514,7 +521,7 @@ void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
         TAILQ_REMOVE(&g->oversize, m, link);
         g->oversize_n--;
         g->oversize_open++;
-        m->unwritten = 1; /* for this function */
+        m->unwritten = 1; /* Extra count that is released after the loop. */
         for (size_t i = 0; i < g->n; i++) {
             const struct peer *to = g->list[i];
 

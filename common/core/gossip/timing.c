@@ -2,17 +2,17 @@
 
 #include <assert.h>
 
-#define FRACTION 24                /* bits */
-#define LOG2_10 UINT64_C(55732705) /* log2(10) << FRACTION, rounded */
-#define LN_2 UINT64_C(11629080)    /* ln(2) << FRACTION, rounded */
-#define SENT_ENOUGH 8              /* e^-7 is a thousandth; one more, for ln is rounded down */
+#define FRACTION 24                /* Number of fractional bits. */
+#define LOG2_10 UINT64_C(55732705) /* log2(10) in fixed point, rounded. */
+#define LN_2 UINT64_C(11629080)    /* ln(2) in fixed point, rounded. */
+#define SENT_ENOUGH 8 /* 7, because e^-7 is about 0.001, plus 1 because ln n is rounded down. */
 
-/* log2(v) << FRACTION, rounded down: the number is squared, and each doubling that this makes is
- * the next bit. */
+/* Returns log2(v) in fixed point, rounded down. Each squaring of the mantissa yields the next
+ * fractional bit. */
 static uint64_t log2_fixed(uint64_t v)
 {
     unsigned whole = 63 - (unsigned)__builtin_clzll(v);
-    uint64_t x = v << (63 - whole) >> 32; /* [2^31, 2^32): v as 1.31 */
+    uint64_t x = v << (63 - whole) >> 32; /* Mantissa of v in 1.31 fixed point, in [2^31, 2^32). */
     uint64_t result = whole;
 
     for (unsigned i = 0; i < FRACTION; i++) {
@@ -28,7 +28,7 @@ static uint64_t log2_fixed(uint64_t v)
 
 size_t timing_transmit_limit(unsigned mult, size_t n)
 {
-    size_t digits = 0; /* as many as n + 1 takes powers of ten to reach */
+    size_t digits = 0; /* The number of decimal digits in n equals ⌈log10(n + 1)⌉. */
 
     for (size_t v = n; v > 0; v /= 10)
         digits++;
@@ -40,7 +40,7 @@ size_t timing_send_limit(unsigned mult, size_t n, unsigned fan_out)
     size_t limit = timing_transmit_limit(mult, n), enough;
 
     if (n <= (size_t)fan_out + 1)
-        return limit; /* the first round reaches everybody */
+        return limit; /* The first gossip round reaches every peer. */
     enough = SENT_ENOUGH + (size_t)(log2_fixed(n) * LN_2 >> (2 * FRACTION));
     return limit > enough ? limit : enough;
 }
@@ -49,7 +49,7 @@ int64_t timing_suspicion_min_ms(unsigned mult, size_t n, int64_t probe_interval_
 {
     uint64_t thousandths = 1000;
 
-    /* Rounding up by less than a thousandth keeps log10(100) at 2. */
+    /* Add a tiny bias so that rounding errors do not make log10(100) less than 2. */
     if (n > 10)
         thousandths = ((log2_fixed(n) + 16) * 1000) / LOG2_10;
     return (int64_t)((uint64_t)mult * thousandths * (uint64_t)probe_interval_ms / 1000);

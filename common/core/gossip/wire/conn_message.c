@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 
-/* Steps of the reader give one of these, or -EINVAL. */
+/* Each parsing step returns one of these values or -EINVAL. */
 enum { NOT_YET = 0, GO_ON = 1 };
 
 void conn_reader_init(struct conn_reader *r, bool from_dialler, struct str label)
@@ -34,13 +34,15 @@ static struct str bytes_of(const struct conn_reader *r)
     return buf_str(r->is_expanded ? &r->expanded : &r->in);
 }
 
-/* Waiting is for what arrives; what was expanded is all there is. */
+/* Handles running out of input. The reader normally waits for more, but a decompressed message
+ * cannot grow, so that case is an error. */
 static int wait(const struct conn_reader *r, const char **why)
 {
     return r->is_expanded ? refuse(why, "the message ends too early") : NOT_YET;
 }
 
-/* After m has read, or failed to, one map at r->at. */
+/* Advances past the map that `m` read at r->at. If reading failed, either waits for more input or
+ * returns an error. */
 static int step_over(struct conn_reader *r, const struct msgpack *m, const char **why)
 {
     if (m->why == NULL) {
@@ -261,7 +263,7 @@ int conn_reader_message(const struct conn_reader *r, struct arena *a, struct con
     wire_read_push_pull(&m, &ret->head);
     ret->records = ARENA_ARRAY(a, struct wire_record, ret->head.nodes);
     for (uint32_t i = 0; i < ret->head.nodes && m.why == NULL; i++) {
-        m.skipped = 0; /* the limit is for one record */
+        m.skipped = 0; /* The limit on skipped elements applies to each record separately. */
         wire_read_record(&m, &ret->records[i]);
     }
     return m.why == NULL ? 0 : refuse(why, m.why);

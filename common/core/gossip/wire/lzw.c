@@ -8,18 +8,19 @@
 #define WIDTH_MAX 12
 #define NONE UINT32_MAX
 
-/* Whatever a code stands for has been written before, so that a table of places in the output will
- * do: entry `high` is the last expansion and the byte behind it. */
+/* Decoder state. Every code expands to bytes that are already in the output, so the table stores
+ * only output offsets and lengths. The newest code, `high`, stands for the previous expansion plus
+ * the byte after it. */
 struct expander {
     const uint8_t *in, *end;
-    uint32_t bits; /* read but not used, the next one lowest */
+    uint32_t bits; /* Input bits not yet consumed. The next bit is the lowest. */
     unsigned bits_n;
     unsigned width;
     uint32_t high, over, last;
     struct {
         size_t at, n;
     } table[1U << WIDTH_MAX];
-    size_t last_at, last_n; /* of the expansion before this one */
+    size_t last_at, last_n; /* Output offset and length of the previous expansion. */
 };
 
 static void reset(struct expander *e)
@@ -67,8 +68,9 @@ static int expand(struct expander *e, uint32_t code, struct buf *out, const char
     buf_reserve(out, n);
     if (code < CODE_CLEAR)
         buf_add_char(out, (char)code);
+    /* Copy byte by byte, because the source can overlap the bytes being appended. */
     else
-        for (size_t i = 0; i < n; i++) /* one by one: the last may be the first of these */
+        for (size_t i = 0; i < n; i++)
             buf_add_char(out, out->p[at + i]);
     if (e->last != NONE) {
         e->table[e->high].at = e->last_at;
@@ -79,7 +81,8 @@ static int expand(struct expander *e, uint32_t code, struct buf *out, const char
     e->last_n = n;
     e->high++;
     if (e->high >= e->over) {
-        if (e->width == WIDTH_MAX) { /* full: no more entries until it is cleared */
+        if (e->width == WIDTH_MAX) {
+            /* The table is full, so add no entries until the next clear code. */
             e->last = NONE;
             e->high--;
         } else {
@@ -95,10 +98,12 @@ int lzw_expand(struct str in, struct buf *out, const char **why)
     struct expander e;
     uint32_t code;
 
-    e.in = (const uint8_t *)(in.n != 0 ? in.p : ""); /* NULL + 0 is undefined */
+    /* Avoid NULL + 0, which is undefined behavior. */
+    e.in = (const uint8_t *)(in.n != 0 ? in.p : "");
     e.end = e.in + in.n;
     e.bits = e.bits_n = 0;
-    e.last_at = e.last_n = 0; /* the table needs no beginning: nothing is read before it is set */
+    /* The table is left uninitialized because each entry is written before it is read. */
+    e.last_at = e.last_n = 0;
     reset(&e);
     while (next_code(&e, &code)) {
         if (code == CODE_END)

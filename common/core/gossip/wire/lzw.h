@@ -1,9 +1,11 @@
-/* LZW as memberlist compresses with it: GIF's, least significant bit first, literals of 8 bits,
- * codes of 9 to 12. Only reading: what we send, we may send plain. */
+/* Decompresses memberlist's LZW format, which is the GIF variant with LSB-first packing, 8-bit
+ * literals and codes of 9 to 12 bits. There is no compressor because peers also accept uncompressed
+ * messages. */
 #pragma once
 
 #include "common/base/buf.h"
 
-/* Appends what `in` expands to, as far as out->max allows: beyond it is a fault, found before the
- * room is taken. 0 or -EINVAL with *why, a constant; out then holds what came before the fault. */
+/* Decompresses `in` and appends the result to `out`. Output that would exceed out->max is an error
+ * and is detected before memory is allocated for it. On error, returns -EINVAL, sets *why to a
+ * static string and leaves the partial output in `out`. */
 MUST_CHECK int lzw_expand(struct str in, struct buf *out, const char **why);

@@ -5,20 +5,20 @@
 
 enum field_kind { FIELD_BOOL, FIELD_U8, FIELD_U16, FIELD_U32, FIELD_RAW };
 
-/* One row drives reading and writing. Rows stand in the byte order of their keys: so they are
- * written. */
+/* Describes one map field for both decoding and encoding. Fields are encoded in table order, so
+ * each table must be sorted by key in byte order. */
 struct field {
     const char *key;
     enum field_kind kind;
     size_t at;
-    bool unless_empty; /* left out when it is zero or empty */
-    size_t max;        /* bytes of FIELD_RAW; 0: none but the message's */
+    bool unless_empty; /* Omit the field when it is zero or empty. */
+    size_t max; /* Maximum length of a FIELD_RAW value in bytes, or 0 for no separate limit. */
 };
 
 struct form {
     const struct field *v;
     size_t n, size;
-    const char *wrong; /* what is said when a field is not what it should be */
+    const char *wrong; /* Error message for a field with the wrong type or size. */
 };
 
 #define FORM(fields, type, name) \
@@ -98,7 +98,7 @@ static const struct form user_head_form =
 static const struct form compress_form = FORM(compress_fields, struct wire_compress, "compress");
 
 static const struct form forms[] = {
-    /* by type; n == 0: not a plain map */
+    /* Indexed by message type. n is 0 for types that are not a plain map. */
     [WIRE_PING] = FORM(ping_fields, struct wire_ping, "ping"),
     [WIRE_INDIRECT_PING] = FORM(indirect_fields, struct wire_indirect_ping, "indirectPing"),
     [WIRE_ACK] = FORM(ack_fields, struct wire_ack, "ackResp"),
@@ -117,7 +117,8 @@ static bool number_fits(const struct msgpack_value *v, uint64_t max)
     return (v->kind == MSGPACK_NUMBER) && v->number <= max;
 }
 
-/* nil leaves the field at zero. */
+/* Stores a decoded value in the message. A nil value leaves the field at zero. Returns false if the
+ * type or size is wrong. */
 static bool store(const struct field *f, const struct msgpack_value *v, void *message)
 {
     char *at = (char *)message + f->at;
@@ -182,7 +183,8 @@ static void read_form(struct msgpack *m, const struct form *form, void *ret)
     }
 }
 
-static void *body_of(struct wire_message *m) /* the union's fields all begin at one place */
+/* Returns the address of the union, which all its members share. */
+static void *body_of(struct wire_message *m)
 {
     return &m->ping;
 }

@@ -13,7 +13,7 @@ void msgpack_fail(struct msgpack *m, const char *why)
         m->why = why;
 }
 
-/* The next n bytes, or NULL. */
+/* Consumes n bytes and returns a pointer to them, or NULL on error. */
 static const char *take(struct msgpack *m, size_t n)
 {
     const char *p;
@@ -55,10 +55,12 @@ static void set_signed(struct msgpack_value *v, uint64_t raw, unsigned bytes)
     v->number = negative ? 0 : raw;
 }
 
-/* Heads from c0 on, where the byte alone says little. */
+/* Decodes a value with a type byte from 0xc0 to 0xdf. Most of these types store their length or
+ * value in the following bytes. */
 static void read_long(struct msgpack *m, uint8_t head, struct msgpack_value *v)
 {
-    unsigned power = head & 3; /* of two: the width of length or number, where heads come in four */
+    /* For bin and integer types, the length or value takes 1 << power bytes. */
+    unsigned power = head & 3;
 
     switch (head) {
     case 0xc0:
@@ -69,35 +71,35 @@ static void read_long(struct msgpack *m, uint8_t head, struct msgpack_value *v)
         v->kind = MSGPACK_BOOL;
         v->number = head & 1;
         break;
-    case 0xc4: /* bin 8, 16, 32 */
+    case 0xc4: /* bin 8, bin 16 and bin 32. */
     case 0xc5:
     case 0xc6:
         set_raw(m, v, take_number(m, (size_t)1 << power));
         break;
-    case 0xca: /* floats; only ever skipped */
+    case 0xca: /* float 32 and float 64, which are only skipped. */
     case 0xcb:
         v->kind = MSGPACK_NEGATIVE;
         (void)take_number(m, head == 0xca ? 4 : 8);
         break;
-    case 0xcc: /* uint 8 to 64 */
+    case 0xcc: /* uint 8 to uint 64. */
     case 0xcd:
     case 0xce:
     case 0xcf:
         v->kind = MSGPACK_NUMBER;
         v->number = take_number(m, (size_t)1 << power);
         break;
-    case 0xd0: /* int 8 to 64 */
+    case 0xd0: /* int 8 to int 64. */
     case 0xd1:
     case 0xd2:
     case 0xd3:
         set_signed(v, take_number(m, (size_t)1 << power), 1U << power);
         break;
-    case 0xd9: /* str 8, raw 16, raw 32 */
+    case 0xd9: /* str 8, raw 16 and raw 32. */
     case 0xda:
     case 0xdb:
         set_raw(m, v, take_number(m, (size_t)1 << (power - 1)));
         break;
-    case 0xdc: /* array 16, 32; map 16, 32 */
+    case 0xdc: /* array 16, array 32, map 16 and map 32. */
     case 0xdd:
     case 0xde:
     case 0xdf:

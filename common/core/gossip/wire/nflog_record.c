@@ -4,13 +4,14 @@
 
 enum { MESH_ENTRY = 1, MESH_EXPIRES_AT = 2 };
 enum { GROUP_KEY = 1, RECEIVER = 2, TIMESTAMP = 5, FIRING = 6, RESOLVED = 7, DATA = 8 };
-enum { DATA_KEY = 1, DATA_VALUE = 2, VALUE_TEXT = 1 }; /* an entry of the receiver's data */
+/* Field numbers within one entry of the receiver data. */
+enum { DATA_KEY = 1, DATA_VALUE = 2, VALUE_TEXT = 1 };
 enum { RECEIVER_NAME = 1, RECEIVER_INTEGRATION = 2, RECEIVER_INDEX = 3 };
-/* Of `unread`, which is a message of ours. */
+/* Field numbers in `unread`, which is a private protobuf message. */
 enum {
-    UNREAD_ENTRY = 1, /* fields of Entry as they stood */
-    UNREAD_MESH = 2,  /* fields of MeshEntry as they stood */
-    UNREAD_AT = 3,    /* Timestamp */
+    UNREAD_ENTRY = 1, /* Uninterpreted fields of Entry, verbatim. */
+    UNREAD_MESH = 2,  /* Uninterpreted fields of MeshEntry, verbatim. */
+    UNREAD_AT = 3,    /* Original timestamp, if it is more precise than a millisecond. */
     UNREAD_EXPIRES = 4
 };
 
@@ -44,11 +45,12 @@ static bool read_receiver(struct reading *g, struct pb_reader *parent, const str
         else if (f.number == RECEIVER_INDEX)
             (void)pb_get_u64(&f, &index);
     }
-    g->e.index = (uint32_t)index; /* as Google's readers cut it */
+    g->e.index = (uint32_t)index; /* Truncate to 32 bits, as Google's protobuf libraries do. */
     return true;
 }
 
-/* A fault in it is no fault of the record: then it only stands in `unread`. */
+/* Decodes one entry of the receiver data into `kept`. A malformed entry does not invalidate the
+ * record and is only preserved in `unread`. */
 static void read_data(struct reading *g, const struct pb_field *field)
 {
     struct pb_fault fault = {0};
@@ -77,7 +79,8 @@ static void read_entry(struct reading *g, struct pb_reader *parent, const struct
         bool known = false;
 
         switch (f.number) {
-        case GROUP_KEY: /* bytes, but it is text: it has been made of valid parts */
+        /* The field is declared as bytes, but a group key is always built from valid UTF-8. */
+        case GROUP_KEY:
             known = pb_get_text(&r, &f, &g->e.group_key);
             break;
         case RECEIVER:
@@ -179,10 +182,11 @@ int nflog_record_read(struct str record, size_t base, struct arena *a, struct nf
 
 struct unread {
     struct str entry_rest, mesh_rest;
-    struct pb_time at, expires; /* zeroed: not given */
+    struct pb_time at, expires; /* Full-precision timestamps, or zero if they were not stored. */
 };
 
-/* What cannot be read of it is left out: it is ours, and was read when it was made. */
+/* Decodes `unread`. Errors are ignored because this module built it from fields that were already
+ * validated. */
 static struct unread unread_of(struct str bytes)
 {
     struct unread u = {.entry_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
@@ -203,7 +207,8 @@ static struct unread unread_of(struct str bytes)
     return u;
 }
 
-/* The time as it was read if it still is the same, else the entry's own. */
+/* Writes the original full-precision timestamp `fine` if it still matches `ms`, and `ms`
+ * otherwise. */
 static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time fine)
 {
     pb_add_time(b, number, pb_time_ms(fine) == ms ? fine : pb_time_of_ms(ms));
@@ -216,7 +221,8 @@ static void add_kept(struct buf *b, struct labels kept)
 
         pb_put_bytes(b, DATA_KEY, it->name);
         value = pb_open(b, DATA_VALUE);
-        pb_add_bytes(b, VALUE_TEXT, it->value); /* one of several: written if empty, too */
+        /* This field is part of a oneof, so it is written even if empty. */
+        pb_add_bytes(b, VALUE_TEXT, it->value);
         pb_close(b, value);
         pb_close(b, entry);
     }

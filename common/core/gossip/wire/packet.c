@@ -73,7 +73,7 @@ static int take_compress(struct str *rest, struct arena *a, struct packet *ret, 
     return r;
 }
 
-/* When the bytes run out the messages before the cut are handled all the same. */
+/* Splits a compound message. If it is truncated, the complete parts are still returned. */
 static int split(struct str rest, struct packet *ret, const char **why)
 {
     size_t n = rest.n > 1 ? (uint8_t)rest.p[1] : 0, at = 2 + 2 * n;

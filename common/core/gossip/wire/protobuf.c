@@ -30,7 +30,7 @@ int pb_result(const struct pb_fault *fault, const char *what, struct err *err)
     return err_set(err, -EINVAL, "%s: at byte %zu: %s", what, fault->at, fault->why);
 }
 
-/* Reads at r->at; a fault is told of the place where the varint begins. */
+/* Reads the varint at r->at. An error is reported at the offset where the varint starts. */
 static uint64_t read_varint(struct pb_reader *r)
 {
     size_t begin = r->base + r->at;
@@ -267,14 +267,14 @@ size_t pb_open(struct buf *b, uint32_t number)
     return b->n;
 }
 
-/* The length stands before the content, and is known only now. */
+/* Inserts the length before the content, since it is only known at this point. */
 void pb_close(struct buf *b, size_t opened)
 {
     size_t content = b->n - opened, n;
     char length[VARINT_BYTES_MAX];
 
     n = varint_bytes(content, length);
-    buf_add(b, length, n); /* makes room */
+    buf_add(b, length, n); /* Grow the buffer by the size of the length. */
     if (b->overflow)
         return;
     memmove(b->p + opened + n, b->p + opened, content);

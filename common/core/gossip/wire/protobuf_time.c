@@ -1,6 +1,6 @@
 #include "common/core/gossip/wire/protobuf_time.h"
 
-#define SECONDS_MAX INT64_C(253402300799) /* the end of 9999 */
+#define SECONDS_MAX INT64_C(253402300799) /* Last second of the year 9999. */
 #define NANOS_PER_S 1000000000
 #define US_PER_S INT64_C(1000000)
 

@@ -16,18 +16,20 @@ enum {
     MATCHER_SETS = 11
 };
 enum { MATCHER_TYPE = 1, MATCHER_NAME = 2, MATCHER_PATTERN = 3 };
-/* Of `unread`, which is a message of ours. */
+/* Field numbers in `unread`, which is a private protobuf message. */
 enum {
-    UNREAD_SILENCE = 1, /* fields of Silence as they stood */
-    UNREAD_MESH = 2,    /* fields of MeshSilence as they stood */
-    UNREAD_STARTS = 3,  /* Timestamp */
+    UNREAD_SILENCE = 1, /* Uninterpreted fields of Silence, verbatim. */
+    UNREAD_MESH = 2,    /* Uninterpreted fields of MeshSilence, verbatim. */
+    /* This and the next three fields hold the original timestamps, if they are more precise than
+     * struct silence can store. */
+    UNREAD_STARTS = 3,
     UNREAD_ENDS = 4,
     UNREAD_UPDATED = 5,
     UNREAD_EXPIRES = 6,
-    UNREAD_OLD_FORM = 7 /* 1: no matcher_sets */
+    UNREAD_OLD_FORM = 7 /* 1 if the record had no matcher_sets field. */
 };
 
-/* Alertmanager's numbers of the operators. */
+/* Matcher operators, indexed by their number in Alertmanager's records. */
 static const enum matcher_op ops[] = {MATCH_EQ, MATCH_RE, MATCH_NE, MATCH_NRE};
 
 /* ---- reading ---- */
@@ -38,8 +40,8 @@ struct reading {
     struct arena *arena;
     struct silence s;
     struct pb_time times[TIMES];
-    struct matchers old; /* of the old field */
-    size_t matchers_n;   /* of all sets */
+    struct matchers old; /* Matchers from the legacy field. */
+    size_t matchers_n;   /* Total number of matchers in all sets. */
     bool has_sets;
     struct label *annotations;
     size_t annotations_n, annotations_cap;
@@ -95,7 +97,8 @@ static void read_set(struct reading *g, struct pb_reader *parent, const struct p
     }
 }
 
-/* The first comment is the silence's; those behind it were never shown. */
+/* Reads one entry of the legacy comments list. Only the first is kept, because Alertmanager never
+ * displayed the others. */
 static void read_old_comment(struct reading *g, struct pb_reader *parent,
                              const struct pb_field *field)
 {
@@ -128,7 +131,8 @@ static void read_annotation(struct reading *g, struct pb_reader *parent,
         else if (f.number == 2)
             (void)pb_get_text(&r, &f, &l.value);
     }
-    if (str_find_char(l.name, '\0') < l.name.n) /* no key of a stored row can be written so */
+    /* The name becomes a JSON key in the database row, where NUL is not supported. */
+    if (str_find_char(l.name, '\0') < l.name.n)
         pb_fail(&r, field->at, "an annotation's name with a NUL byte");
     if (g->annotations_n == SILENCE_RECORD_ANNOTATIONS_MAX)
         pb_fail(&r, field->at, "more annotations than are taken");
@@ -215,7 +219,8 @@ static void read_mesh(struct reading *g, struct pb_reader *r)
         pb_fail(r, r->base, "no silence in it");
 }
 
-static int64_t to_ms(struct pb_time t) /* Go's zero time is none at all */
+/* Converts a timestamp to milliseconds. Go's zero time becomes WALL_ABSENT. */
+static int64_t to_ms(struct pb_time t)
 {
     return t.seconds == PB_TIME_YEAR_1_S && t.nanos == 0 ? WALL_ABSENT : pb_time_ms(t);
 }
@@ -226,7 +231,7 @@ static void put_fine_time(struct buf *b, uint32_t number, struct pb_time t, int3
         pb_add_time(b, number, t);
 }
 
-/* Completes g->s by what was read beside it. */
+/* Fills in the matchers, times, annotations and `unread` of g->s from the decoder state. */
 static void finish(struct reading *g)
 {
     struct silence *s = &g->s;
@@ -282,11 +287,12 @@ int silence_record_read(struct str record, size_t base, struct arena *a, struct 
 
 struct unread {
     struct str silence_rest, mesh_rest;
-    struct pb_time times[TIMES]; /* zeroed: not given */
+    struct pb_time times[TIMES]; /* Full-precision timestamps, or zero if they were not stored. */
     bool old_form;
 };
 
-/* What cannot be read of it is left out: it is ours, and was read when it was made. */
+/* Decodes `unread`. Errors are ignored because this module built it from fields that were already
+ * validated. */
 static struct unread unread_of(struct str bytes)
 {
     struct unread u = {.silence_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
@@ -309,7 +315,8 @@ static struct unread unread_of(struct str bytes)
     return u;
 }
 
-/* The time as it was read if it still is the same, else the silence's own. */
+/* Writes the original full-precision timestamp `fine` if it still matches `ms`, and `ms`
+ * otherwise. */
 static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time fine)
 {
     pb_add_time(b, number, pb_time_ms(fine) == ms ? fine : pb_time_of_ms(ms));
@@ -343,7 +350,8 @@ static void add_matchers(struct buf *b, uint32_t number, const struct matchers *
 
 static void add_annotations(struct buf *b, struct labels annotations)
 {
-    LABELS_EACH (&annotations, it) { /* a map's entries state both, even when empty */
+    LABELS_EACH (&annotations, it) {
+        /* Map entries always encode both key and value, even if empty. */
         size_t opened = pb_open(b, ANNOTATIONS);
 
         pb_add_bytes(b, 1, it->name);

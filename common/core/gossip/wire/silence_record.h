@@ -1,12 +1,14 @@
-/* A silence as Alertmanager gossips and snapshots it: MeshSilence (field by field in
+/* Encodes and decodes MeshSilence, the silence record in Alertmanager's gossip and snapshots (see
  * docs/formats/alertmanager-records.md).
  *
- * A silence that was read and has not been changed is written as it was, byte for byte for what
- * Alertmanagers of 0.25 and later write: peers compare versions by their time, and two nodes must
- * not hold different bytes for one. What struct silence has no place for goes into `unread`: parts
- * of times finer than its own, fields unknown here, receiver_matcher_sets, and whether only the old
- * field held the matchers. Fields unknown within matchers and times are dropped; an old comments
- * list is moved to created_by and comment, as Alertmanager does; annotations are sorted. */
+ * An unmodified silence from Alertmanager 0.25 or later is encoded back to exactly the same bytes.
+ * This matters because peers compare versions by update time, so two nodes must not hold different
+ * bytes for the same version. Data that struct silence cannot represent is preserved in `unread`.
+ * That includes extra timestamp precision, unknown fields, receiver_matcher_sets, and whether the
+ * matchers were only in the legacy field.
+ *
+ * Unknown fields inside matchers and timestamps are dropped, and annotations are sorted. As in
+ * Alertmanager, a legacy comments list is converted to created_by and comment. */
 #pragma once
 
 #include "common/core/gossip/wire/protobuf.h"
@@ -15,11 +17,11 @@
 #define SILENCE_RECORD_BYTES_MAX MIB(4)
 #define SILENCE_RECORD_ANNOTATIONS_MAX 1024
 
-/* Texts are lent from the record, arrays lie in the arena; matchers are not compiled yet, as
- * silence_set_merge wants them. base: of the record in what a fault's offset shall count from.
- * -EINVAL: malformed, or beyond a bound of silence.h. */
+/* Decodes a record for passing to silence_set_merge. Strings are borrowed from `record`, arrays are
+ * allocated in the arena, and the matchers are not compiled. `base` is added to the offsets in
+ * error messages. Returns -EINVAL if the record is malformed or exceeds a limit in silence.h. */
 MUST_CHECK int silence_record_read(struct str record, size_t base, struct arena *a,
                                    struct silence *ret, struct err *err);
-/* Without a length before it. The first matcher set stands in the old field as well, the only one
- * that Alertmanagers before 0.32 read. */
+/* Appends the encoded record without a length prefix. The first matcher set is also written to the
+ * legacy field, which is the only one that Alertmanager versions before 0.32 read. */
 void silence_record_add(struct buf *b, const struct silence *s);

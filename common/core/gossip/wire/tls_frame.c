@@ -9,7 +9,8 @@
 
 enum { FRAME_VERSION = 1, FRAME_KIND = 2, FRAME_FROM = 3, FRAME_MESSAGE = 4 };
 
-/* Little-endian, unlike all else that is gossiped. */
+/* Reads the frame's length prefix, which is little-endian, unlike the other gossip length
+ * fields. */
 static uint32_t read_length(const char *p)
 {
     uint32_t n = 0;
