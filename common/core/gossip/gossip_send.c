@@ -1,3 +1,5 @@
+/* Builds the gossip module's output. It appends events and connection operations, and fills
+ * outgoing packets with queued broadcasts. */
 #include "common/core/gossip/gossip_state.h"
 #include "common/core/gossip/timing.h"
 #include "common/core/gossip/wire/packet.h"

@@ -14,10 +14,12 @@ struct notice_alert {
     uint64_t fp;
 };
 
-/* The kinds of notification for an incident: a page, and the follow-ups that report that the
- * incident was acknowledged, the page was replaced, or the incident was reassigned or
- * resolved. NOTICE_REOPENED reports that the incident is firing again after NOTICE_RESOLVED.
- * The numbers are stored and replicated. */
+/* The kinds of notification for an incident. NOTICE_PAGE is the page itself. The others are
+ * follow-ups, which report that the page was replaced or that the incident was acknowledged,
+ * reassigned or resolved. NOTICE_REOPENED reports that the incident is firing again after
+ * NOTICE_RESOLVED.
+ *
+ * Do not renumber these values, because they are stored and replicated. */
 enum notice_event {
     NOTICE_PAGE,
     NOTICE_ACKNOWLEDGED,

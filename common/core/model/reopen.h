@@ -15,8 +15,8 @@
 /* Reason given in pages and notices for an incident that reopened after its resolved notification
  * was sent. */
 #define REASON_FIRING_AGAIN "firing_again"
-/* The resolved notification waits this long, so that Prometheus replicas that disagree for one
- * evaluation do not cause a resolved notification and another page. */
+/* Delay before the resolved notification. It prevents a resolved notification followed by a new
+ * page when Prometheus replicas disagree for one evaluation. */
 #define RESOLVED_DELAY_MS (15 * MS_PER_S)
 
 /* Returns the delay between an incident resolving and its resolved notification. An incident counts

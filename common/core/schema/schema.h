@@ -237,6 +237,7 @@ struct str config_path(struct config_loader *l, struct str written);
 
 void config_mistake(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
 void config_warn(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
-/* Use a note for advice, and a warning only if the file produces a wrong result: a new warning
- * makes `check-config --strict` fail for a file that passed it. */
+/* Reports advice that does not affect --strict. Use config_warn only if the file produces a wrong
+ * result, because a new warning makes `check-config --strict` fail for files that previously
+ * passed. */
 void config_note(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
