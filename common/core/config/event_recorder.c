@@ -14,7 +14,7 @@ static bool is_one_of(struct str s, const char *const *words, size_t n)
     return false;
 }
 
-static int refuse(struct err *err, const char *text)
+static int reject(struct err *err, const char *text)
 {
     return err_set(err, -EINVAL, "%s", text);
 }
@@ -29,7 +29,7 @@ static int check_file(void *config, struct arena *a UNUSED, struct err *err)
 {
     const struct recorder_file_output *c = config;
 
-    return c->path.n > 0 ? 0 : refuse(err, "event_recorder file output requires a path");
+    return c->path.n > 0 ? 0 : reject(err, "event_recorder file output requires a path");
 }
 
 static const struct config_section file_section = {"file output", KEYS(file_fields),
@@ -58,13 +58,13 @@ static int check_webhook(void *config, struct arena *a UNUSED, struct err *err)
         c->batch_max_events != 0 || c->batch_max_bytes != 0 || c->batch_flush_interval_ms != 0;
 
     if (c->url.n == 0)
-        return refuse(err, "event_recorder webhook output requires a url");
+        return reject(err, "event_recorder webhook output requires a url");
     if (str_eq_c(c->url, "<secret>"))
-        return refuse(err, "event_recorder webhook output requires an absolute http(s) url");
+        return reject(err, "event_recorder webhook output requires an absolute http(s) url");
     if (c->batch_max_events < 0 || c->batch_max_bytes < 0 || c->batch_flush_interval_ms < 0)
-        return refuse(err, "event_recorder webhook batch settings cannot be negative");
+        return reject(err, "event_recorder webhook batch settings cannot be negative");
     if (!c->batch && tuned)
-        return refuse(err, "event_recorder webhook batch settings require batch: true");
+        return reject(err, "event_recorder webhook batch settings require batch: true");
     return 0;
 }
 
@@ -101,15 +101,15 @@ static int check_kafka(void *config, struct arena *a UNUSED, struct err *err)
     const struct kafka_output *c = config;
 
     if (c->brokers.n == 0)
-        return refuse(err, "event_recorder kafka: at least one broker must be configured");
+        return reject(err, "event_recorder kafka: at least one broker must be configured");
     if (c->topic.n == 0)
-        return refuse(err, "event_recorder kafka output requires a topic");
+        return reject(err, "event_recorder kafka output requires a topic");
     if (!is_one_of(c->acks, acks, ARRAY_SIZE(acks)))
-        return refuse(err, "event_recorder kafka: acks must be none, leader or all");
+        return reject(err, "event_recorder kafka: acks must be none, leader or all");
     if (!is_one_of(c->compression, compressions, ARRAY_SIZE(compressions)))
-        return refuse(err, "event_recorder kafka: unknown compression");
+        return reject(err, "event_recorder kafka: unknown compression");
     if (!is_one_of(c->format, formats, ARRAY_SIZE(formats)))
-        return refuse(err, "event_recorder kafka: format must be json or protobuf");
+        return reject(err, "event_recorder kafka: format must be json or protobuf");
     return 0;
 }
 
@@ -190,7 +190,7 @@ const struct config_section event_recorder_section = {"event_recorder", KEYS(eve
 
 int event_recorder_check(const struct event_recorder_config *c, struct err *err)
 {
-    return c != NULL && c->kafkas.n > 0 ? refuse(err, EVENT_RECORDER_NO_KAFKA) : 0;
+    return c != NULL && c->kafkas.n > 0 ? reject(err, EVENT_RECORDER_NO_KAFKA) : 0;
 }
 
 bool event_recorder_has_outputs(const struct event_recorder_config *c)
@@ -198,7 +198,7 @@ bool event_recorder_has_outputs(const struct event_recorder_config *c)
     return c != NULL && c->files.n + c->webhooks.n + c->stdouts.n > 0;
 }
 
-static bool any_wants(struct config_list outputs, const struct config_section *kind, bool v2)
+static bool any_uses_schema(struct config_list outputs, const struct config_section *kind, bool v2)
 {
     for (size_t i = 0; i < outputs.n; i++) {
         if ((name_at(outputs, kind, i).n > 0) == v2)
@@ -209,7 +209,7 @@ static bool any_wants(struct config_list outputs, const struct config_section *k
 
 bool event_recorder_wants(const struct event_recorder_config *c, bool v2)
 {
-    return c != NULL && (any_wants(c->files, &file_section, v2) ||
-                         any_wants(c->webhooks, &webhook_section, v2) ||
-                         any_wants(c->stdouts, &stdout_section, v2));
+    return c != NULL && (any_uses_schema(c->files, &file_section, v2) ||
+                         any_uses_schema(c->webhooks, &webhook_section, v2) ||
+                         any_uses_schema(c->stdouts, &stdout_section, v2));
 }

@@ -44,21 +44,21 @@ static void lint_matchers(const struct matchers *m, int line, struct mistakes *r
 static bool lint_names(const struct str *v, size_t n, const char *what, int line,
                        struct mistakes *ret)
 {
-    struct buf meant CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY;
     bool odd = false;
 
     for (size_t i = 0; i < n; i++) {
         if (!label_name_is_odd(v[i]))
             continue;
         odd = true;
-        buf_reset(&meant);
+        buf_reset(&suggestion);
         if (str_eq(v[i], STR("*")) && strcmp(what, "group_by") == 0)
-            buf_add_str(&meant, STR("'...'"));
-        if (meant.n > 0 || label_name_add_meant(&meant, v[i]))
+            buf_add_str(&suggestion, STR("'...'"));
+        if (suggestion.n > 0 || label_name_add_meant(&suggestion, v[i]))
             mistakes_add(ret, line,
                          "%s: \"" STR_FMT "\" is the name of one label, which hardly any alert "
                          "has; write [" STR_FMT "]",
-                         what, SHOWN(v[i]), STR_ARG(buf_str(&meant)));
+                         what, SHOWN(v[i]), STR_ARG(buf_str(&suggestion)));
         else
             mistakes_add_note(ret, line, "%s: hardly any alert has a label named \"" STR_FMT "\"",
                               what, SHOWN(v[i]));
@@ -69,7 +69,7 @@ static bool lint_names(const struct str *v, size_t n, const char *what, int line
 /* ---- inhibition rules ---- */
 
 /* Returns whether every alert that satisfies `m` must have the label. */
-static bool forces_presence(const struct matchers *m, struct str label)
+static bool requires_label(const struct matchers *m, struct str label)
 {
     struct labels none = {0};
 
@@ -84,15 +84,15 @@ static bool forces_presence(const struct matchers *m, struct str label)
  * the `equal` labels. That is the case if one side requires such a label, or if `equal` contains
  * alertname, which every alert has. A rule that matches on alertname also passes, because its
  * author presumably knows those alerts' labels. */
-static bool is_tied(const struct inhibit_rule *r)
+static bool has_effective_equal(const struct inhibit_rule *r)
 {
     const struct str alertname = STR("alertname");
-    bool tied = forces_presence(&r->source, alertname) || forces_presence(&r->target, alertname);
+    bool effective = requires_label(&r->source, alertname) || requires_label(&r->target, alertname);
 
-    for (size_t i = 0; i < r->equal_n && !tied; i++)
-        tied = str_eq(r->equal[i], alertname) || forces_presence(&r->source, r->equal[i]) ||
-               forces_presence(&r->target, r->equal[i]);
-    return tied;
+    for (size_t i = 0; i < r->equal_n && !effective; i++)
+        effective = str_eq(r->equal[i], alertname) || requires_label(&r->source, r->equal[i]) ||
+                    requires_label(&r->target, r->equal[i]);
+    return effective;
 }
 
 static void lint_inhibitions(const struct am_config *c, struct mistakes *ret)
@@ -103,7 +103,7 @@ static void lint_inhibitions(const struct am_config *c, struct mistakes *ret)
         lint_matchers(&r->source, c->inhibit.lines[i], ret);
         lint_matchers(&r->target, c->inhibit.lines[i], ret);
         if (!lint_names(r->equal, r->equal_n, "equal", c->inhibit.lines[i], ret) || r->never ||
-            r->equal_n == 0 || is_tied(r))
+            r->equal_n == 0 || has_effective_equal(r))
             continue;
         mistakes_add(ret, c->inhibit.lines[i],
                      "two alerts that have none of the labels in equal agree in all of them: such "
@@ -155,11 +155,11 @@ struct siblings {
     struct {
         const struct route **v;
         size_t n, cap;
-    } loose; /* Earlier siblings that have no equality matcher. */
+    } unindexed; /* Earlier siblings that have no equality matcher. */
     size_t comparisons;
 };
 
-static struct entry *entry_of(struct siblings *s, const struct matcher *m)
+static struct entry *get_entry(struct siblings *s, const struct matcher *m)
 {
     struct entry *e;
     struct buf b CLEARED = BUF_EMPTY;
@@ -174,7 +174,7 @@ static struct entry *entry_of(struct siblings *s, const struct matcher *m)
     return e;
 }
 
-static bool implied(const struct matcher *m, const struct matchers *by)
+static bool is_implied(const struct matcher *m, const struct matchers *by)
 {
     for (size_t i = 0; i < by->n; i++) {
         const struct matcher *other = &by->v[i];
@@ -191,7 +191,7 @@ static bool implied(const struct matcher *m, const struct matchers *by)
 static bool shadows(const struct route *earlier, const struct route *later)
 {
     for (size_t i = 0; i < earlier->matchers.n; i++) {
-        if (!implied(&earlier->matchers.v[i], &later->matchers))
+        if (!is_implied(&earlier->matchers.v[i], &later->matchers))
             return false;
     }
     return true;
@@ -199,14 +199,14 @@ static bool shadows(const struct route *earlier, const struct route *later)
 
 static const struct route *find_shadow(struct siblings *s, const struct route *r)
 {
-    for (size_t i = 0; i < s->loose.n && s->comparisons < LINT_COMPARISONS_MAX; i++) {
+    for (size_t i = 0; i < s->unindexed.n && s->comparisons < LINT_COMPARISONS_MAX; i++) {
         s->comparisons++;
-        if (shadows(s->loose.v[i], r))
-            return s->loose.v[i];
+        if (shadows(s->unindexed.v[i], r))
+            return s->unindexed.v[i];
     }
     for (size_t m = 0; m < r->matchers.n; m++) {
         const struct entry *e =
-            r->matchers.v[m].op == MATCH_EQ ? entry_of(s, &r->matchers.v[m]) : NULL;
+            r->matchers.v[m].op == MATCH_EQ ? get_entry(s, &r->matchers.v[m]) : NULL;
 
         for (size_t i = 0; e != NULL && i < e->earlier.n && s->comparisons < LINT_COMPARISONS_MAX;
              i++) {
@@ -218,12 +218,12 @@ static const struct route *find_shadow(struct siblings *s, const struct route *r
     return NULL;
 }
 
-static void file(struct siblings *s, const struct route *r)
+static void index_sibling(struct siblings *s, const struct route *r)
 {
     struct entry *rarest = NULL;
 
     for (size_t m = 0; m < r->matchers.n; m++) {
-        struct entry *e = r->matchers.v[m].op == MATCH_EQ ? entry_of(s, &r->matchers.v[m]) : NULL;
+        struct entry *e = r->matchers.v[m].op == MATCH_EQ ? get_entry(s, &r->matchers.v[m]) : NULL;
 
         if (e != NULL && (rarest == NULL || e->count < rarest->count))
             rarest = e;
@@ -231,7 +231,7 @@ static void file(struct siblings *s, const struct route *r)
     if (rarest != NULL)
         *VEC_PUSH(&rarest->earlier) = r;
     else
-        *VEC_PUSH(&s->loose) = r;
+        *VEC_PUSH(&s->unindexed) = r;
 }
 
 /* Reports each child that is unreachable because an earlier sibling matches all its alerts, and
@@ -246,7 +246,7 @@ static void lint_shadows(const struct route *parent, bool *shadowed, struct mist
 
         for (size_t k = 0; k < m->n; k++) {
             if (m->v[k].op == MATCH_EQ)
-                entry_of(&s, &m->v[k])->count++;
+                get_entry(&s, &m->v[k])->count++;
         }
     }
     for (size_t i = 0; i < parent->children_n; i++) {
@@ -260,13 +260,13 @@ static void lint_shadows(const struct route *parent, bool *shadowed, struct mist
                 "not continue",
                 by->line);
         if (!r->go_on)
-            file(&s, r);
+            index_sibling(&s, r);
     }
     HASH_ITER (hh, s.entries, e, next) {
         VEC_CLEAR(&e->earlier);
         HASH_DEL(s.entries, e);
     }
-    VEC_CLEAR(&s.loose);
+    VEC_CLEAR(&s.unindexed);
     arena_free(s.arena);
 }
 
@@ -341,11 +341,11 @@ static void lint_intervals(const struct am_config *c, struct mistakes *ret)
 static void lint_active(const struct route *r, int64_t wall_ms, struct mistakes *ret)
 {
     const struct interval_use *use = &r->intervals;
-    bool over = use->active_n > 0;
+    bool ended = use->active_n > 0;
 
-    for (size_t i = 0; i < use->active_n && over; i++)
-        over = named_interval_is_over(use->active[i], wall_ms);
-    if (over)
+    for (size_t i = 0; i < use->active_n && ended; i++)
+        ended = named_interval_is_over(use->active[i], wall_ms);
+    if (ended)
         mistakes_add(ret, r->line,
                      "the years of all its active_time_intervals are over: it is always muted");
 }

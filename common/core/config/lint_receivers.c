@@ -5,14 +5,14 @@
 
 #define SHOWN(s) STR_ARG(str_sub((s), 0, 120))
 
-static const void *setting(const struct receiver_integration *i, const char *name)
+static const void *find_setting(const struct receiver_integration *i, const char *name)
 {
     const struct config_field *f = config_find_field(&i->integration->section, name);
 
     return f != NULL ? (const char *)i->config + f->offset : NULL;
 }
 
-static bool is(const struct receiver_integration *i, const char *name)
+static bool is_type(const struct receiver_integration *i, const char *name)
 {
     return strcmp(i->integration->name, name) == 0;
 }
@@ -36,7 +36,7 @@ static const struct {
     {"qyapi.weixin.qq.com", "/cgi-bin/webhook/", NULL},
 };
 
-static bool leads_to(struct str url, const char *host, const char *path)
+static bool url_matches(struct str url, const char *host, const char *path)
 {
     struct str rest = str_sub(url, str_find_char(url, ':') + 3, url.n), at;
     size_t slash = str_find_char(rest, '/');
@@ -51,13 +51,13 @@ static bool leads_to(struct str url, const char *host, const char *path)
 static void lint_webhook(const struct receiver *r, const struct receiver_integration *i,
                          struct mistakes *ret)
 {
-    const struct str *url = setting(i, "url");
-    const struct yaml_node *const *payload = setting(i, "payload");
+    const struct str *url = find_setting(i, "url");
+    const struct yaml_node *const *payload = find_setting(i, "payload");
 
-    if (!is(i, "webhook") || url->n == 0 || *payload != NULL)
+    if (!is_type(i, "webhook") || url->n == 0 || *payload != NULL)
         return;
     for (size_t k = 0; k < ARRAY_SIZE(services); k++) {
-        if (!leads_to(*url, services[k].host, services[k].path))
+        if (!url_matches(*url, services[k].host, services[k].path))
             continue;
         mistakes_add(ret, r->line,
                      "receiver \"" STR_FMT "\": webhook[%zu]: %s does not read what webhooks are "
@@ -100,11 +100,11 @@ static void lint_secrets(const struct receiver *r, const struct receiver_integra
 static void lint_phone(const struct receiver *r, const struct receiver_integration *i,
                        struct mistakes *ret)
 {
-    const struct str *to = setting(i, "to");
+    const struct str *to = find_setting(i, "to");
     struct arena *a;
     const char *error;
 
-    if (!is(i, "twilio") || str_contains(*to, STR("{{")))
+    if (!is_type(i, "twilio") || str_contains(*to, STR("{{")))
         return;
     a = arena_new(0);
     error = phone_number_error(*to, a);
@@ -120,7 +120,7 @@ void lint_receiver(const struct receiver *r, struct mistakes *ret)
         lint_webhook(r, &r->v[i], ret);
         lint_secrets(r, &r->v[i], ret);
         lint_phone(r, &r->v[i], ret);
-        if (is(&r->v[i], "msteams") && r->v[i].index == 0)
+        if (is_type(&r->v[i], "msteams") && r->v[i].index == 0)
             mistakes_add(ret, r->line,
                          "receiver \"" STR_FMT "\" has msteams_configs: Microsoft has ended the "
                          "connectors that they post to, use msteamsv2_configs",

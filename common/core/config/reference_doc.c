@@ -25,7 +25,7 @@ static void add_cell(struct buf *b, const char *text)
     }
 }
 
-static void remember(struct page *p, const struct config_section *s)
+static void queue_section(struct page *p, const struct config_section *s)
 {
     for (size_t i = 0; i < p->sections_n; i++) {
         if (p->sections[i] == s)
@@ -68,7 +68,7 @@ static void add_type(struct page *p, const struct config_field *f)
     else if (f->rendering == CONFIG_DEEP)
         buf_add_str(p->b, STR(", templates in it"));
     if (f->section != NULL)
-        remember(p, f->section);
+        queue_section(p, f->section);
 }
 
 static void add_default(struct buf *b, const struct config_field *f)
@@ -105,7 +105,7 @@ static void add_table(struct page *p, const struct config_section *s)
 
 /* Adds a table row for each key, followed by the keys nested in it as dotted paths, such as
  * `uplink`, `uplink.tls` and `uplink.tls.cert_file`. */
-static void add_deep(struct page *p, const struct config_section *s, const char *path)
+static void add_nested_keys(struct page *p, const struct config_section *s, const char *path)
 {
     for (size_t i = 0; i < s->fields_n; i++) {
         const struct config_field *f = &s->fields[i];
@@ -126,7 +126,7 @@ static void add_deep(struct page *p, const struct config_section *s, const char 
         if (f->section == NULL)
             continue;
         (void)snprintf(below, sizeof(below), "%s%s.", path, f->name);
-        add_deep(p, f->section, below);
+        add_nested_keys(p, f->section, below);
     }
 }
 
@@ -186,7 +186,7 @@ void config_reference_add(struct buf *b, const struct config_section *federation
         add_table(&p, p.sections[i]);
     }
     buf_add_str(b, STR("## The federation file\n\n" TABLE_HEAD));
-    add_deep(&p, federation, "");
+    add_nested_keys(&p, federation, "");
     buf_add_str(b, STR("\n## global.yml\n\n" TABLE_HEAD));
-    add_deep(&p, global, "");
+    add_nested_keys(&p, global, "");
 }

@@ -105,13 +105,13 @@ static struct tv sample_data(const struct sample *s, const struct user *user, st
 
 /* ---- checking one template ---- */
 
-struct finder {
+struct checker {
     const struct template_subject *subject;
     struct arena *arena;
     struct tv data[ARRAY_SIZE(samples)];
     struct seen {
         struct str key; /* Rendering options followed by the template text. */
-        struct str fault;
+        struct str error;
         UT_hash_handle hh;
     } * seen;
     size_t seen_n, exhausted;
@@ -125,7 +125,7 @@ struct finder {
     const struct receiver_integration *entry;
 };
 
-static int render(struct finder *f, const struct template *t, size_t sample, struct str absent,
+static int render(struct checker *f, const struct template *t, size_t sample, struct str absent,
                   struct labels route_labels, struct err *err)
 {
     struct arena *a = arena_new(0);
@@ -148,8 +148,8 @@ static int render(struct finder *f, const struct template *t, size_t sample, str
 /* Renders the template twice, once with missing labels empty and once with them set to ANY_LABEL,
  * and returns false if it is broken. An invalid function argument (-EDOM) only counts if both runs
  * fail with the same error, because otherwise it depends on label values. */
-static bool run(struct finder *f, const struct template *t, size_t sample, struct labels routes,
-                struct err *err)
+static bool renders_ok(struct checker *f, const struct template *t, size_t sample,
+                       struct labels routes, struct err *err)
 {
     struct err other = {0};
     int without = render(f, t, sample, STR_EMPTY, routes, err);
@@ -166,7 +166,7 @@ static bool run(struct finder *f, const struct template *t, size_t sample, struc
 
 /* Renders the template with each sample and returns "" if it works. Otherwise returns the failing
  * sample's `when` text, a colon and the error. */
-static struct str find_fault(struct finder *f, struct str text, enum template_mode mode,
+static struct str find_error(struct checker *f, struct str text, enum template_mode mode,
                              bool resolved, struct labels routes)
 {
     struct template *t = NULL;
@@ -178,23 +178,23 @@ static struct str find_fault(struct finder *f, struct str text, enum template_mo
     if (r < 0)
         return arena_fmt(f->arena, ": %s", err.text);
     for (size_t i = 0; i < ARRAY_SIZE(samples) && ret.n == 0 && f->exhausted < EXHAUSTED_MAX; i++) {
-        if ((samples[i].resolved_n == 0 || resolved) && !run(f, t, i, routes, &err))
+        if ((samples[i].resolved_n == 0 || resolved) && !renders_ok(f, t, i, routes, &err))
             ret = arena_fmt(f->arena, "%s: %s", samples[i].when, err.text);
     }
     template_free(t);
     return ret;
 }
 
-/* Like find_fault, but caches the result for each distinct template. */
-static struct str fault_of(struct finder *f, struct str text, enum template_mode mode,
-                           bool resolved)
+/* Like find_error, but caches the result for each distinct template. */
+static struct str find_error_cached(struct checker *f, struct str text, enum template_mode mode,
+                                    bool resolved)
 {
     struct str key = arena_fmt(f->arena, "%d%d" STR_FMT, mode, resolved, STR_ARG(text));
     struct seen *s = NULL;
 
     HASH_FIND(hh, f->seen, key.p, key.n, s);
     if (s != NULL)
-        return s->fault;
+        return s->error;
     if (f->subject->texts_max > 0 && f->seen_n == f->subject->texts_max) {
         f->too_many = true;
         return STR_EMPTY;
@@ -202,20 +202,20 @@ static struct str fault_of(struct finder *f, struct str text, enum template_mode
     f->seen_n++;
     s = ARENA_NEW(f->arena, struct seen);
     s->key = key;
-    s->fault = find_fault(f, text, mode, resolved, (struct labels){0});
+    s->error = find_error(f, text, mode, resolved, (struct labels){0});
     HASH_ADD_KEYPTR(hh, f->seen, s->key.p, s->key.n, s);
-    return s->fault;
+    return s->error;
 }
 
 /* ---- line numbers ---- */
 
-static const struct yaml_node *item(const struct yaml_node *list, size_t i)
+static const struct yaml_node *list_item(const struct yaml_node *list, size_t i)
 {
     return list != NULL && list->kind == YAML_LIST && i < list->n ? list->items[i] : NULL;
 }
 
 /* Returns the configuration file's YAML tree, or an empty node if the file cannot be parsed. */
-static const struct yaml_node *tree(struct finder *f)
+static const struct yaml_node *config_tree(struct checker *f)
 {
     struct mistakes ignored;
 
@@ -228,11 +228,12 @@ static const struct yaml_node *tree(struct finder *f)
 
 /* Returns the line number of `field` in the current integration. Falls back to the line of the
  * integration, and then to that of the receiver. */
-static int line_of(struct finder *f, const char *field)
+static int line_of(struct checker *f, const char *field)
 {
-    const struct yaml_node *receiver = item(yaml_find(tree(f), "receivers"), f->receiver->index);
+    const struct yaml_node *receiver =
+        list_item(yaml_find(config_tree(f), "receivers"), f->receiver->index);
     const struct yaml_node *entry =
-        item(yaml_find(receiver, f->entry->integration->section.name), f->entry->index);
+        list_item(yaml_find(receiver, f->entry->integration->section.name), f->entry->index);
     const struct yaml_node *value = yaml_find(entry, field);
 
     return value != NULL ? value->line : entry != NULL ? entry->line : f->receiver->line;
@@ -242,92 +243,93 @@ static int line_of(struct finder *f, const char *field)
 
 /* Returns whether the field is rendered as HTML or as text. A Telegram message is HTML only if its
  * parse_mode is "HTML". */
-static enum template_mode mode_of(const struct finder *f, const struct config_field *field)
+static enum template_mode mode_of(const struct checker *f, const struct config_field *field)
 {
     const struct integration *in = f->entry->integration;
     const struct config_field *mode = config_find_field(&in->section, "parse_mode");
-    struct str said = STR("HTML");
+    struct str parse_mode = STR("HTML");
 
     if (mode != NULL)
-        memcpy(&said, (const char *)f->entry->config + mode->offset, sizeof(said));
-    return field->rendering == CONFIG_AS_HTML && str_eq_c(said, "HTML") ? TEMPLATE_HTML
-                                                                        : TEMPLATE_TEXT;
+        memcpy(&parse_mode, (const char *)f->entry->config + mode->offset, sizeof(parse_mode));
+    return field->rendering == CONFIG_AS_HTML && str_eq_c(parse_mode, "HTML") ? TEMPLATE_HTML
+                                                                              : TEMPLATE_TEXT;
 }
 
-static void on_text(const struct config_field *field, struct str text, void *arg)
+static void check_string(const struct config_field *field, struct str text, void *arg)
 {
-    struct finder *f = arg;
-    struct str fault;
+    struct checker *f = arg;
+    struct str error;
 
     if (field->rendering == CONFIG_LITERAL || !str_contains(text, STR("{{")))
         return;
-    fault = fault_of(f, text, mode_of(f, field), f->entry->send_resolved);
-    if (fault.n > 0)
+    error = find_error_cached(f, text, mode_of(f, field), f->entry->send_resolved);
+    if (error.n > 0)
         mistakes_add(f->ret, line_of(f, field->name),
                      "receiver \"" STR_FMT "\": %s[%zu]: %s" STR_FMT,
                      STR_ARG(str_sub(f->receiver->name, 0, 120)), f->entry->integration->name,
-                     f->entry->index, field->name, STR_ARG(fault));
+                     f->entry->index, field->name, STR_ARG(error));
 }
 
 /* Checks every key and scalar in a YAML value. The recursion is limited by YAML_DEPTH_MAX. */
-static void each_deep(struct finder *f, const struct config_field *field, const struct yaml_node *n)
+static void check_yaml_value(struct checker *f, const struct config_field *field,
+                             const struct yaml_node *n)
 {
     if (n == NULL)
         return;
     if (n->kind == YAML_SCALAR)
-        on_text(field, n->text, f);
+        check_string(field, n->text, f);
     for (size_t i = 0; (n->kind == YAML_LIST || n->kind == YAML_MAP) && i < n->n; i++) {
         if (n->kind == YAML_MAP)
-            on_text(field, n->keys[i], f);
-        each_deep(f, field, n->items[i]);
+            check_string(field, n->keys[i], f);
+        check_yaml_value(f, field, n->items[i]);
     }
 }
 
 /* Checks templates in free-form YAML fields and custom fields, which config_each_text skips. */
-static void each_other(struct finder *f, const struct config_field *field, const void *at)
+static void check_other_field(struct checker *f, const struct config_field *field, const void *at)
 {
     static_assert(offsetof(struct jira_text, template) == 0, "a text with a setting begins so");
 
     if (field->rendering == CONFIG_DEEP)
-        each_deep(f, field, *(const struct yaml_node *const *)at);
+        check_yaml_value(f, field, *(const struct yaml_node *const *)at);
     else if (field->rendering == CONFIG_AS_TEXT && field->kind == CONFIG_CUSTOM)
-        on_text(field, *(const struct str *)at, f);
+        check_string(field, *(const struct str *)at, f);
 }
 
-static void look_at(struct finder *f, const struct receiver *r)
+static void check_receiver(struct checker *f, const struct receiver *r)
 {
     f->receiver = r;
     for (size_t i = 0; i < r->n; i++) {
         const struct integration *in = r->v[i].integration;
 
         f->entry = &r->v[i];
-        config_each_text(&in->section, r->v[i].config, http_config_section.name, on_text, f);
+        config_each_text(&in->section, r->v[i].config, http_config_section.name, check_string, f);
         for (size_t k = 0; k < in->section.fields_n; k++)
-            each_other(f, &in->section.fields[k],
-                       (const char *)r->v[i].config + in->section.fields[k].offset);
+            check_other_field(f, &in->section.fields[k],
+                              (const char *)r->v[i].config + in->section.fields[k].offset);
     }
 }
 
 /* Checks the labels of a route and its descendants. Route label values are templates and may refer
  * to each other. */
-static void look_at_route(struct finder *f, const struct route *r)
+static void check_route(struct checker *f, const struct route *r)
 {
     LABELS_EACH (&r->written->labels, it) {
-        struct str fault = STR_EMPTY;
+        struct str error = STR_EMPTY;
 
         if (str_contains(it->value, STR("{{")) && f->exhausted < EXHAUSTED_MAX)
-            fault = find_fault(f, it->value, TEMPLATE_TEXT, true, r->labels);
-        if (fault.n > 0)
+            error = find_error(f, it->value, TEMPLATE_TEXT, true, r->labels);
+        if (error.n > 0)
             mistakes_add(f->ret, r->line, "the route's label " STR_FMT STR_FMT,
-                         STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(fault));
+                         STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(error));
     }
     for (size_t i = 0; i < r->children_n; i++)
-        look_at_route(f, r->children[i]);
+        check_route(f, r->children[i]);
 }
 
 /* Adds the notes about template files. A glob that matches no file is reported only if some
- * template failed (`faulty`), because the missing file may be the cause. */
-static void add_doubts(struct finder *f, bool faulty)
+ * template failed (`has_errors`), because the missing file may be the cause. */
+static void add_file_notes(struct checker *f, bool has_errors)
 {
     size_t n;
     const struct template_doubt *v = template_set_doubts(f->subject->templates, &n);
@@ -335,26 +337,26 @@ static void add_doubts(struct finder *f, bool faulty)
     for (size_t i = 0; i < n; i++) {
         const struct yaml_node *at;
 
-        if (v[i].kind == TEMPLATE_PATTERN_IDLE && !faulty)
+        if (v[i].kind == TEMPLATE_PATTERN_IDLE && !has_errors)
             continue;
-        at = item(yaml_find(tree(f), "templates"), v[i].pattern);
+        at = list_item(yaml_find(config_tree(f), "templates"), v[i].pattern);
         mistakes_add_note(f->ret, at != NULL ? at->line : 0, STR_FMT, STR_ARG(v[i].text));
     }
 }
 
 size_t template_faults_find(const struct template_subject *s, struct mistakes *ret)
 {
-    struct finder f = {.subject = s, .arena = arena_new(0), .ret = ret};
+    struct checker f = {.subject = s, .arena = arena_new(0), .ret = ret};
     struct config_report report = {0};
     size_t before = ret->n + ret->left_out, n;
 
     for (size_t i = 0; i < ARRAY_SIZE(samples); i++)
         f.data[i] = sample_data(&samples[i], s->user, s->now, f.arena);
     for (size_t i = 0; i < s->receivers->n; i++)
-        look_at(&f, &s->receivers->v[i]);
+        check_receiver(&f, &s->receivers->v[i]);
     if (s->routes != NULL)
-        look_at_route(&f, s->routes);
-    add_doubts(&f, ret->n + ret->left_out > before);
+        check_route(&f, s->routes);
+    add_file_notes(&f, ret->n + ret->left_out > before);
     n = ret->n + ret->left_out - before;
     if (f.too_many)
         mistakes_add(ret, 0, "only the first %zu templates have been tried: check-config tries all",

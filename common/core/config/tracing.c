@@ -1,6 +1,6 @@
 #include "common/core/config/tracing.h"
 
-static int refuse(struct err *err, const char *text)
+static int reject(struct err *err, const char *text)
 {
     return err_set(err, -EINVAL, "%s", text);
 }
@@ -27,7 +27,7 @@ static int check_tracing(void *config, struct arena *a UNUSED, struct err *err)
                        "expected tracing client type to be to be http or grpc, but got " STR_FMT,
                        STR_ARG(str_sub(c->client_type, 0, 60)));
     if (c->endpoint.n == 0)
-        return refuse(err, "tracing endpoint must be set");
+        return reject(err, "tracing endpoint must be set");
     if (c->compression.n > 0 && !str_eq_c(c->compression, "gzip"))
         return err_set(err, -EINVAL,
                        "invalid compression type " STR_FMT " provided, valid options: gzip",

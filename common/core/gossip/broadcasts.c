@@ -59,7 +59,7 @@ static struct tier *tier_get(struct broadcasts *b, size_t sent)
     return t;
 }
 
-static void file(struct broadcasts *b, struct item *it)
+static void link_item(struct broadcasts *b, struct item *it)
 {
     struct tier *t = tier_get(b, it->sent);
     size_t class = it->n >> CLASS_BITS;
@@ -68,7 +68,7 @@ static void file(struct broadcasts *b, struct item *it)
     t->used |= UINT64_C(1) << class;
 }
 
-static void unfile(struct broadcasts *b, struct item *it)
+static void unlink_item(struct broadcasts *b, struct item *it)
 {
     struct tier *t = b->tiers[it->sent];
     size_t class = it->n >> CLASS_BITS;
@@ -120,7 +120,7 @@ void broadcasts_drop(struct broadcasts *b, struct str name)
 
     if (it == NULL)
         return;
-    unfile(b, it);
+    unlink_item(b, it);
     item_free(b, it);
 }
 
@@ -135,7 +135,7 @@ static void drop_one(struct broadcasts *b)
         if (t == NULL || t->used == 0)
             continue;
         it = TAILQ_LAST(&t->v[__builtin_ctzll(t->used)], items);
-        unfile(b, it);
+        unlink_item(b, it);
         item_free(b, it);
         b->dropped++;
         return;
@@ -158,7 +158,7 @@ void broadcasts_put(struct broadcasts *b, struct str name, struct str bytes)
     if (name.n > 0)
         HASH_ADD_KEYPTR(hh, b->by_name, it->data, it->name_n, it);
     b->n++;
-    file(b, it);
+    link_item(b, it);
 }
 
 bool broadcasts_has(const struct broadcasts *b, struct str name)
@@ -183,7 +183,7 @@ uint64_t broadcasts_dropped(const struct broadcasts *b)
 
 /* Returns a message of at most n bytes from the largest possible size class, or NULL. In the class
  * that contains n, only the first TRIES messages are examined. */
-static struct item *longest(const struct tier *t, size_t n)
+static struct item *find_longest(const struct tier *t, size_t n)
 {
     size_t class = n >> CLASS_BITS;
     uint64_t used = t->used;
@@ -202,38 +202,39 @@ static struct item *longest(const struct tier *t, size_t n)
     return used != 0 ? TAILQ_FIRST(&t->v[63 - __builtin_clzll(used)]) : NULL;
 }
 
-static void sent_more(struct broadcasts *b, struct items *taken, size_t times, size_t limit)
+static void record_transmissions(struct broadcasts *b, struct items *selected, size_t times,
+                                 size_t limit)
 {
     struct item *it, *next;
 
-    TAILQ_FOREACH_SAFE (it, taken, link, next) {
+    TAILQ_FOREACH_SAFE (it, selected, link, next) {
         it->sent += times;
         if (it->sent >= limit || it->sent >= BROADCAST_TIERS_MAX)
             item_free(b, it);
         else
-            file(b, it);
+            link_item(b, it);
     }
 }
 
 size_t broadcasts_fill(struct broadcasts *b, size_t *budget, size_t overhead, size_t times,
-                       size_t limit, struct arena *a, struct str *ret, size_t room)
+                       size_t limit, struct arena *a, struct str *ret, size_t capacity)
 {
-    struct items taken = TAILQ_HEAD_INITIALIZER(taken);
+    struct items selected = TAILQ_HEAD_INITIALIZER(selected);
     size_t n = 0;
 
     for (size_t i = 0; i < b->tiers_n; i++) {
-        while (n < room && b->tiers[i] != NULL && *budget > overhead) {
-            struct item *it = longest(b->tiers[i], *budget - overhead);
+        while (n < capacity && b->tiers[i] != NULL && *budget > overhead) {
+            struct item *it = find_longest(b->tiers[i], *budget - overhead);
 
             if (it == NULL)
                 break;
-            unfile(b, it);
+            unlink_item(b, it);
             /* Reverse the order, so that reinserting at the head keeps the newest first. */
-            TAILQ_INSERT_HEAD(&taken, it, link);
+            TAILQ_INSERT_HEAD(&selected, it, link);
             *budget -= overhead + it->n;
             ret[n++] = arena_str(a, (struct str){.p = it->data + it->name_n, .n = it->n});
         }
     }
-    sent_more(b, &taken, times, limit);
+    record_transmissions(b, &selected, times, limit);
     return n;
 }

@@ -33,4 +33,4 @@ uint64_t broadcasts_dropped(const struct broadcasts *b);
  * removes messages that reach `limit`. Returns the number selected and leaves the remaining space
  * in *budget. */
 size_t broadcasts_fill(struct broadcasts *b, size_t *budget, size_t overhead, size_t times,
-                       size_t limit, struct arena *a, struct str *ret, size_t room);
+                       size_t limit, struct arena *a, struct str *ret, size_t capacity);

@@ -8,13 +8,13 @@
 /* Number of consecutive checks in which the peer count must be unchanged. */
 #define SETTLED_AFTER 3
 /* Time within which peers detect that a previous instance of this node has died. */
-#define UNSEEN_MS (10 * MS_PER_S)
+#define NAME_CONFLICT_WAIT_MS (10 * MS_PER_S)
 
 struct failed {
     struct gossip_address address;
     int64_t since_ms;
     uint64_t name;   /* Hash of the name of the peer last seen at this address, or 0 if unknown. */
-    bool trying;     /* True while a join is in progress. */
+    bool joining;    /* True while a join is in progress. */
     bool configured; /* True if the join in progress is for a configured peer. */
 };
 
@@ -28,24 +28,24 @@ struct discovery {
     int64_t reconnect_ms, refresh_ms, settle_ms;
     int64_t began_ms;
     /* When a peer first reported this node's name at another address, or 0 if never. */
-    int64_t unseen_ms;
+    int64_t name_conflict_ms;
     size_t peers_before;
     size_t expected; /* Number of tocsin nodes to wait for. */
-    unsigned equal;
+    unsigned stable_checks;
     bool ready;
-    bool again;     /* True when settling again after a process pause. */
-    bool looked;    /* True once the configured names have been resolved. */
-    bool found;     /* True once a lookup has returned another node's address. */
-    bool exchanged; /* True once a join has succeeded. */
+    bool resettling; /* True when settling again after a process pause. */
+    bool resolved;   /* True once the configured names have been resolved. */
+    bool found;      /* True once a lookup has returned another node's address. */
+    bool exchanged;  /* True once a join has succeeded. */
     /* True once a join of a configured peer has failed, or lookups have run for
      * refresh_interval_ms. */
-    bool in_vain;
+    bool join_failed;
     /* True if a join must be repeated because the peer has this node's name at another address. */
-    bool ask_again;
+    bool retry_join;
     struct discovery_stats stats;
 };
 
-static void fill(int64_t *v, int64_t fallback)
+static void set_default(int64_t *v, int64_t fallback)
 {
     if (*v == 0)
         *v = fallback;
@@ -55,11 +55,11 @@ struct discovery *discovery_new(struct discovery_options options, struct now now
 {
     struct discovery *p = xcalloc(1, sizeof(*p));
 
-    fill(&options.reconnect_interval_ms, 10 * MS_PER_S);
-    fill(&options.reconnect_timeout_ms, 6 * MS_PER_H);
-    fill(&options.refresh_interval_ms, 15 * MS_PER_S);
-    fill(&options.settle_interval_ms, 2 * MS_PER_S);
-    fill(&options.settle_timeout_ms, MS_PER_MIN);
+    set_default(&options.reconnect_interval_ms, 10 * MS_PER_S);
+    set_default(&options.reconnect_timeout_ms, 6 * MS_PER_H);
+    set_default(&options.refresh_interval_ms, 15 * MS_PER_S);
+    set_default(&options.settle_interval_ms, 2 * MS_PER_S);
+    set_default(&options.settle_timeout_ms, MS_PER_MIN);
     p->options = options;
     p->ready = options.settle_timeout_ms < 0 || options.alone;
     p->began_ms = now.mono_ms;
@@ -135,16 +135,16 @@ static void failed_drop_named(struct discovery *p, struct str name)
 }
 
 /* Returns whether `a` is this node's address, even if the node has left the cluster. */
-static bool is_ours(const struct gossip *g, const struct gossip_address *a)
+static bool is_self_address(const struct gossip *g, const struct gossip_address *a)
 {
     return gossip_address_eq(&gossip_self(g)->address, a);
 }
 
 /* Returns whether `a` is the address of this node or of one of the peers in `v`. */
-static bool is_somebody(const struct gossip *g, const struct gossip_address *a,
-                        const struct gossip_peer *const *v, size_t n)
+static bool is_member_address(const struct gossip *g, const struct gossip_address *a,
+                              const struct gossip_peer *const *v, size_t n)
 {
-    if (is_ours(g, a))
+    if (is_self_address(g, a))
         return true;
     for (size_t i = 0; i < n; i++)
         if (gossip_address_eq(&v[i]->address, a))
@@ -154,7 +154,7 @@ static bool is_somebody(const struct gossip *g, const struct gossip_address *a,
 
 static void try_join(struct failed *f, struct now now, struct gossip *g, struct gossip_output *out)
 {
-    f->trying = true;
+    f->joining = true;
     gossip_join(g, now, &f->address, out);
 }
 
@@ -167,12 +167,12 @@ static void reconnect(struct discovery *p, struct now now, struct gossip *g,
     for (size_t i = p->failed.n; i-- > 0;) {
         struct failed *f = &p->failed.v[i];
 
-        if (is_somebody(g, &f->address, v, n)) { /* A present node uses this address. */
+        if (is_member_address(g, &f->address, v, n)) { /* A present node uses this address. */
             VEC_REMOVE(&p->failed, i);
         } else if (now.mono_ms - f->since_ms > p->options.reconnect_timeout_ms) {
             VEC_REMOVE(&p->failed, i);
             p->stats.given_up++;
-        } else if (!f->trying) {
+        } else if (!f->joining) {
             try_join(f, now, g, out);
         }
     }
@@ -184,20 +184,20 @@ void discovery_resolved(struct discovery *p, struct now now, struct gossip *g,
     const struct gossip_peer **peers;
     size_t peers_n = gossip_peers(g, false, out->arena, &peers);
 
-    p->looked = true;
-    p->ask_again = false;
-    p->in_vain |= now.mono_ms - p->began_ms >= p->options.refresh_interval_ms;
+    p->resolved = true;
+    p->retry_join = false;
+    p->join_failed |= now.mono_ms - p->began_ms >= p->options.refresh_interval_ms;
     for (size_t i = 0; i < n && i < DISCOVERY_FAILED_MAX; i++) {
         struct failed *f;
 
-        p->found |= !is_ours(g, &v[i]);
+        p->found |= !is_self_address(g, &v[i]);
         /* Until a join has succeeded, join known peers too. A peer that contacted this node first
          * may not have sent its state yet. */
-        if (p->exchanged ? is_somebody(g, &v[i], peers, peers_n) : is_ours(g, &v[i]))
+        if (p->exchanged ? is_member_address(g, &v[i], peers, peers_n) : is_self_address(g, &v[i]))
             continue;
         f = failed_put(p, now, &v[i]);
         f->since_ms = now.mono_ms; /* Never give up on an address while it is configured. */
-        if (f->trying)
+        if (f->joining)
             continue;
         f->configured = true;
         try_join(f, now, g, out);
@@ -210,27 +210,27 @@ static void settle_again(struct discovery *p, struct now now)
 {
     if (p->options.settle_timeout_ms < 0)
         return;
-    p->equal = 0;
+    p->stable_checks = 0;
     /* If settling is in progress, keep its deadline. Otherwise an overloaded machine that pauses
      * repeatedly would never send notifications. */
     if (!p->ready)
         return;
     p->ready = false;
-    p->again = true;
+    p->resettling = true;
     p->began_ms = now.mono_ms;
     p->peers_before = 0;
     p->settle_ms = now.mono_ms + p->options.settle_interval_ms;
 }
 
-static void joined(struct discovery *p, const struct gossip_address *a, bool ok)
+static void on_join_result(struct discovery *p, const struct gossip_address *a, bool ok)
 {
     struct failed *f = failed_find(p, a);
     bool configured = f != NULL && f->configured;
 
     p->exchanged |= ok;
-    p->in_vain |= configured && !ok;
+    p->join_failed |= configured && !ok;
     if (f != NULL)
-        f->trying = f->configured = false;
+        f->joining = f->configured = false;
     if (configured && ok)
         p->stats.refreshes++;
     else if (configured)
@@ -245,21 +245,21 @@ static void joined(struct discovery *p, const struct gossip_address *a, bool ok)
 
 /* Handles a join with a peer that has this node's name at another address. The peer has sent its
  * state, but will not accept this node until it detects that the old instance is dead, so the join
- * is repeated. If this lasts for UNSEEN_MS, another machine must have the same name. The join then
- * counts as successful, so that the conflict does not block notifications. */
-static void unseen(struct discovery *p, struct now now, const struct gossip_address *a)
+ * is repeated. If this lasts for NAME_CONFLICT_WAIT_MS, another machine must have the same name.
+ * The join then counts as successful, so that the conflict does not block notifications. */
+static void on_join_unseen(struct discovery *p, struct now now, const struct gossip_address *a)
 {
-    if (p->unseen_ms == 0)
-        p->unseen_ms = now.mono_ms;
-    if (now.mono_ms - p->unseen_ms >= UNSEEN_MS) {
-        joined(p, a, true);
+    if (p->name_conflict_ms == 0)
+        p->name_conflict_ms = now.mono_ms;
+    if (now.mono_ms - p->name_conflict_ms >= NAME_CONFLICT_WAIT_MS) {
+        on_join_result(p, a, true);
         return;
     }
-    p->ask_again = true;
+    p->retry_join = true;
     failed_drop(p, a);
 }
 
-static void gone(struct discovery *p, struct now now, const struct gossip_event *e)
+static void on_peer_gone(struct discovery *p, struct now now, const struct gossip_event *e)
 {
     struct failed *f = failed_put(p, now, &e->address);
 
@@ -278,7 +278,7 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
     case GOSSIP_GONE:
         p->stats.left++;
         if (!e->peer.self)
-            gone(p, now, e);
+            on_peer_gone(p, now, e);
         break;
     case GOSSIP_UPDATED:
         p->stats.updated++;
@@ -287,11 +287,11 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
         settle_again(p, now);
         break;
     case GOSSIP_JOIN_UNSEEN:
-        unseen(p, now, &e->address);
+        on_join_unseen(p, now, &e->address);
         break;
     case GOSSIP_JOIN_OK:
     case GOSSIP_JOIN_FAILED:
-        joined(p, &e->address, e->kind == GOSSIP_JOIN_OK);
+        on_join_result(p, &e->address, e->kind == GOSSIP_JOIN_OK);
         break;
     default:
         break;
@@ -309,33 +309,33 @@ void discovery_expect(struct discovery *p, size_t ours)
  * notifications that this node missed, or that no configured peer is reachable. A join that leaves
  * the node alone does not count, because a peer name may resolve to one of this host's
  * addresses. */
-static bool have_asked(const struct discovery *p, const struct gossip *g)
+static bool initial_sync_done(const struct discovery *p, const struct gossip *g)
 {
-    if (!p->options.asks || (p->exchanged && (p->again || gossip_present(g) > 1)))
+    if (!p->options.asks || (p->exchanged && (p->resettling || gossip_present(g) > 1)))
         return true;
     for (size_t i = 0; i < p->failed.n; i++)
-        if (p->failed.v[i].trying && p->failed.v[i].configured)
+        if (p->failed.v[i].joining && p->failed.v[i].configured)
             return false;
-    return p->in_vain && !p->ask_again;
+    return p->join_failed && !p->retry_join;
 }
 
 static void settle(struct discovery *p, struct now now, const struct gossip *g)
 {
     size_t n = gossip_present(g);
-    bool all = p->again || gossip_present_ours(g) >= p->expected;
+    bool all = p->resettling || gossip_present_ours(g) >= p->expected;
 
-    if ((p->equal >= SETTLED_AFTER && have_asked(p, g)) ||
+    if ((p->stable_checks >= SETTLED_AFTER && initial_sync_done(p, g)) ||
         now.mono_ms - p->began_ms >= p->options.settle_timeout_ms) {
         p->ready = true;
         return;
     }
-    p->equal = all && n == p->peers_before ? p->equal + 1 : 0;
+    p->stable_checks = all && n == p->peers_before ? p->stable_checks + 1 : 0;
     p->peers_before = n;
 }
 
 /* Returns whether a periodic task is due and, if so, schedules the next run at a fixed rate. Missed
  * runs are skipped. */
-static bool due(int64_t *at_ms, int64_t interval_ms, struct now now)
+static bool is_due(int64_t *at_ms, int64_t interval_ms, struct now now)
 {
     if (now.mono_ms < *at_ms)
         return false;
@@ -348,11 +348,11 @@ static bool due(int64_t *at_ms, int64_t interval_ms, struct now now)
 bool discovery_tick(struct discovery *p, struct now now, struct gossip *g,
                     struct gossip_output *out)
 {
-    if (!p->ready && due(&p->settle_ms, p->options.settle_interval_ms, now))
+    if (!p->ready && is_due(&p->settle_ms, p->options.settle_interval_ms, now))
         settle(p, now, g);
-    if (due(&p->reconnect_ms, p->options.reconnect_interval_ms, now))
+    if (is_due(&p->reconnect_ms, p->options.reconnect_interval_ms, now))
         reconnect(p, now, g, out);
-    return due(&p->refresh_ms, p->options.refresh_interval_ms, now);
+    return is_due(&p->refresh_ms, p->options.refresh_interval_ms, now);
 }
 
 int64_t discovery_next_ms(const struct discovery *p)
@@ -369,7 +369,7 @@ bool discovery_ready(const struct discovery *p)
 
 bool discovery_found_nobody(const struct discovery *p)
 {
-    return p->options.asks && p->looked && !p->found;
+    return p->options.asks && p->resolved && !p->found;
 }
 
 struct discovery_stats discovery_stats(const struct discovery *p)

@@ -130,10 +130,10 @@ void peer_set_meta(struct peer *m, struct str meta)
     free(old);
 }
 
-static void list_put(struct gossip *g, size_t place, struct peer *m)
+static void list_put(struct gossip *g, size_t position, struct peer *m)
 {
-    g->list[place] = m;
-    m->place = place;
+    g->list[position] = m;
+    m->position = position;
 }
 
 /* Adds a peer at a random position in the probe list. This spreads out the probes of new peers and
@@ -141,7 +141,7 @@ static void list_put(struct gossip *g, size_t place, struct peer *m)
 struct peer *peer_add(struct gossip *g, struct str name, const struct gossip_address *address)
 {
     struct peer *m = xcalloc(1, sizeof(*m));
-    size_t place = (size_t)rand_below(&g->rand, g->n + 1);
+    size_t position = (size_t)rand_below(&g->rand, g->n + 1);
 
     m->m.name = (struct str){.p = xstrndup(name.p, name.n), .n = name.n};
     m->m.address = *address;
@@ -154,8 +154,8 @@ struct peer *peer_add(struct gossip *g, struct str name, const struct gossip_add
         g->list = xrealloc(g->list, g->cap, sizeof(struct peer *));
     }
     list_put(g, g->n++, m);
-    list_put(g, g->n - 1, g->list[place]);
-    list_put(g, place, m);
+    list_put(g, g->n - 1, g->list[position]);
+    list_put(g, position, m);
     return m;
 }
 
@@ -252,8 +252,8 @@ const char *gossip_refusal_text(enum gossip_refusal r)
 
 /* Counts rejected input and reports it as an event. The events are rate-limited because a bad
  * sender usually sends a lot. */
-void refuse(struct gossip *g, struct now now, enum gossip_refusal why,
-            const struct gossip_address *from, const char *text, struct gossip_output *out)
+void reject_input(struct gossip *g, struct now now, enum gossip_refusal why,
+                  const struct gossip_address *from, const char *text, struct gossip_output *out)
 {
     struct gossip_event *e;
 
@@ -290,46 +290,46 @@ int gossip_options_check(const struct gossip_options *o, struct err *err)
     return 0;
 }
 
-static void fill_i64(int64_t *v, int64_t fallback)
+static void default_i64(int64_t *v, int64_t fallback)
 {
     if (*v <= 0)
         *v = fallback;
 }
 
-static void fill_unsigned(unsigned *v, unsigned fallback)
+static void default_unsigned(unsigned *v, unsigned fallback)
 {
     if (*v == 0)
         *v = fallback;
 }
 
-static void fill_size(size_t *v, size_t fallback)
+static void default_size(size_t *v, size_t fallback)
 {
     if (*v == 0)
         *v = fallback;
 }
 
-static void fill_options(struct gossip_options *o)
+static void apply_defaults(struct gossip_options *o)
 {
     struct gossip_timing *t = &o->timing;
 
-    fill_i64(&t->probe_interval_ms, MS_PER_S);
-    fill_i64(&t->probe_timeout_ms, 500);
-    fill_i64(&t->gossip_interval_ms, 200);
-    fill_i64(&t->push_pull_interval_ms, 60 * MS_PER_S);
-    fill_i64(&t->gossip_to_dead_ms, 30 * MS_PER_S);
-    fill_i64(&t->tcp_timeout_ms, 10 * MS_PER_S);
-    fill_unsigned(&t->indirect_checks, 3);
-    fill_unsigned(&t->suspicion_mult, 4);
-    fill_unsigned(&t->suspicion_max_mult, 6);
-    fill_unsigned(&t->awareness_max, 8);
-    fill_unsigned(&t->retransmit_mult, 4);
-    fill_unsigned(&t->user_mult, 3);
-    fill_unsigned(&t->gossip_nodes, 3);
-    fill_size(&o->peers_max, 1024);
-    fill_size(&o->broadcasts_max, 4096);
-    fill_size(&o->oversize_max, 200);
-    fill_size(&o->conns_max, 256);
-    fill_size(&o->per_source_max, 64);
+    default_i64(&t->probe_interval_ms, MS_PER_S);
+    default_i64(&t->probe_timeout_ms, 500);
+    default_i64(&t->gossip_interval_ms, 200);
+    default_i64(&t->push_pull_interval_ms, 60 * MS_PER_S);
+    default_i64(&t->gossip_to_dead_ms, 30 * MS_PER_S);
+    default_i64(&t->tcp_timeout_ms, 10 * MS_PER_S);
+    default_unsigned(&t->indirect_checks, 3);
+    default_unsigned(&t->suspicion_mult, 4);
+    default_unsigned(&t->suspicion_max_mult, 6);
+    default_unsigned(&t->awareness_max, 8);
+    default_unsigned(&t->retransmit_mult, 4);
+    default_unsigned(&t->user_mult, 3);
+    default_unsigned(&t->gossip_nodes, 3);
+    default_size(&o->peers_max, 1024);
+    default_size(&o->broadcasts_max, 4096);
+    default_size(&o->oversize_max, 200);
+    default_size(&o->conns_max, 256);
+    default_size(&o->per_source_max, 64);
 }
 
 /* ---- timers ---- */
@@ -346,15 +346,15 @@ void timer_stop(struct gossip *g, struct timer *t)
 
 /* Starts a periodic timer with a random initial delay, so that different nodes do not run it at the
  * same moment. */
-static void timer_begin(struct gossip *g, struct timer *t, enum timer_kind kind, struct now now,
-                        int64_t interval_ms)
+static void timer_start_jittered(struct gossip *g, struct timer *t, enum timer_kind kind,
+                                 struct now now, int64_t interval_ms)
 {
     t->kind = kind;
     timer_set(g, t, now.mono_ms + rand_between(&g->rand, 0, interval_ms - 1));
 }
 
 /* Schedules a periodic timer's next run at a fixed rate. Missed runs are skipped. */
-static void timer_again(struct gossip *g, struct timer *t, struct now now, int64_t interval_ms)
+static void timer_repeat(struct gossip *g, struct timer *t, struct now now, int64_t interval_ms)
 {
     int64_t at = t->node.at_ms + interval_ms;
 
@@ -370,13 +370,13 @@ struct gossip *gossip_new(const struct gossip_options *o, struct now now)
 
     assert(gossip_options_check(o, NULL) == 0);
     g->options = *o;
-    fill_options(&g->options);
+    apply_defaults(&g->options);
     g->options.label = (struct str){.p = xstrndup(o->label.p, o->label.n), .n = o->label.n};
     g->timing = g->options.timing;
     rand_seed(&g->rand, o->seed);
     heap_init(&g->timers);
     TAILQ_INIT(&g->oversize);
-    g->news = broadcasts_new(2 * g->options.peers_max);
+    g->membership = broadcasts_new(2 * g->options.peers_max);
     for (size_t i = 0; i < ARRAY_SIZE(g->user); i++)
         g->user[i] = broadcasts_new(g->options.broadcasts_max);
     /* Start at a random sequence number so that an attacker cannot forge acks. */
@@ -393,9 +393,10 @@ struct gossip *gossip_new(const struct gossip_options *o, struct now now)
     broadcast_self(g);
     g->probe.wait.kind = TIMER_PROBE_WAIT;
     g->probe.end.kind = TIMER_PROBE_END;
-    timer_begin(g, &g->probe_tick, TIMER_PROBE_TICK, now, g->timing.probe_interval_ms);
-    timer_begin(g, &g->gossip_tick, TIMER_GOSSIP, now, g->timing.gossip_interval_ms);
-    timer_begin(g, &g->push_pull_tick, TIMER_PUSH_PULL, now, g->timing.push_pull_interval_ms);
+    timer_start_jittered(g, &g->probe_tick, TIMER_PROBE_TICK, now, g->timing.probe_interval_ms);
+    timer_start_jittered(g, &g->gossip_tick, TIMER_GOSSIP, now, g->timing.gossip_interval_ms);
+    timer_start_jittered(g, &g->push_pull_tick, TIMER_PUSH_PULL, now,
+                         g->timing.push_pull_interval_ms);
     return g;
 }
 
@@ -408,7 +409,7 @@ void gossip_free(struct gossip *g)
     for (size_t i = 0; i < g->n; i++)
         peer_free(g, g->list[i]);
     free(g->list);
-    broadcasts_free(g->news);
+    broadcasts_free(g->membership);
     for (size_t i = 0; i < ARRAY_SIZE(g->user); i++)
         broadcasts_free(g->user[i]);
     heap_clear(&g->timers);
@@ -424,27 +425,27 @@ static bool is_present_other(const struct peer *m, const void *arg)
     return !m->m.self && is_present(m);
 }
 
-struct sent {
+struct target_filter {
     const struct gossip *g;
     int64_t now_ms;
 };
 
 /* Returns whether to gossip to this peer. Recently dead peers are included, so that a peer wrongly
  * declared dead finds out and can refute it. */
-static bool is_listener(const struct peer *m, const void *arg)
+static bool is_gossip_target(const struct peer *m, const void *arg)
 {
-    const struct sent *t = arg;
+    const struct target_filter *t = arg;
 
     if (m->m.self || m->m.state == GOSSIP_LEFT)
         return false;
     return is_present(m) || t->now_ms - m->m.since_mono_ms <= t->g->timing.gossip_to_dead_ms;
 }
 
-static void send_all(struct gossip *g, struct now now, struct gossip_output *out)
+static void gossip_round(struct gossip *g, struct now now, struct gossip_output *out)
 {
-    struct sent sent = {.g = g, .now_ms = now.mono_ms};
+    struct target_filter filter = {.g = g, .now_ms = now.mono_ms};
     struct peer *to[64];
-    size_t n = peers_pick(g, g->timing.gossip_nodes, to, is_listener, &sent);
+    size_t n = peers_pick(g, g->timing.gossip_nodes, to, is_gossip_target, &filter);
 
     send_gossip(g, to, n, out);
 }
@@ -455,7 +456,7 @@ static void check_left(struct gossip *g, struct gossip_output *out)
 
     if (!g->leaving || g->leave_sent)
         return;
-    if (broadcasts_has(g->news, g->self->m.name) &&
+    if (broadcasts_has(g->membership, g->self->m.name) &&
         peers_pick(g, 1, &any, is_present_other, NULL) == 1)
         return;
     g->leave_sent = true;
@@ -466,7 +467,7 @@ static void dispatch(struct gossip *g, struct now now, struct timer *t, struct g
 {
     switch (t->kind) {
     case TIMER_PROBE_TICK:
-        timer_again(g, t, now, g->timing.probe_interval_ms);
+        timer_repeat(g, t, now, g->timing.probe_interval_ms);
         probe_tick(g, now, out);
         break;
     case TIMER_PROBE_WAIT:
@@ -478,12 +479,12 @@ static void dispatch(struct gossip *g, struct now now, struct timer *t, struct g
         probe_end_due(g, now, out);
         break;
     case TIMER_GOSSIP:
-        timer_again(g, t, now, g->timing.gossip_interval_ms);
-        send_all(g, now, out);
+        timer_repeat(g, t, now, g->timing.gossip_interval_ms);
+        gossip_round(g, now, out);
         check_left(g, out);
         break;
     case TIMER_PUSH_PULL:
-        timer_again(g, t, now, timing_push_pull_ms(g->timing.push_pull_interval_ms, g->n));
+        timer_repeat(g, t, now, timing_push_pull_ms(g->timing.push_pull_interval_ms, g->n));
         exchange_with_another(g, now, NULL, out);
         break;
     case TIMER_SUSPICION:
@@ -503,19 +504,19 @@ static void dispatch(struct gossip *g, struct now now, struct timer *t, struct g
  * that starts at the beginning of the pause fails after one probe interval, and peers then wait for
  * hold_ms. Two gossip intervals are subtracted, because the timer that detects the pause may be due
  * one interval later and the peers' updates take time to arrive. */
-static int64_t standstill_ms(const struct gossip_timing *t)
+static int64_t pause_threshold_ms(const struct gossip_timing *t)
 {
-    int64_t acted_ms = t->probe_interval_ms + t->hold_ms;
+    int64_t takeover_ms = t->probe_interval_ms + t->hold_ms;
 
     if (t->hold_ms == 0)
         return (int64_t)t->suspicion_mult * t->probe_interval_ms;
-    return max_i64(acted_ms - 2 * t->gossip_interval_ms, t->probe_interval_ms);
+    return max_i64(takeover_ms - 2 * t->gossip_interval_ms, t->probe_interval_ms);
 }
 
 /* Detects that the process was paused and compensates for it. No packets were read during the
  * pause, so suspicion timers and the current probe are extended by its length instead of expiring.
  * After a long pause, also starts a state exchange to catch up on missed updates. */
-static void after_standstill(struct gossip *g, struct now now, struct gossip_output *out)
+static void compensate_for_pause(struct gossip *g, struct now now, struct gossip_output *out)
 {
     int64_t late_ms = now.mono_ms - heap_next_ms(&g->timers);
 
@@ -535,7 +536,7 @@ static void after_standstill(struct gossip *g, struct now now, struct gossip_out
         timer_set(g, &g->probe.wait, g->probe.wait.node.at_ms + late_ms);
     if (heap_has(&g->probe.end.node))
         timer_set(g, &g->probe.end, g->probe.end.node.at_ms + late_ms);
-    if (late_ms >= standstill_ms(&g->timing) && g->present > 1) {
+    if (late_ms >= pause_threshold_ms(&g->timing) && g->present > 1) {
         (void)out_event(out, GOSSIP_STOOD_STILL, g->self);
         exchange_with_another(g, now, NULL, out);
     }
@@ -543,7 +544,7 @@ static void after_standstill(struct gossip *g, struct now now, struct gossip_out
 
 void gossip_tick(struct gossip *g, struct now now, struct gossip_output *out)
 {
-    after_standstill(g, now, out);
+    compensate_for_pause(g, now, out);
     while (heap_next_ms(&g->timers) <= now.mono_ms) {
         struct heap_node *first = heap_first(&g->timers);
 
@@ -558,8 +559,8 @@ int64_t gossip_next_ms(const struct gossip *g)
 
 /* ---- packets ---- */
 
-static void take(struct gossip *g, struct now now, const struct gossip_address *from,
-                 const struct wire_message *m, struct gossip_output *out)
+static void handle_message(struct gossip *g, struct now now, const struct gossip_address *from,
+                           const struct wire_message *m, struct gossip_output *out)
 {
     struct gossip_event *e;
 
@@ -592,7 +593,7 @@ static void take(struct gossip *g, struct now now, const struct gossip_address *
         e->bytes = arena_str(out->arena, m->user);
         break;
     default:
-        refuse(g, now, GOSSIP_BAD_FORM, from, "a message out of place", out);
+        reject_input(g, now, GOSSIP_BAD_FORM, from, "a message out of place", out);
     }
 }
 
@@ -604,18 +605,18 @@ void gossip_packet(struct gossip *g, struct now now, const struct gossip_address
 
     count(&g->stats.packets_in, bytes.n);
     if (packet_read(bytes, g->options.label, out->arena, &p, &why) < 0) {
-        refuse(g, now, p.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, from, why, out);
+        reject_input(g, now, p.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, from, why, out);
         return;
     }
     if (p.truncated)
-        refuse(g, now, GOSSIP_BAD_FORM, from, "a compound that is cut off", out);
+        reject_input(g, now, GOSSIP_BAD_FORM, from, "a compound that is cut off", out);
     for (size_t i = 0; i < p.n; i++) {
         struct wire_message m;
 
         if (wire_read(p.v[i], &m, &why) < 0)
-            refuse(g, now, GOSSIP_BAD_FORM, from, why, out);
+            reject_input(g, now, GOSSIP_BAD_FORM, from, why, out);
         else
-            take(g, now, from, &m, out);
+            handle_message(g, now, from, &m, out);
     }
 }
 
@@ -704,7 +705,7 @@ struct gossip_stats gossip_stats(const struct gossip *g)
 {
     struct gossip_stats s = g->stats;
 
-    s.broadcasts_dropped = broadcasts_dropped(g->news);
+    s.broadcasts_dropped = broadcasts_dropped(g->membership);
     for (size_t i = 0; i < ARRAY_SIZE(g->user); i++) {
         s.broadcasts_dropped += broadcasts_dropped(g->user[i]);
         s.broadcasts_waiting += broadcasts_count(g->user[i]);

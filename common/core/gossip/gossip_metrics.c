@@ -1,23 +1,23 @@
 #include "common/core/gossip/gossip_metrics.h"
 
-static void by_type(struct metrics *m, const char *name, const char *help, uint64_t state,
-                    uint64_t update)
+static void add_by_type(struct metrics *m, const char *name, const char *help, uint64_t state,
+                        uint64_t update)
 {
     metrics_family(m, name, "counter", help);
     metrics_u64(m, name, &(struct metric_label){"msg_type", STR("full_state")}, 1, state);
     metrics_u64(m, name, &(struct metric_label){"msg_type", STR("update")}, 1, update);
 }
 
-static void messages(struct metrics *m, const struct gossip_stats *s)
+static void add_message_metrics(struct metrics *m, const struct gossip_stats *s)
 {
-    by_type(m, "alertmanager_cluster_messages_received_total", "Messages that peers sent.",
-            s->states_in.n, s->updates_in.n);
-    by_type(m, "alertmanager_cluster_messages_received_size_total", "Their bytes.",
-            s->states_in.bytes, s->updates_in.bytes);
-    by_type(m, "alertmanager_cluster_messages_sent_total", "Messages sent to peers.",
-            s->states_out.n, s->updates_out.n);
-    by_type(m, "alertmanager_cluster_messages_sent_size_total", "Their bytes.", s->states_out.bytes,
-            s->updates_out.bytes);
+    add_by_type(m, "alertmanager_cluster_messages_received_total", "Messages that peers sent.",
+                s->states_in.n, s->updates_in.n);
+    add_by_type(m, "alertmanager_cluster_messages_received_size_total", "Their bytes.",
+                s->states_in.bytes, s->updates_in.bytes);
+    add_by_type(m, "alertmanager_cluster_messages_sent_total", "Messages sent to peers.",
+                s->states_out.n, s->updates_out.n);
+    add_by_type(m, "alertmanager_cluster_messages_sent_size_total", "Their bytes.",
+                s->states_out.bytes, s->updates_out.bytes);
     metrics_gauge(m, "alertmanager_cluster_messages_queued", "Messages that wait to be gossiped.",
                   (int64_t)(s->broadcasts_waiting + s->oversize_waiting));
     metrics_counter(m, "alertmanager_cluster_messages_pruned_total",
@@ -25,7 +25,7 @@ static void messages(struct metrics *m, const struct gossip_stats *s)
                     s->broadcasts_dropped + s->oversize_dropped);
 }
 
-static void peers(struct metrics *m, const struct gossip *g, const struct discovery *p)
+static void add_peer_metrics(struct metrics *m, const struct gossip *g, const struct discovery *p)
 {
     const struct gossip_stats s = gossip_stats(g);
     const struct discovery_stats ps = discovery_stats(p);
@@ -72,7 +72,7 @@ static void ping_histogram(struct metrics *m, struct str peer, const struct goss
     metrics_u64(m, "alertmanager_cluster_pings_seconds_count", labels, 1, n);
 }
 
-static void by_peer(struct metrics *m, const struct gossip *g, struct arena *a)
+static void add_per_peer_metrics(struct metrics *m, const struct gossip *g, struct arena *a)
 {
     const struct gossip_peer **v;
     size_t n = gossip_peers(g, false, a, &v);
@@ -96,7 +96,7 @@ static void by_peer(struct metrics *m, const struct gossip *g, struct arena *a)
     }
 }
 
-static void ours(struct metrics *m, const struct gossip *g, const struct discovery *p)
+static void add_tocsin_metrics(struct metrics *m, const struct gossip *g, const struct discovery *p)
 {
     const struct gossip_stats s = gossip_stats(g);
 
@@ -141,8 +141,8 @@ void gossip_metrics(struct metrics *m, const struct gossip *g, const struct disc
 {
     const struct gossip_stats s = gossip_stats(g);
 
-    peers(m, g, p);
-    messages(m, &s);
-    by_peer(m, g, arena);
-    ours(m, g, p);
+    add_peer_metrics(m, g, p);
+    add_message_metrics(m, &s);
+    add_per_peer_metrics(m, g, arena);
+    add_tocsin_metrics(m, g, p);
 }

@@ -86,7 +86,7 @@ void broadcast_state(struct gossip *g, const struct wire_message *m, struct str 
     struct buf b CLEARED = BUF_UP_TO(PACKET_BYTES_MAX);
 
     wire_add(&b, m);
-    broadcasts_put(g->news, about, buf_str(&b));
+    broadcasts_put(g->membership, about, buf_str(&b));
 }
 
 /* Queues an alive message for this node. Unlike in memberlist, a refutation replaces the node's
@@ -114,25 +114,26 @@ static size_t label_overhead(const struct gossip *g)
 }
 
 /* A packet being filled, with its remaining capacity. */
-struct filling {
+struct packet_builder {
     struct str *parts;
-    size_t n, room, budget;
+    size_t n, capacity, budget;
 };
 
-static void fill(struct filling *f, struct broadcasts *from, size_t times, size_t limit,
+static void fill(struct packet_builder *f, struct broadcasts *from, size_t times, size_t limit,
                  struct arena *a)
 {
     f->n += broadcasts_fill(from, &f->budget, PART_OVERHEAD, times, limit, a, f->parts + f->n,
-                            f->room - f->n);
+                            f->capacity - f->n);
 }
 
-static void fill_news(struct gossip *g, struct filling *f, size_t times, struct arena *a)
+static void fill_membership(struct gossip *g, struct packet_builder *f, size_t times,
+                            struct arena *a)
 {
-    fill(f, g->news, times, timing_transmit_limit(g->timing.retransmit_mult, g->n), a);
+    fill(f, g->membership, times, timing_transmit_limit(g->timing.retransmit_mult, g->n), a);
 }
 
-static void fill_user(struct gossip *g, struct filling *f, enum gossip_scope scope, size_t times,
-                      struct arena *a)
+static void fill_user(struct gossip *g, struct packet_builder *f, enum gossip_scope scope,
+                      size_t times, struct arena *a)
 {
     fill(f, g->user[scope], times,
          timing_send_limit(g->timing.user_mult, g->present, g->timing.gossip_nodes), a);
@@ -147,48 +148,48 @@ static void count_updates(struct gossip *g, const struct str *v, size_t n)
 /* Piggybacks queued broadcasts on a packet for one peer (NULL if the recipient is unknown).
  * Application messages do not count as transmitted here, because several such packets may go to the
  * same peer before any other peer gets one. */
-static void fill_by_the_way(struct gossip *g, const struct peer *to, struct filling *f,
-                            struct arena *a)
+static void fill_piggyback(struct gossip *g, const struct peer *to, struct packet_builder *f,
+                           struct arena *a)
 {
-    size_t about;
+    size_t membership_n;
 
-    fill_news(g, f, 1, a);
-    about = f->n;
+    fill_membership(g, f, 1, a);
+    membership_n = f->n;
     fill_user(g, f, GOSSIP_TO_ALL, 0, a);
     if (to != NULL && to->m.ours)
         fill_user(g, f, GOSSIP_TO_OURS, 0, a);
-    count_updates(g, f->parts + about, f->n - about);
+    count_updates(g, f->parts + membership_n, f->n - membership_n);
 }
 
 /* Sends a message in one packet, optionally with piggybacked broadcasts. The packet has no CRC,
  * like memberlist's probe traffic. */
-void send_first(struct gossip *g, const struct gossip_address *to, const struct peer *m,
-                const struct wire_message *first, bool piggyback, struct gossip_output *out)
+void send_single(struct gossip *g, const struct gossip_address *to, const struct peer *m,
+                 const struct wire_message *first, bool piggyback, struct gossip_output *out)
 {
     struct str parts[PACKET_PARTS_MAX];
-    struct filling f = {.parts = parts, .room = PACKET_PARTS_MAX};
+    struct packet_builder f = {.parts = parts, .capacity = PACKET_PARTS_MAX};
     size_t used;
 
     parts[f.n++] = wire_text(out->arena, first);
     used = parts[0].n + 2 + label_overhead(g);
     if (piggyback && used < BUDGET) {
         f.budget = BUDGET - used;
-        fill_by_the_way(g, m, &f, out->arena);
+        fill_piggyback(g, m, &f, out->arena);
     }
     out_packet(g, to, false, parts, f.n, out);
 }
 
-static bool takes_crc(const struct peer *m)
+static bool supports_crc(const struct peer *m)
 {
     return m->m.versions[1] >= 5;
 }
 
-void send_both(struct gossip *g, const struct peer *to, const struct wire_message *first,
+void send_pair(struct gossip *g, const struct peer *to, const struct wire_message *first,
                const struct wire_message *second, struct gossip_output *out)
 {
     struct str parts[2] = {wire_text(out->arena, first), wire_text(out->arena, second)};
 
-    out_packet(g, &to->m.address, takes_crc(to), parts, ARRAY_SIZE(parts), out);
+    out_packet(g, &to->m.address, supports_crc(to), parts, ARRAY_SIZE(parts), out);
 }
 
 /* Sends the same queued broadcasts to all n peers. If messages were selected per peer and the queue
@@ -197,26 +198,26 @@ void send_both(struct gossip *g, const struct peer *to, const struct wire_messag
 void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct gossip_output *out)
 {
     struct str parts[PACKET_PARTS_MAX];
-    struct filling f = {
-        .parts = parts, .room = PACKET_PARTS_MAX, .budget = BUDGET - 2 - label_overhead(g)};
-    size_t about, for_all, ours = 0;
+    struct packet_builder f = {
+        .parts = parts, .capacity = PACKET_PARTS_MAX, .budget = BUDGET - 2 - label_overhead(g)};
+    size_t membership_n, for_all, ours = 0;
 
     if (n == 0) /* With no recipients, leave the queued messages unsent. */
         return;
     for (size_t i = 0; i < n; i++)
         ours += to[i]->m.ours;
-    fill_news(g, &f, n, out->arena);
-    about = f.n;
+    fill_membership(g, &f, n, out->arena);
+    membership_n = f.n;
     fill_user(g, &f, GOSSIP_TO_ALL, n, out->arena);
     for_all = f.n;
     if (ours > 0)
         fill_user(g, &f, GOSSIP_TO_OURS, ours, out->arena);
     for (size_t i = 0; i < n; i++) {
-        size_t here = to[i]->m.ours ? f.n : for_all;
+        size_t parts_n = to[i]->m.ours ? f.n : for_all;
 
-        if (here == 0)
+        if (parts_n == 0)
             continue;
-        out_packet(g, &to[i]->m.address, takes_crc(to[i]), parts, here, out);
-        count_updates(g, parts + about, here - about);
+        out_packet(g, &to[i]->m.address, supports_crc(to[i]), parts, parts_n, out);
+        count_updates(g, parts + membership_n, parts_n - membership_n);
     }
 }

@@ -20,9 +20,9 @@
  * connections from one address, because connections to a paused peer pile up there, at ten per
  * second during a burst. */
 #define OVERSIZE_OPEN_MAX 4
-#define SEND_AGAIN_MS MS_PER_S /* Delay before retrying a failed message to a peer. */
+#define SEND_RETRY_MS MS_PER_S /* Delay before retrying a failed message to a peer. */
 /* Limit on the bytes of incomplete messages buffered over all connections. */
-#define CONN_HELD_MAX MIB(64)
+#define CONN_BUFFERED_MAX MIB(64)
 
 enum timer_kind {
     TIMER_PROBE_TICK,
@@ -44,24 +44,24 @@ struct timer {
 struct peer {
     struct gossip_peer m; /* Owns its strings. */
     UT_hash_handle hh;
-    size_t place; /* Index in gossip.list. */
+    size_t position; /* Index in gossip.list. */
     struct timer suspicion;
     uint64_t accusers[ACCUSERS_MAX]; /* Hashes of the names of the nodes that suspect this peer. */
     unsigned accusers_n;
     /* Number of confirmations that reduces the suspicion timeout to its minimum. */
-    unsigned wanted;
+    unsigned confirmations_needed;
     int64_t suspected_ms, min_ms, max_ms;
     int64_t conflict_logged_ms;
     /* Number of consecutive probes that the peer answered late or only indirectly. */
-    unsigned roundabout;
+    unsigned late_acks;
     struct gossip_peer_stats stats;
 };
 
 /* An indirect ping that this node performs for another node. */
 struct relay {
     UT_hash_handle hh;
-    uint32_t seq, asker_seq;
-    struct gossip_address asker;
+    uint32_t seq, requester_seq;
+    struct gossip_address requester;
     bool nack; /* True if the requester wants a nack and none has been sent yet. */
     struct timer timer;
 };
@@ -81,8 +81,8 @@ struct probe {
     struct timer wait, end;
 };
 
-struct shared { /* A reference-counted message that is sent over one or more connections. */
-    TAILQ_ENTRY(shared) link;
+struct shared_message { /* A reference-counted message that is sent over one or more connections. */
+    TAILQ_ENTRY(shared_message) link;
     size_t refs;
     bool ours_only;
     /* For a long broadcast in progress, the number of connections not yet written to. */
@@ -101,11 +101,11 @@ struct conn {
     char *peer; /* Name of the peer that was dialed, or NULL if unknown. */
     struct conn_reader reader;
     struct { /* Used only for CONN_SEND. */
-        struct shared *message;
-        bool holds_up; /* True if this connection is counted in message->unwritten. */
+        struct shared_message *message;
+        bool is_pending_write; /* True if this connection is counted in message->unwritten. */
         bool written;
-        bool again; /* True if this is the retry after a failed attempt. */
-        bool waits; /* True if the connection will be dialed when its timer fires. */
+        bool is_retry;     /* True if this is the retry after a failed attempt. */
+        bool dial_pending; /* True if the connection will be dialed when its timer fires. */
     } send;
     struct timer timer;
 };
@@ -129,9 +129,9 @@ struct gossip {
     struct probe probe;
     struct relay *relays;
 
-    struct broadcasts *news;    /* Queued membership updates. */
+    struct broadcasts *membership; /* Queued membership updates. */
     struct broadcasts *user[2]; /* Queued application broadcasts, indexed by enum gossip_scope. */
-    TAILQ_HEAD(, shared) oversize;
+    TAILQ_HEAD(, shared_message) oversize;
     size_t oversize_n, oversize_open; /* Numbers of long broadcasts queued and in progress. */
 
     struct conn *conns;
@@ -139,9 +139,9 @@ struct gossip {
     size_t accepted;
     int64_t refusal_logged_ms;
     /* Earliest time for the next extra state exchange caused by an indirectly reachable peer. */
-    int64_t detour_ms;
-    int64_t ask_pinger_ms; /* Earliest time for the next join triggered by an incoming ping. */
-    bool informed;         /* True once this node has received another node's full state. */
+    int64_t extra_exchange_ms;
+    int64_t join_pinger_ms; /* Earliest time for the next join triggered by an incoming ping. */
+    bool has_synced;        /* True once this node has received another node's full state. */
     struct gossip_stats stats;
 };
 
@@ -178,8 +178,8 @@ void peers_reap(struct gossip *g, struct now now);
 size_t peers_pick(struct gossip *g, size_t n, struct peer **ret,
                   bool (*want)(const struct peer *m, const void *arg), const void *arg);
 void health_change(struct gossip *g, int by);
-void refuse(struct gossip *g, struct now now, enum gossip_refusal why,
-            const struct gossip_address *from, const char *text, struct gossip_output *out);
+void reject_input(struct gossip *g, struct now now, enum gossip_refusal why,
+                  const struct gossip_address *from, const char *text, struct gossip_output *out);
 
 /* Defined in gossip_send.c. */
 struct gossip_event *out_event(struct gossip_output *out, enum gossip_event_kind kind,
@@ -188,9 +188,9 @@ struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_do wha
 struct str wire_text(struct arena *a, const struct wire_message *m);
 void broadcast_state(struct gossip *g, const struct wire_message *m, struct str about);
 void broadcast_self(struct gossip *g);
-void send_first(struct gossip *g, const struct gossip_address *to, const struct peer *m,
-                const struct wire_message *first, bool piggyback, struct gossip_output *out);
-void send_both(struct gossip *g, const struct peer *to, const struct wire_message *first,
+void send_single(struct gossip *g, const struct gossip_address *to, const struct peer *m,
+                 const struct wire_message *first, bool piggyback, struct gossip_output *out);
+void send_pair(struct gossip *g, const struct peer *to, const struct wire_message *first,
                const struct wire_message *second, struct gossip_output *out);
 void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct gossip_output *out);
 
@@ -202,7 +202,7 @@ void peer_suspect(struct gossip *g, struct now now, const struct wire_accusation
 void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d,
                struct gossip_output *out);
 void suspicion_due(struct gossip *g, struct now now, struct peer *m, struct gossip_output *out);
-const char *merge_refused(const struct gossip *g, const struct wire_record *records, size_t n);
+const char *merge_error(const struct gossip *g, const struct wire_record *records, size_t n);
 void merge_records(struct gossip *g, struct now now, const struct wire_record *records, size_t n,
                    struct gossip_output *out);
 

@@ -41,9 +41,9 @@ static bool versions_ok(const struct gossip *g, struct str v)
  * A node accepts a larger jump in an accusation against itself than its peers do, so it can refute
  * anything that they accept. Alive messages may jump further still, because a refutation must also
  * be accepted by peers that never saw the accusation. */
-enum believed { OF_ANOTHER = 1, OF_OURSELVES = 2, OF_THE_LIVING = 4 };
+enum jump_factor { JUMP_ACCUSING_PEER = 1, JUMP_ACCUSING_SELF = 2, JUMP_ALIVE = 4 };
 
-static bool too_far(uint32_t incarnation, uint32_t known, enum believed by)
+static bool is_too_far_ahead(uint32_t incarnation, uint32_t known, enum jump_factor by)
 {
     uint32_t jump_max = (uint32_t)by * INCARNATION_JUMP_MAX;
 
@@ -66,14 +66,15 @@ static void suspicion_begin(struct gossip *g, struct now now, struct peer *m, st
 
     if (g->n < 2 || g->n - 2 < k)
         k = 0; /* The cluster is too small to provide the confirmations. */
-    m->wanted = k < ACCUSERS_MAX ? k : ACCUSERS_MAX - 1;
+    m->confirmations_needed = k < ACCUSERS_MAX ? k : ACCUSERS_MAX - 1;
     m->min_ms =
         timing_suspicion_min_ms(g->timing.suspicion_mult, g->n, g->timing.probe_interval_ms);
     m->max_ms = m->min_ms * (int64_t)g->timing.suspicion_max_mult;
     m->suspected_ms = now.mono_ms;
     m->accusers[0] = xxh64(from.p, from.n, 0);
     m->accusers_n = 1;
-    timer_set(g, &m->suspicion, now.mono_ms + (m->wanted == 0 ? m->min_ms : m->max_ms));
+    timer_set(g, &m->suspicion,
+              now.mono_ms + (m->confirmations_needed == 0 ? m->min_ms : m->max_ms));
 }
 
 /* Records that `from` also suspects the peer, and shortens the timeout. Returns false if `from` was
@@ -82,15 +83,15 @@ static bool suspicion_confirm(struct gossip *g, struct peer *m, struct str from)
 {
     uint64_t hash = xxh64(from.p, from.n, 0);
 
-    if (m->accusers_n > m->wanted)
+    if (m->accusers_n > m->confirmations_needed)
         return false;
     for (unsigned i = 0; i < m->accusers_n; i++)
         if (m->accusers[i] == hash)
             return false;
     m->accusers[m->accusers_n++] = hash;
     timer_set(g, &m->suspicion,
-              m->suspected_ms +
-                  timing_suspicion_ms(m->accusers_n - 1, m->wanted, m->min_ms, m->max_ms));
+              m->suspected_ms + timing_suspicion_ms(m->accusers_n - 1, m->confirmations_needed,
+                                                    m->min_ms, m->max_ms));
     return true;
 }
 
@@ -107,12 +108,12 @@ void suspicion_due(struct gossip *g, struct now now, struct peer *m, struct goss
 
 /* Refutes a claim about this node by broadcasting a higher incarnation. Needing to refute suggests
  * that this node is slow, so its health score gets worse. */
-static void refute(struct gossip *g, uint32_t heard, const char *what, struct gossip_output *out)
+static void refute(struct gossip *g, uint32_t claimed, const char *what, struct gossip_output *out)
 {
     struct gossip_peer *s = &g->self->m;
 
-    if (heard >= s->incarnation && heard < UINT32_MAX)
-        s->incarnation = heard + 1;
+    if (claimed >= s->incarnation && claimed < UINT32_MAX)
+        s->incarnation = claimed + 1;
     else if (s->incarnation < UINT32_MAX)
         s->incarnation++;
     health_change(g, +1);
@@ -123,8 +124,8 @@ static void refute(struct gossip *g, uint32_t heard, const char *what, struct go
 
 /* ---- alive messages ---- */
 
-static void conflict(struct gossip *g, struct now now, struct peer *m,
-                     const struct gossip_address *theirs, struct gossip_output *out)
+static void report_conflict(struct gossip *g, struct now now, struct peer *m,
+                            const struct gossip_address *theirs, struct gossip_output *out)
 {
     g->stats.conflicts++;
     if (now.mono_ms < m->conflict_logged_ms)
@@ -133,17 +134,17 @@ static void conflict(struct gossip *g, struct now now, struct peer *m,
     out_event(out, GOSSIP_CONFLICT, m)->address = *theirs;
 }
 
-static struct peer *newcomer(struct gossip *g, struct now now, const struct wire_alive *a,
-                             const struct gossip_address *address, struct gossip_output *out)
+static struct peer *add_new_peer(struct gossip *g, struct now now, const struct wire_alive *a,
+                                 const struct gossip_address *address, struct gossip_output *out)
 {
     if (a->incarnation == 0)
         return NULL; /* A running node never uses incarnation 0. */
-    if (too_far(a->incarnation, 0, OF_THE_LIVING)) {
-        refuse(g, now, GOSSIP_FAR_INCARNATION, address, NULL, out);
+    if (is_too_far_ahead(a->incarnation, 0, JUMP_ALIVE)) {
+        reject_input(g, now, GOSSIP_FAR_INCARNATION, address, NULL, out);
         return NULL;
     }
     if (g->n >= g->options.peers_max) {
-        refuse(g, now, GOSSIP_TOO_MANY_PEERS, address, NULL, out);
+        reject_input(g, now, GOSSIP_TOO_MANY_PEERS, address, NULL, out);
         return NULL;
     }
     return peer_add(g, a->node, address);
@@ -153,7 +154,7 @@ static struct peer *newcomer(struct gossip *g, struct now now, const struct wire
 static void accept_alive(struct gossip *g, struct now now, struct peer *m,
                          const struct wire_alive *a, struct gossip_output *out)
 {
-    struct wire_message said = {.type = WIRE_ALIVE, .alive = *a};
+    struct wire_message update = {.type = WIRE_ALIVE, .alive = *a};
     enum gossip_state was = m->m.state;
     bool changed = !str_eq(m->m.meta, a->meta);
 
@@ -162,8 +163,8 @@ static void accept_alive(struct gossip *g, struct now now, struct peer *m,
     memcpy(m->m.versions, a->versions.p, WIRE_VERSIONS);
     if (changed)
         peer_set_meta(m, a->meta);
-    said.alive.address = address_bytes(&m->m.address);
-    broadcast_state(g, &said, m->m.name);
+    update.alive.address = address_bytes(&m->m.address);
+    broadcast_state(g, &update, m->m.name);
     if (was != GOSSIP_ALIVE)
         peer_enter(g, m, GOSSIP_ALIVE, now);
     if (was == GOSSIP_DEAD || was == GOSSIP_LEFT)
@@ -196,25 +197,25 @@ void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
     if (g->leaving && m == g->self)
         return;
     if (!name_ok(a->node) || !address_read(&address, a->address, a->port)) {
-        refuse(g, now, GOSSIP_BAD_NODE, NULL, NULL, out);
+        reject_input(g, now, GOSSIP_BAD_NODE, NULL, NULL, out);
         return;
     }
     if (!versions_ok(g, a->versions)) {
-        refuse(g, now, GOSSIP_BAD_VERSIONS, &address, NULL, out);
+        reject_input(g, now, GOSSIP_BAD_VERSIONS, &address, NULL, out);
         return;
     }
-    if (m == NULL && (m = newcomer(g, now, a, &address, out)) == NULL)
+    if (m == NULL && (m = add_new_peer(g, now, a, &address, out)) == NULL)
         return;
     m->stats.alive_messages++;
     if (!gossip_address_eq(&m->m.address, &address)) {
         if (is_present(m)) {
-            conflict(g, now, m, &address, out);
+            report_conflict(g, now, m, &address, out);
             return;
         }
         moved = true; /* A dead or left peer may return at a new address. */
     }
-    if (too_far(a->incarnation, m->m.incarnation, OF_THE_LIVING)) {
-        refuse(g, now, GOSSIP_FAR_INCARNATION, &address, NULL, out);
+    if (is_too_far_ahead(a->incarnation, m->m.incarnation, JUMP_ALIVE)) {
+        reject_input(g, now, GOSSIP_FAR_INCARNATION, &address, NULL, out);
         return;
     }
     if (m == g->self) {
@@ -232,15 +233,16 @@ void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
 
 /* Returns the peer that a suspect or dead message refers to, or NULL if the peer is unknown or the
  * incarnation is stale or too far ahead. */
-static struct peer *accused(struct gossip *g, struct now now, const struct wire_accusation *s,
-                            struct gossip_output *out)
+static struct peer *find_accused(struct gossip *g, struct now now, const struct wire_accusation *s,
+                                 struct gossip_output *out)
 {
     struct peer *m = peer_find(g, s->node);
 
     if (m == NULL || s->incarnation < m->m.incarnation)
         return NULL;
-    if (too_far(s->incarnation, m->m.incarnation, m == g->self ? OF_OURSELVES : OF_ANOTHER)) {
-        refuse(g, now, GOSSIP_FAR_INCARNATION, NULL, NULL, out);
+    if (is_too_far_ahead(s->incarnation, m->m.incarnation,
+                         m == g->self ? JUMP_ACCUSING_SELF : JUMP_ACCUSING_PEER)) {
+        reject_input(g, now, GOSSIP_FAR_INCARNATION, NULL, NULL, out);
         return NULL;
     }
     return m;
@@ -249,14 +251,14 @@ static struct peer *accused(struct gossip *g, struct now now, const struct wire_
 void peer_suspect(struct gossip *g, struct now now, const struct wire_accusation *s,
                   struct gossip_output *out)
 {
-    struct wire_message said = {.type = WIRE_SUSPECT, .accusation = *s};
-    struct peer *m = accused(g, now, s, out);
+    struct wire_message update = {.type = WIRE_SUSPECT, .accusation = *s};
+    struct peer *m = find_accused(g, now, s, out);
 
     if (m == NULL)
         return;
     if (heap_has(&m->suspicion.node)) {
         if (suspicion_confirm(g, m, s->from))
-            broadcast_state(g, &said, m->m.name);
+            broadcast_state(g, &update, m->m.name);
         return;
     }
     if (m->m.state != GOSSIP_ALIVE)
@@ -265,7 +267,7 @@ void peer_suspect(struct gossip *g, struct now now, const struct wire_accusation
         refute(g, s->incarnation, "suspect", out);
         return;
     }
-    broadcast_state(g, &said, m->m.name);
+    broadcast_state(g, &update, m->m.name);
     m->m.incarnation = s->incarnation;
     peer_enter(g, m, GOSSIP_SUSPECT, now);
     suspicion_begin(g, now, m, s->from);
@@ -276,8 +278,8 @@ void peer_suspect(struct gossip *g, struct now now, const struct wire_accusation
 void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d,
                struct gossip_output *out)
 {
-    struct wire_message said = {.type = WIRE_DEAD, .accusation = *d};
-    struct peer *m = accused(g, now, d, out);
+    struct wire_message update = {.type = WIRE_DEAD, .accusation = *d};
+    struct peer *m = find_accused(g, now, d, out);
 
     if (m == NULL || !is_present(m))
         return;
@@ -286,8 +288,8 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
         return;
     }
     suspicion_end(g, m);
-    said.accusation.node = m->m.name; /* `d` may borrow from data that is modified below. */
-    broadcast_state(g, &said, m->m.name);
+    update.accusation.node = m->m.name; /* `d` may borrow from data that is modified below. */
+    broadcast_state(g, &update, m->m.name);
     m->m.incarnation = d->incarnation;
     peer_enter(g, m, str_eq(d->from, d->node) ? GOSSIP_LEFT : GOSSIP_DEAD, now);
     g->stats.deaths++;
@@ -297,11 +299,11 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
 /* ---- full member lists ---- */
 
 /* Range of versions that all alive nodes support. */
-struct span {
+struct version_range {
     uint8_t min, max;
 };
 
-static void narrow(struct span *s, const uint8_t *v)
+static void narrow(struct version_range *s, const uint8_t *v)
 {
     if (v[0] > s->min)
         s->min = v[0];
@@ -309,16 +311,16 @@ static void narrow(struct span *s, const uint8_t *v)
         s->max = v[1];
 }
 
-static bool within(const struct span *s, const uint8_t *v)
+static bool within(const struct version_range *s, const uint8_t *v)
 {
     return v[2] >= s->min && v[2] <= s->max;
 }
 
 /* Returns the reason why a member list must not be merged, or NULL if it can be. As in memberlist,
  * one node with an incompatible version causes the whole list to be rejected. */
-const char *merge_refused(const struct gossip *g, const struct wire_record *records, size_t n)
+const char *merge_error(const struct gossip *g, const struct wire_record *records, size_t n)
 {
-    struct span protocol = {0, UINT8_MAX}, delegate = {0, UINT8_MAX};
+    struct version_range protocol = {0, UINT8_MAX}, delegate = {0, UINT8_MAX};
 
     for (size_t i = 0; i < n; i++) {
         const uint8_t *v = (const uint8_t *)records[i].versions.p;
@@ -375,7 +377,7 @@ static void merge_record(struct gossip *g, struct now now, const struct wire_rec
         peer_suspect(g, now, &d, out);
         break;
     default:
-        refuse(g, now, GOSSIP_BAD_FORM, NULL, "a node record in no known state", out);
+        reject_input(g, now, GOSSIP_BAD_FORM, NULL, "a node record in no known state", out);
     }
 }
 

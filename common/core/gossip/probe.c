@@ -5,9 +5,9 @@
 
 #include <assert.h>
 
-#define ROUNDABOUT 2
-#define DETOUR_MS (4 * MS_PER_S)
-#define ASK_PINGER_MS (4 * MS_PER_S)
+#define LATE_ACKS_MIN 2
+#define EXTRA_EXCHANGE_MS (4 * MS_PER_S)
+#define JOIN_PINGER_MS (4 * MS_PER_S)
 
 struct wire_ping probe_ping_of(const struct gossip *g, struct str node, uint32_t seq)
 {
@@ -40,13 +40,13 @@ static void probe_start(struct gossip *g, struct now now, struct peer *m, struct
     g->stats.probes++;
     ping.ping = probe_ping_of(g, m->m.name, p->seq);
     if (m->m.state == GOSSIP_ALIVE) {
-        send_first(g, &m->m.address, m, &ping, true, out);
+        send_single(g, &m->m.address, m, &ping, true, out);
         return;
     }
     suspect.accusation = (struct wire_accusation){
         .incarnation = m->m.incarnation, .node = m->m.name, .from = g->self->m.name};
     /* Include the suspicion so that the peer can refute it immediately. */
-    send_both(g, m, &ping, &suspect, out);
+    send_pair(g, m, &ping, &suspect, out);
 }
 
 static void probe_next(struct gossip *g, struct now now, struct gossip_output *out)
@@ -75,7 +75,7 @@ void probe_tick(struct gossip *g, struct now now, struct gossip_output *out)
         probe_next(g, now, out);
 }
 
-static void probe_over(struct gossip *g, struct now now, struct gossip_output *out)
+static void probe_finish(struct gossip *g, struct now now, struct gossip_output *out)
 {
     struct probe *p = &g->probe;
 
@@ -91,19 +91,19 @@ static void probe_over(struct gossip *g, struct now now, struct gossip_output *o
     }
 }
 
-static bool can_help(const struct peer *m, const void *target)
+static bool can_relay(const struct peer *m, const void *target)
 {
     return m->m.state == GOSSIP_ALIVE && !m->m.self && m != target;
 }
 
-static void ask_others(struct gossip *g, struct gossip_output *out)
+static void send_indirect_pings(struct gossip *g, struct gossip_output *out)
 {
     const struct gossip_peer *t = &g->probe.target->m;
     struct wire_ping mine = probe_ping_of(g, t->name, g->probe.seq);
     struct peer *helpers[16];
     size_t n = g->timing.indirect_checks;
 
-    n = peers_pick(g, n < ARRAY_SIZE(helpers) ? n : ARRAY_SIZE(helpers), helpers, can_help,
+    n = peers_pick(g, n < ARRAY_SIZE(helpers) ? n : ARRAY_SIZE(helpers), helpers, can_relay,
                    g->probe.target);
     for (size_t i = 0; i < n; i++) {
         struct wire_message ask = {.type = WIRE_INDIRECT_PING,
@@ -119,7 +119,7 @@ static void ask_others(struct gossip *g, struct gossip_output *out)
         if (ask.indirect.nack)
             g->probe.expected++;
         g->stats.indirect_probes++;
-        send_first(g, &helpers[i]->m.address, helpers[i], &ask, true, out);
+        send_single(g, &helpers[i]->m.address, helpers[i], &ask, true, out);
     }
 }
 
@@ -129,14 +129,14 @@ void probe_wait_due(struct gossip *g, struct now now, struct gossip_output *out)
     struct probe *p = &g->probe;
     const struct gossip_peer *t = &p->target->m;
 
-    ask_others(g, out);
+    send_indirect_pings(g, out);
     if (t->versions[1] >= 3)
         p->conn_id = conn_dial(g, now, CONN_PROBE, &t->address, t->name, p->end.node.at_ms, out);
 }
 
 /* Worsens the local health score after a failed probe. Missing nacks from the relaying peers
  * suggest that this node is the slow one. */
-static void doubt_ourselves(struct gossip *g)
+static void penalize_health(struct gossip *g)
 {
     const struct probe *p = &g->probe;
 
@@ -159,11 +159,11 @@ void probe_end_due(struct gossip *g, struct now now, struct gossip_output *out)
         (void)out_event(out, GOSSIP_ONLY_TCP, m);
     } else {
         if (!p->refused)
-            doubt_ourselves(g);
+            penalize_health(g);
         g->stats.probes_failed++;
         peer_suspect(g, now, &s, out);
     }
-    probe_over(g, now, out);
+    probe_finish(g, now, out);
 }
 
 void probe_tcp_ack(struct gossip *g, uint32_t seq)
@@ -195,7 +195,7 @@ void probe_nack(struct gossip *g, uint32_t seq)
 
 const int gossip_ping_bounds_ms[GOSSIP_PING_BUCKETS - 1] = {5, 10, 25, 50, 100, 250, 500};
 
-static void note_round_trip(struct peer *m, int64_t ms)
+static void record_round_trip(struct peer *m, int64_t ms)
 {
     size_t i = 0;
 
@@ -223,9 +223,9 @@ static bool has_address(const struct gossip *g, const struct gossip_address *a, 
  * packet's real source or a known peer's address, because anything else would allow reflection
  * attacks. Returns false if the sender is not trusted, in which case the reply goes to `from` and
  * must not carry piggybacked broadcasts. */
-static bool answer_address(const struct gossip *g, const struct gossip_address *from,
-                           struct str source, uint16_t port, struct str name,
-                           struct gossip_address *ret)
+static bool reply_address(const struct gossip *g, const struct gossip_address *from,
+                          struct str source, uint16_t port, struct str name,
+                          struct gossip_address *ret)
 {
     *ret = *from;
     if (source.n == 0 || port == 0)
@@ -244,12 +244,12 @@ static bool answer_address(const struct gossip *g, const struct gossip_address *
  * probably mistakes this node for the instance that ran here before a crash, so it will not start a
  * join itself. The ping may be forged, so joins are rate-limited and go only to the packet's
  * source. */
-static void ask_pinger(struct gossip *g, struct now now, const struct gossip_address *from,
-                       struct gossip_output *out)
+static void join_pinger(struct gossip *g, struct now now, const struct gossip_address *from,
+                        struct gossip_output *out)
 {
-    if (g->informed || g->leaving || from->n == 0 || now.mono_ms < g->ask_pinger_ms)
+    if (g->has_synced || g->leaving || from->n == 0 || now.mono_ms < g->join_pinger_ms)
         return;
-    g->ask_pinger_ms = now.mono_ms + ASK_PINGER_MS;
+    g->join_pinger_ms = now.mono_ms + JOIN_PINGER_MS;
     gossip_join(g, now, from, out);
 }
 
@@ -260,12 +260,12 @@ void probe_ping(struct gossip *g, struct now now, const struct gossip_address *f
     struct gossip_address to;
     bool known;
 
-    ask_pinger(g, now, from, out);
+    join_pinger(g, now, from, out);
     if (p->node.n > 0 && !str_eq(p->node, g->self->m.name))
         return; /* The ping is for a node that previously had this address. */
-    known = answer_address(g, from, p->source_address, p->source_port, p->source_node, &to);
+    known = reply_address(g, from, p->source_address, p->source_port, p->source_node, &to);
     if (to.n != 0)
-        send_first(g, &to, known ? peer_find(g, p->source_node) : NULL, &ack, known, out);
+        send_single(g, &to, known ? peer_find(g, p->source_node) : NULL, &ack, known, out);
 }
 
 /* ---- indirect pings for other nodes ---- */
@@ -312,32 +312,33 @@ void probe_indirect(struct gossip *g, struct now now, const struct gossip_addres
     if (m == NULL ||
         !address_read(&target, p->target, p->port != 0 ? p->port : g->self->m.address.port) ||
         !gossip_address_eq(&target, &m->m.address) || HASH_COUNT(g->relays) >= RELAYS_MAX) {
-        refuse(g, now, GOSSIP_NOT_A_PEER, from, "asked to probe a stranger, or too many", out);
+        reject_input(g, now, GOSSIP_NOT_A_PEER, from, "asked to probe a stranger, or too many",
+                     out);
         return;
     }
     r = xcalloc(1, sizeof(*r));
     r->seq = ++g->seq;
-    r->asker_seq = p->seq;
+    r->requester_seq = p->seq;
     r->nack = p->nack;
     r->timer.kind = TIMER_RELAY;
-    (void)answer_address(g, from, p->source_address, p->source_port, p->source_node, &r->asker);
+    (void)reply_address(g, from, p->source_address, p->source_port, p->source_node, &r->requester);
     HASH_ADD(hh, g->relays, seq, sizeof(r->seq), r);
     timer_set(g, &r->timer,
               now.mono_ms + (p->nack ? nack_after_ms(g) : g->timing.probe_timeout_ms));
     ping.ping = probe_ping_of(g, p->node, r->seq);
-    send_first(g, &target, m, &ping, true, out);
+    send_single(g, &target, m, &ping, true, out);
 }
 
 void relay_due(struct gossip *g, struct relay *r, struct gossip_output *out)
 {
-    struct wire_message nack = {.type = WIRE_NACK, .nack = {.seq = r->asker_seq}};
+    struct wire_message nack = {.type = WIRE_NACK, .nack = {.seq = r->requester_seq}};
 
     if (!r->nack) {
         relay_free(g, r);
         return;
     }
-    if (r->asker.n != 0)
-        send_first(g, &r->asker, NULL, &nack, true, out);
+    if (r->requester.n != 0)
+        send_single(g, &r->requester, NULL, &nack, true, out);
     r->nack = false; /* Keep the relay, because an ack may still arrive. */
     timer_set(g, &r->timer, r->timer.node.at_ms + g->timing.probe_timeout_ms - nack_after_ms(g));
 }
@@ -346,14 +347,15 @@ void relay_due(struct gossip *g, struct relay *r, struct gossip_output *out)
  * indicates packet loss in at least one direction, which breaks TCP in both, and messages sent over
  * TCP are not forwarded by gossip. This is skipped if this node's health score shows that it is
  * slow itself. */
-static void detour(struct gossip *g, struct now now, struct peer *m, struct gossip_output *out)
+static void exchange_if_indirect(struct gossip *g, struct now now, struct peer *m,
+                                 struct gossip_output *out)
 {
     bool late = !heap_has(&g->probe.wait.node);
 
-    m->roundabout = late ? m->roundabout + 1 : 0;
-    if (m->roundabout < ROUNDABOUT || g->health > 0 || now.mono_ms < g->detour_ms)
+    m->late_acks = late ? m->late_acks + 1 : 0;
+    if (m->late_acks < LATE_ACKS_MIN || g->health > 0 || now.mono_ms < g->extra_exchange_ms)
         return;
-    g->detour_ms = now.mono_ms + DETOUR_MS;
+    g->extra_exchange_ms = now.mono_ms + EXTRA_EXCHANGE_MS;
     exchange_with_another(g, now, m, out);
 }
 
@@ -363,14 +365,14 @@ void probe_ack(struct gossip *g, struct now now, uint32_t seq, struct gossip_out
 
     if (g->probe.target != NULL && g->probe.seq == seq) {
         health_change(g, -1);
-        note_round_trip(g->probe.target, now.mono_ms - g->probe.began_ms);
-        detour(g, now, g->probe.target, out);
-        probe_over(g, now, out);
+        record_round_trip(g->probe.target, now.mono_ms - g->probe.began_ms);
+        exchange_if_indirect(g, now, g->probe.target, out);
+        probe_finish(g, now, out);
     } else if (r != NULL) {
-        struct wire_message ack = {.type = WIRE_ACK, .ack = {.seq = r->asker_seq}};
+        struct wire_message ack = {.type = WIRE_ACK, .ack = {.seq = r->requester_seq}};
 
-        if (r->asker.n != 0)
-            send_first(g, &r->asker, NULL, &ack, true, out);
+        if (r->requester.n != 0)
+            send_single(g, &r->requester, NULL, &ack, true, out);
         relay_free(g, r);
     }
 }

@@ -18,7 +18,8 @@ size_t import_piece(struct str rest, size_t bytes_max)
 }
 
 /* Sets *ret to the next record's contents and *ret_at to their offset in the file. */
-static enum import_step next(struct import *im, struct str *ret, size_t *ret_at, struct err *err)
+static enum import_step next_record(struct import *im, struct str *ret, size_t *ret_at,
+                                    struct err *err)
 {
     struct pb_fault fault = {0};
     struct pb_reader r =
@@ -44,7 +45,7 @@ enum import_step import_silence(struct import *im, struct arena *a, struct silen
 {
     struct str record;
     size_t at;
-    enum import_step step = next(im, &record, &at, err);
+    enum import_step step = next_record(im, &record, &at, err);
 
     if (step == IMPORT_RECORD && silence_record_read(record, at, a, ret, err) < 0)
         return IMPORT_BAD;
@@ -56,7 +57,7 @@ enum import_step import_nflog(struct import *im, struct arena *a, struct nflog_r
 {
     struct str record;
     size_t at;
-    enum import_step step = next(im, &record, &at, err);
+    enum import_step step = next_record(im, &record, &at, err);
 
     if (step == IMPORT_RECORD && nflog_record_read(record, at, a, ret, err) < 0)
         return IMPORT_BAD;

@@ -33,7 +33,7 @@ static struct conn *conn_new(struct gossip *g, enum purpose purpose,
     return s;
 }
 
-static void shared_unref(struct shared *m)
+static void shared_unref(struct shared_message *m)
 {
     if (m != NULL && --m->refs == 0)
         free(m);
@@ -41,7 +41,7 @@ static void shared_unref(struct shared *m)
 
 /* Records that one more connection of a long broadcast has been written or has failed. Once all
  * have, the next broadcast can start, no matter how long the peers take to read this one. */
-static void pass_on(struct gossip *g, struct shared *m)
+static void oversize_write_done(struct gossip *g, struct shared_message *m)
 {
     if (--m->unwritten == 0)
         g->oversize_open--;
@@ -49,9 +49,9 @@ static void pass_on(struct gossip *g, struct shared *m)
 
 static void send_written(struct gossip *g, struct conn *s)
 {
-    if (s->send.holds_up)
-        pass_on(g, s->send.message);
-    s->send.holds_up = false;
+    if (s->send.is_pending_write)
+        oversize_write_done(g, s->send.message);
+    s->send.is_pending_write = false;
 }
 
 static void conn_free(struct gossip *g, struct conn *s)
@@ -74,15 +74,15 @@ void gossip_conns_clear(struct gossip *g)
     HASH_ITER (hh, g->conns, s, next)
         conn_free(g, s);
     while (!TAILQ_EMPTY(&g->oversize)) {
-        struct shared *m = TAILQ_FIRST(&g->oversize);
+        struct shared_message *m = TAILQ_FIRST(&g->oversize);
 
         TAILQ_REMOVE(&g->oversize, m, link);
         shared_unref(m);
     }
 }
 
-static void finish(struct gossip *g, struct conn *s, enum gossip_conn_do how,
-                   struct gossip_output *out)
+static void conn_finish(struct gossip *g, struct conn *s, enum gossip_conn_do how,
+                        struct gossip_output *out)
 {
     (void)out_op(out, how, s->id);
     conn_free(g, s);
@@ -111,7 +111,7 @@ void conn_drop(struct gossip *g, uint64_t id, struct gossip_output *out)
     struct conn *s = conn_find(g, id);
 
     if (s != NULL)
-        finish(g, s, GOSSIP_CONN_DROP, out);
+        conn_finish(g, s, GOSSIP_CONN_DROP, out);
 }
 
 /* ---- writing ---- */
@@ -152,7 +152,8 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
         g->options.local_state(&state, peer != NULL ? &peer->m : NULL, g->options.arg);
     if (state.overflow) { /* A truncated state would be useless, so send none. */
         buf_reset(&state);
-        refuse(g, now, GOSSIP_BAD_FORM, &s->address, "our own state is too long to be sent", out);
+        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "our own state is too long to be sent",
+                     out);
     }
     head.user_state = (uint32_t)state.n;
     buf_init(&b, 0);
@@ -177,7 +178,7 @@ static void write_message(struct gossip *g, const struct conn *s, const struct w
 
 static void write_user(struct gossip *g, const struct conn *s, struct gossip_output *out)
 {
-    const struct shared *m = s->send.message;
+    const struct shared_message *m = s->send.message;
     struct buf b = BUF_EMPTY;
 
     conn_add_label(&b, g->options.label);
@@ -189,10 +190,10 @@ static void write_user(struct gossip *g, const struct conn *s, struct gossip_out
 /* ---- failures and closing ---- */
 
 /* Emits the failure event for a message or a join. Other connections fail without an event. */
-static void failed(struct gossip *g, const struct conn *s, struct str why,
-                   struct gossip_output *out)
+static void report_failure(struct gossip *g, const struct conn *s, struct str why,
+                           struct gossip_output *out)
 {
-    const struct shared *m = s->send.message;
+    const struct shared_message *m = s->send.message;
     struct gossip_event *e;
 
     if (s->purpose == CONN_SEND) {
@@ -211,28 +212,28 @@ static void failed(struct gossip *g, const struct conn *s, struct str why,
 /* Schedules one retry of a message, because the peer may have been at its connection limit or
  * briefly unreachable. A peer that stays unreachable catches up through a state exchange when it
  * returns. */
-static void send_again(struct gossip *g, struct now now, const struct conn *refused)
+static void schedule_retry(struct gossip *g, struct now now, const struct conn *refused)
 {
-    struct conn *s = conn_new(g, CONN_SEND, &refused->address, now.mono_ms + SEND_AGAIN_MS);
+    struct conn *s = conn_new(g, CONN_SEND, &refused->address, now.mono_ms + SEND_RETRY_MS);
 
     s->peer = xstrndup(refused->peer, strlen(refused->peer));
     s->send.message = refused->send.message;
     s->send.message->refs++;
-    s->send.again = s->send.waits = true;
+    s->send.is_retry = s->send.dial_pending = true;
 }
 
 void conn_due(struct gossip *g, struct now now, struct conn *s, struct gossip_output *out)
 {
-    if (s->send.waits) {
-        s->send.waits = false;
+    if (s->send.dial_pending) {
+        s->send.dial_pending = false;
         timer_set(g, &s->timer, now.mono_ms + g->timing.tcp_timeout_ms);
         out_op(out, GOSSIP_CONN_OPEN, s->id)->to = s->address;
         return;
     }
-    refuse(g, now, GOSSIP_TIMED_OUT, &s->address, NULL, out);
-    failed(g, s, STR("no answer in time"), out);
+    reject_input(g, now, GOSSIP_TIMED_OUT, &s->address, NULL, out);
+    report_failure(g, s, STR("no answer in time"), out);
     /* If the message was written, close cleanly, because a paused peer may still read it. */
-    finish(g, s, s->send.written ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
+    conn_finish(g, s, s->send.written ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
     oversize_next(g, now, out);
 }
 
@@ -244,28 +245,28 @@ void gossip_conn_closed(struct gossip *g, struct now now, uint64_t id, struct st
 
     if (s == NULL)
         return;
-    if (s->purpose == CONN_SEND && !sent && !s->send.again)
-        send_again(g, now, s);
+    if (s->purpose == CONN_SEND && !sent && !s->send.is_retry)
+        schedule_retry(g, now, s);
     else if (!sent)
-        failed(g, s, why.n > 0 ? why : STR("closed by the other side"), out);
+        report_failure(g, s, why.n > 0 ? why : STR("closed by the other side"), out);
     if (s->purpose == CONN_PROBE)
         probe_refused(g, now, id);
     conn_free(g, s);
     oversize_next(g, now, out);
 }
 
-static void give_up(struct gossip *g, struct now now, struct conn *s, const char *why,
-                    struct gossip_output *out)
+static void abort_on_error(struct gossip *g, struct now now, struct conn *s, const char *why,
+                           struct gossip_output *out)
 {
     struct wire_message err = {.type = WIRE_ERR, .err = {.text = str_from(why)}};
-    bool say = s->purpose == CONN_ACCEPTED && !s->reader.head_read && !s->reader.foreign;
+    bool send_error = s->purpose == CONN_ACCEPTED && !s->reader.head_read && !s->reader.foreign;
 
-    refuse(g, now, s->reader.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, &s->address, why,
-           out);
-    failed(g, s, str_from(why), out);
-    if (say)
+    reject_input(g, now, s->reader.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, &s->address,
+                 why, out);
+    report_failure(g, s, str_from(why), out);
+    if (send_error)
         write_message(g, s, &err, out);
-    finish(g, s, say ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
+    conn_finish(g, s, send_error ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
 }
 
 /* ---- reading ---- */
@@ -273,7 +274,7 @@ static void give_up(struct gossip *g, struct now now, struct conn *s, const char
 /* Returns whether the peer lists this node's name as present at a different address. Either a
  * crashed previous instance has not been declared dead yet, or another machine has the same
  * name. */
-static bool knows_us_elsewhere(const struct gossip *g, const struct conn_message *m)
+static bool lists_self_at_other_address(const struct gossip *g, const struct conn_message *m)
 {
     for (size_t i = 0; i < m->head.nodes; i++) {
         const struct wire_record *r = &m->records[i];
@@ -290,32 +291,33 @@ static bool knows_us_elsewhere(const struct gossip *g, const struct conn_message
 static void merge(struct gossip *g, struct now now, struct conn *s, const struct conn_message *m,
                   struct gossip_output *out)
 {
-    const char *why = merge_refused(g, m->records, m->head.nodes);
+    const char *why = merge_error(g, m->records, m->head.nodes);
     struct gossip_event *e;
 
     if (why != NULL) {
-        refuse(g, now, GOSSIP_BAD_VERSIONS, &s->address, why, out);
-        failed(g, s, str_from(why), out);
+        reject_input(g, now, GOSSIP_BAD_VERSIONS, &s->address, why, out);
+        report_failure(g, s, str_from(why), out);
         return;
     }
     count(&g->stats.states_in, m->user.n);
     merge_records(g, now, m->records, m->head.nodes, out);
     /* An exchange with this node itself, which may be a configured peer, does not count. */
-    g->informed |= g->present > 1;
+    g->has_synced |= g->present > 1;
     if (m->user.n > 0) {
         e = out_event(out, GOSSIP_STATE, NULL);
         e->address = s->address;
         e->bytes = arena_str(out->arena, m->user);
     }
     if (s->purpose == CONN_JOIN)
-        out_event(out, knows_us_elsewhere(g, m) ? GOSSIP_JOIN_UNSEEN : GOSSIP_JOIN_OK, NULL)
+        out_event(out, lists_self_at_other_address(g, m) ? GOSSIP_JOIN_UNSEEN : GOSSIP_JOIN_OK,
+                  NULL)
             ->address = s->address;
 }
 
 /* Handles a message on an incoming connection. A push/pull is answered before merging, so the reply
  * contains the state from before the exchange. */
-static void take_accepted(struct gossip *g, struct now now, struct conn *s,
-                          const struct conn_message *m, struct gossip_output *out)
+static void handle_request(struct gossip *g, struct now now, struct conn *s,
+                           const struct conn_message *m, struct gossip_output *out)
 {
     struct wire_message ack = {.type = WIRE_ACK};
     const struct wire_ping *ping = &m->small.ping;
@@ -339,24 +341,24 @@ static void take_accepted(struct gossip *g, struct now now, struct conn *s,
         write_message(g, s, &ack, out);
         break;
     default:
-        refuse(g, now, GOSSIP_BAD_FORM, &s->address, "an answer that nobody asked for", out);
+        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "an answer that nobody asked for", out);
     }
 }
 
-static void take_answer(struct gossip *g, struct now now, struct conn *s,
-                        const struct conn_message *m, struct gossip_output *out)
+static void handle_reply(struct gossip *g, struct now now, struct conn *s,
+                         const struct conn_message *m, struct gossip_output *out)
 {
     if (m->type == WIRE_PUSH_PULL && (s->purpose == CONN_JOIN || s->purpose == CONN_EXCHANGE)) {
         merge(g, now, s, m, out);
     } else if (m->type == WIRE_ACK && s->purpose == CONN_PROBE) {
         probe_tcp_ack(g, m->small.ack.seq);
     } else {
-        refuse(g, now, GOSSIP_BAD_FORM, &s->address, "another answer than asked for", out);
-        failed(g, s, m->type == WIRE_ERR ? m->small.err.text : STR("another answer"), out);
+        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "another answer than asked for", out);
+        report_failure(g, s, m->type == WIRE_ERR ? m->small.err.text : STR("another answer"), out);
     }
 }
 
-static size_t bytes_held(const struct gossip *g)
+static size_t bytes_buffered(const struct gossip *g)
 {
     struct conn *s, *next;
     size_t n = 0;
@@ -377,22 +379,22 @@ void gossip_conn_bytes(struct gossip *g, struct now now, uint64_t id, struct str
     if (s == NULL)
         return;
     g->stats.conns_in.bytes += bytes.n;
-    if (bytes.n + s->reader.in.n > KIB(64) && bytes_held(g) + bytes.n > CONN_HELD_MAX) {
-        give_up(g, now, s, "too much is on its way", out);
+    if (bytes.n + s->reader.in.n > KIB(64) && bytes_buffered(g) + bytes.n > CONN_BUFFERED_MAX) {
+        abort_on_error(g, now, s, "too much is on its way", out);
         return;
     }
     done = conn_reader_add(&s->reader, bytes, &why);
     if (done == 0)
         return;
     if (done < 0 || conn_reader_message(&s->reader, out->arena, &m, &why) < 0) {
-        give_up(g, now, s, why, out);
+        abort_on_error(g, now, s, why, out);
         return;
     }
     if (s->purpose == CONN_ACCEPTED)
-        take_accepted(g, now, s, &m, out);
+        handle_request(g, now, s, &m, out);
     else
-        take_answer(g, now, s, &m, out);
-    finish(g, s, GOSSIP_CONN_CLOSE, out);
+        handle_reply(g, now, s, &m, out);
+    conn_finish(g, s, GOSSIP_CONN_CLOSE, out);
 }
 
 void gossip_conn_opened(struct gossip *g, struct now now, uint64_t id, struct gossip_output *out)
@@ -469,7 +471,7 @@ void exchange_with_another(struct gossip *g, struct now now, const struct peer *
         exchange_with(g, now, m, out);
 }
 
-static bool exchanges_with(const struct gossip *g, const struct peer *m)
+static bool is_exchanging_with(const struct gossip *g, const struct peer *m)
 {
     struct conn *s, *next;
 
@@ -483,7 +485,7 @@ bool gossip_exchange(struct gossip *g, struct now now, struct str peer, struct g
 {
     const struct peer *m = peer_find(g, peer);
 
-    if (m == NULL || m == g->self || !is_present(m) || exchanges_with(g, m))
+    if (m == NULL || m == g->self || !is_present(m) || is_exchanging_with(g, m))
         return false;
     exchange_with(g, now, m, out);
     return true;
@@ -491,17 +493,17 @@ bool gossip_exchange(struct gossip *g, struct now now, struct str peer, struct g
 
 /* ---- messages over connections ---- */
 
-static struct shared *shared_new(struct str bytes)
+static struct shared_message *shared_new(struct str bytes)
 {
-    struct shared *m = xmalloc(sizeof(*m) + bytes.n);
+    struct shared_message *m = xmalloc(sizeof(*m) + bytes.n);
 
-    *m = (struct shared){.refs = 1, .n = bytes.n};
+    *m = (struct shared_message){.refs = 1, .n = bytes.n};
     memcpy(m->data, bytes.p, bytes.n);
     return m;
 }
 
 static struct conn *send_to(struct gossip *g, struct now now, const struct peer *to,
-                            struct shared *message, struct gossip_output *out)
+                            struct shared_message *message, struct gossip_output *out)
 {
     struct conn *s =
         dial(g, CONN_SEND, &to->m.address, to->m.name, now.mono_ms + g->timing.tcp_timeout_ms, out);
@@ -516,7 +518,7 @@ static struct conn *send_to(struct gossip *g, struct now now, const struct peer 
 void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
 {
     while (g->oversize_open < OVERSIZE_OPEN_MAX && !TAILQ_EMPTY(&g->oversize)) {
-        struct shared *m = TAILQ_FIRST(&g->oversize);
+        struct shared_message *m = TAILQ_FIRST(&g->oversize);
 
         TAILQ_REMOVE(&g->oversize, m, link);
         g->oversize_n--;
@@ -528,9 +530,9 @@ void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
             if (!is_present(to) || to == g->self || (m->ours_only && !to->m.ours))
                 continue;
             m->unwritten++;
-            send_to(g, now, to, m, out)->send.holds_up = true;
+            send_to(g, now, to, m, out)->send.is_pending_write = true;
         }
-        pass_on(g, m);
+        oversize_write_done(g, m);
         shared_unref(m);
     }
 }
@@ -538,7 +540,7 @@ void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
 static bool oversize_put(struct gossip *g, struct now now, enum gossip_scope scope,
                          struct str bytes, struct gossip_output *out)
 {
-    struct shared *m;
+    struct shared_message *m;
 
     g->stats.oversize++;
     if (g->oversize_n >= g->options.oversize_max) {
@@ -571,7 +573,7 @@ bool gossip_broadcast(struct gossip *g, struct now now, enum gossip_scope scope,
 bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *out)
 {
     struct wire_message m = {.type = WIRE_USER, .user = bytes};
-    size_t said = 0;
+    size_t sent_n = 0;
 
     assert(bytes.n > 0 && bytes.n <= GOSSIP_ALONE_MAX);
     for (size_t i = 0; i < g->n; i++) {
@@ -579,9 +581,9 @@ bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *o
 
         if (!is_present(to) || to == g->self || !to->m.ours)
             continue;
-        if (++said > GOSSIP_SEND_ALL_MAX)
+        if (++sent_n > GOSSIP_SEND_ALL_MAX)
             return false;
-        send_first(g, &to->m.address, to, &m, true, out);
+        send_single(g, &to->m.address, to, &m, true, out);
         count(&g->stats.updates_out, bytes.n);
     }
     return true;
@@ -591,7 +593,7 @@ bool gossip_send(struct gossip *g, struct now now, struct str peer, struct str b
                  struct gossip_output *out)
 {
     const struct peer *m = peer_find(g, peer);
-    struct shared *message;
+    struct shared_message *message;
 
     if (m == NULL || !is_present(m) || m == g->self || bytes.n == 0 ||
         bytes.n > GOSSIP_MESSAGE_MAX || HASH_COUNT(g->conns) >= g->options.peers_max)

@@ -2,10 +2,12 @@
 
 #include <assert.h>
 
-#define FRACTION 24                /* Number of fractional bits. */
+#define FRACTION_BITS 24           /* Number of fractional bits. */
 #define LOG2_10 UINT64_C(55732705) /* log2(10) in fixed point, rounded. */
 #define LN_2 UINT64_C(11629080)    /* ln(2) in fixed point, rounded. */
-#define SENT_ENOUGH 8 /* 7, because e^-7 is about 0.001, plus 1 because ln n is rounded down. */
+#define SEND_LIMIT_BASE \
+    8 /* 7, because e^-7 is about 0.001, plus 1 because ln n is rounded down. \
+       */
 
 /* Returns log2(v) in fixed point, rounded down. Each squaring of the mantissa yields the next
  * fractional bit. */
@@ -15,7 +17,7 @@ static uint64_t log2_fixed(uint64_t v)
     uint64_t x = v << (63 - whole) >> 32; /* Mantissa of v in 1.31 fixed point, in [2^31, 2^32). */
     uint64_t result = whole;
 
-    for (unsigned i = 0; i < FRACTION; i++) {
+    for (unsigned i = 0; i < FRACTION_BITS; i++) {
         x = x * x >> 31;
         result <<= 1;
         if (x >> 32 != 0) {
@@ -41,7 +43,7 @@ size_t timing_send_limit(unsigned mult, size_t n, unsigned fan_out)
 
     if (n <= (size_t)fan_out + 1)
         return limit; /* The first gossip round reaches every peer. */
-    enough = SENT_ENOUGH + (size_t)(log2_fixed(n) * LN_2 >> (2 * FRACTION));
+    enough = SEND_LIMIT_BASE + (size_t)(log2_fixed(n) * LN_2 >> (2 * FRACTION_BITS));
     return limit > enough ? limit : enough;
 }
 

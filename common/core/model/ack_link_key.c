@@ -5,13 +5,13 @@
 #include "common/base/signature.h"
 
 #define HOURS_BYTES 4
-#define ID_N 24 /* Length of an incident ID in hexadecimal digits. */
+#define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
 
 _Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC is the seed");
 
 /* Derives the signing seed from the secret. The fixed label keeps the seed distinct from other keys
  * derived from the same secret. */
-static void seed_of(struct str secret, uint8_t ret[SIGN_SEED_BYTES])
+static void derive_seed(struct str secret, uint8_t ret[SIGN_SEED_BYTES])
 {
     hmac_sha256(secret, STR("act links"), ret);
 }
@@ -25,19 +25,19 @@ static struct str signed_text(struct arena *a, struct str incident, struct str u
 struct str act_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
                         struct now now)
 {
-    int64_t ends = (now.wall_ms + ACT_LINK_LASTS_MS) / MS_PER_H + 1;
+    int64_t expiry_hour = (now.wall_ms + ACT_LINK_LASTS_MS) / MS_PER_H + 1;
     uint8_t seed[SIGN_SEED_BYTES], signature[SIGN_BYTES];
     struct buf bytes CLEARED = BUF_EMPTY;
     struct buf b = BUF_EMPTY;
 
-    if (secret.n == 0 || user.n == 0 || user.n > ACT_LINK_NAME_MAX || ends <= 0 ||
-        ends > UINT32_MAX)
+    if (secret.n == 0 || user.n == 0 || user.n > ACT_LINK_NAME_MAX || expiry_hour <= 0 ||
+        expiry_hour > UINT32_MAX)
         return STR_EMPTY;
-    seed_of(secret, seed);
-    if (!sign_text(seed, signed_text(a, incident, user, (uint32_t)ends), signature))
+    derive_seed(secret, seed);
+    if (!sign_text(seed, signed_text(a, incident, user, (uint32_t)expiry_hour), signature))
         return STR_EMPTY;
     for (int shift = 24; shift >= 0; shift -= 8)
-        buf_add_char(&bytes, (char)(ends >> shift));
+        buf_add_char(&bytes, (char)(expiry_hour >> shift));
     buf_add_str(&bytes, user);
     buf_add(&bytes, signature, sizeof(signature));
     /* Base62 is short enough for SMS and has no "_", which Markdown would treat as emphasis. */
@@ -67,26 +67,26 @@ enum act_link act_link_check(struct arena *a, struct str secret, struct str inci
     hours = read_hours(bytes);
     user = str_sub(bytes, HOURS_BYTES, bytes.n - SIGN_BYTES);
     signature = str_sub(bytes, bytes.n - SIGN_BYTES, bytes.n);
-    seed_of(secret, seed);
+    derive_seed(secret, seed);
     if (!sign_holds(seed, signed_text(a, incident, user, hours), signature))
         return ACT_LINK_WRONG;
     *ret_user = user;
     return now.wall_ms < hours * MS_PER_H ? ACT_LINK_HOLDS : ACT_LINK_OVER;
 }
 
-bool act_link_path(struct str path, struct str folder)
+bool act_link_path(struct str path, struct str prefix)
 {
-    static const char *const acts[] = {"", "/ack", "/note", "/escalate"};
-    struct str rest = str_sub(path, folder.n, path.n);
+    static const char *const actions[] = {"", "/ack", "/note", "/escalate"};
+    struct str rest = str_sub(path, prefix.n, path.n);
 
-    if (!str_starts(path, folder) || rest.n < ID_N)
+    if (!str_starts(path, prefix) || rest.n < INCIDENT_ID_DIGITS)
         return false;
-    for (size_t i = 0; i < ID_N; i++) {
+    for (size_t i = 0; i < INCIDENT_ID_DIGITS; i++) {
         if (hex_digit(rest.p[i]) < 0)
             return false;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(acts); i++) {
-        if (str_eq_c(str_sub(rest, ID_N, rest.n), acts[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
+        if (str_eq_c(str_sub(rest, INCIDENT_ID_DIGITS, rest.n), actions[i]))
             return true;
     }
     return false;

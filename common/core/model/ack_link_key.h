@@ -48,4 +48,4 @@ struct str act_link_comment(struct arena *a, struct str comment);
 
 /* Returns whether a link key may be used for `path`. The path must be the given prefix followed by
  * an incident ID and, optionally, /ack, /note or /escalate. */
-bool act_link_path(struct str path, struct str folder);
+bool act_link_path(struct str path, struct str prefix);

@@ -2,9 +2,9 @@
 
 #include "common/base/text/confusables.h"
 
-#define BETWEEN " \t\r\n,;|" /* Characters that suggest a list of several names. */
-#define AROUND "\"'`[]()"    /* Quotes and brackets copied along with a name. */
-#define NEVER "{}=~!$*<>\\"  /* Template, matcher and wildcard syntax. */
+#define SEPARATOR_CHARS " \t\r\n,;|" /* Characters that suggest a list of several names. */
+#define WRAPPER_CHARS "\"'`[]()"     /* Quotes and brackets copied along with a name. */
+#define SYNTAX_CHARS "{}=~!$*<>\\"   /* Template, matcher and wildcard syntax. */
 
 static bool has_one_of(struct str s, const char *chars)
 {
@@ -17,17 +17,18 @@ static bool has_one_of(struct str s, const char *chars)
 
 bool label_name_is_odd(struct str name)
 {
-    return has_one_of(name, BETWEEN AROUND NEVER) || odd_char_name(name) != NULL;
+    return has_one_of(name, SEPARATOR_CHARS WRAPPER_CHARS SYNTAX_CHARS) ||
+           odd_char_name(name) != NULL;
 }
 
 bool label_name_add_meant(struct buf *b, struct str name)
 {
     bool any = false;
 
-    if (has_one_of(name, NEVER) || odd_char_name(name) != NULL)
+    if (has_one_of(name, SYNTAX_CHARS) || odd_char_name(name) != NULL)
         return false;
     for (size_t i = 0, end; i < name.n; i = end + 1) {
-        for (end = i; end < name.n && strchr(BETWEEN AROUND, name.p[end]) == NULL;)
+        for (end = i; end < name.n && strchr(SEPARATOR_CHARS WRAPPER_CHARS, name.p[end]) == NULL;)
             end++;
         if (end == i)
             continue;

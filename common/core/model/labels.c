@@ -214,12 +214,12 @@ struct labels labels_copy(struct arena *a, struct labels l)
     return labels_copy_to(l.n > 0 ? arena_alloc_raw(a, labels_copy_bytes(l)) : NULL, l);
 }
 
-struct labels labels_copy_to(void *room, struct labels l)
+struct labels labels_copy_to(void *buffer, struct labels l)
 {
     if (l.n == 0)
         return (struct labels){0};
 
-    struct label *v = room;
+    struct label *v = buffer;
     char *to = (char *)(v + l.n);
 
     for (size_t i = 0; i < l.n; i++) {

@@ -52,7 +52,7 @@ uint64_t labels_xxh64(struct labels l);
 struct labels labels_copy(struct arena *a, struct labels l);
 /* Like labels_copy, but copies into the given buffer, which must be pointer-aligned and hold
  * labels_copy_bytes(l) bytes. */
-struct labels labels_copy_to(void *room, struct labels l);
+struct labels labels_copy_to(void *buffer, struct labels l);
 size_t labels_copy_bytes(struct labels l);
 /* Returns a copy of `l` with the label added or replaced, or removed if `value` is "". Only the
  * array is allocated. The strings are borrowed. */

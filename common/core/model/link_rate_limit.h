@@ -12,7 +12,7 @@
 #define LINK_TRIES_MAX 100 /* Invalid keys allowed per address per minute. */
 /* Addresses tracked. When the table is full, the oldest entry is evicted. */
 #define LINK_ADDRESSES_MAX 1024
-#define LINK_GOOD_MAX 256
+#define LINK_VERIFIED_MAX 256
 
 struct link_tries { /* Must be zero-initialized. */
     struct link_address {
@@ -21,12 +21,12 @@ struct link_tries { /* Must be zero-initialized. */
         unsigned n;
     } v[LINK_ADDRESSES_MAX];
     size_t addresses_n;
-    uint64_t good[LINK_GOOD_MAX]; /* Ring buffer of the hashes of verified keys. */
-    size_t good_n;
+    uint64_t verified[LINK_VERIFIED_MAX]; /* Ring buffer of the hashes of verified keys. */
+    size_t verified_n;
 };
 
 /* Returns 0 if the key may be verified now, or else how long the client must wait. */
 int64_t link_tries_wait_ms(const struct link_tries *t, struct str from, struct str key,
                            struct now now);
-void link_tries_note(struct link_tries *t, struct str from, struct str key, bool holds,
+void link_tries_note(struct link_tries *t, struct str from, struct str key, bool valid,
                      struct now now);

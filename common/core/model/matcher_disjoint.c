@@ -8,7 +8,7 @@ static bool is_meta(char c)
 }
 
 /* Strips a single group that encloses the whole pattern, as in (a|b) or (?:a|b). */
-static struct str without_group(struct str s)
+static struct str strip_outer_group(struct str s)
 {
     if (s.n < 2 || s.p[0] != '(' || s.p[s.n - 1] != ')' || (s.n > 2 && s.p[s.n - 2] == '\\'))
         return s;
@@ -52,7 +52,7 @@ static struct matcher_form form_of(struct arena *a, struct str alternative)
 struct matcher_forms matcher_forms(struct arena *a, const struct matcher *m)
 {
     struct matcher_forms f = {0};
-    struct str s = m->op == MATCH_RE ? without_group(m->value) : m->value;
+    struct str s = m->op == MATCH_RE ? strip_outer_group(m->value) : m->value;
     size_t bars = 0, start = 0;
     bool nested = false;
 
@@ -100,7 +100,7 @@ static bool compatible(const struct matcher_form *a, const struct matcher_form *
     return str_starts(b->text, a->text) || (!b->exact && str_starts(a->text, b->text));
 }
 
-static bool takes_one_of(const struct matcher *m, const struct matcher_forms *values)
+static bool matches_any_value(const struct matcher *m, const struct matcher_forms *values)
 {
     for (size_t i = 0; i < values->n; i++) {
         struct label label = {.name = m->name, .value = values->v[i].text};
@@ -115,19 +115,20 @@ bool matcher_contradicts(const struct matcher *a, const struct matcher_forms *fa
                          const struct matcher *b, const struct matcher_forms *fb)
 {
     if (fa->n == 0 || fb->n == 0)
-        return (all_exact(fa) && !takes_one_of(b, fa)) || (all_exact(fb) && !takes_one_of(a, fb));
+        return (all_exact(fa) && !matches_any_value(b, fa)) ||
+               (all_exact(fb) && !matches_any_value(a, fb));
     for (size_t i = 0; i < fa->n; i++) {
         for (size_t k = 0; k < fb->n; k++) {
             if (compatible(&fa->v[i], &fb->v[k]))
                 /* The prefixes overlap, but the exact values may still fail the other matcher. */
-                return (all_exact(fa) && !takes_one_of(b, fa)) ||
-                       (all_exact(fb) && !takes_one_of(a, fb));
+                return (all_exact(fa) && !matches_any_value(b, fa)) ||
+                       (all_exact(fb) && !matches_any_value(a, fb));
         }
     }
     return true;
 }
 
-static struct str text_of(const struct matcher *m, struct arena *a)
+static struct str format_matcher(const struct matcher *m, struct arena *a)
 {
     struct buf b = BUF_UP_TO(KIB(1));
 
@@ -145,7 +146,8 @@ struct str matchers_contradiction(const struct matchers *m, struct arena *a)
             if (str_eq(m->v[i].name, m->v[k].name) &&
                 matcher_contradicts(&m->v[k], &forms[k], &m->v[i], &forms[i]))
                 return arena_fmt(a, "no alert has both " STR_FMT " and " STR_FMT,
-                                 STR_ARG(text_of(&m->v[k], a)), STR_ARG(text_of(&m->v[i], a)));
+                                 STR_ARG(format_matcher(&m->v[k], a)),
+                                 STR_ARG(format_matcher(&m->v[i], a)));
         }
     }
     return STR_EMPTY;

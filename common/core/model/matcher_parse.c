@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-static bool same(const struct matchers *a, const struct matchers *b)
+static bool matchers_equal(const struct matchers *a, const struct matchers *b)
 {
     if (a->n != b->n)
         return false;
@@ -26,7 +26,7 @@ static void append(struct matchers *to, struct matchers *from, enum matcher_note
 }
 
 /* Moves the regexes that the classic parser took over before it failed back to the UTF-8 result. */
-static void give_back(struct matchers *classic, struct matchers *utf8)
+static void return_regexes(struct matchers *classic, struct matchers *utf8)
 {
     for (size_t i = 0; i < classic->n && i < utf8->n; i++) {
         enum matcher_op op = utf8->v[i].op;
@@ -50,10 +50,11 @@ static int read_fallback(struct str text, struct arena *a, struct matchers *ret,
     } else if (utf8_rc < 0) {
         append(ret, &classic, MATCHER_INCOMPATIBLE, a);
     } else if (classic_rc < 0) {
-        give_back(&classic, &utf8);
+        return_regexes(&classic, &utf8);
         append(ret, &utf8, MATCHER_FINE, a);
     } else {
-        append(ret, &classic, same(&utf8, &classic) ? MATCHER_FINE : MATCHER_DISAGREEMENT, a);
+        append(ret, &classic, matchers_equal(&utf8, &classic) ? MATCHER_FINE : MATCHER_DISAGREEMENT,
+               a);
     }
     matchers_clear(&utf8);
     matchers_clear(&classic);
@@ -63,42 +64,43 @@ static int read_fallback(struct str text, struct arena *a, struct matchers *ret,
 int matchers_parse(struct str text, enum matcher_mode mode, struct arena *a, struct matchers *ret,
                    struct err *err)
 {
-    struct matchers got = {0};
+    struct matchers parsed = {0};
     int rc;
 
     if (mode == MATCHER_FALLBACK)
         return read_fallback(text, a, ret, err);
     if (mode == MATCHER_CLASSIC)
-        rc = matchers_read_classic(text, NULL, a, &got, err);
+        rc = matchers_read_classic(text, NULL, a, &parsed, err);
     else
-        rc = matchers_read_utf8(text, a, &got, err);
+        rc = matchers_read_utf8(text, a, &parsed, err);
     if (rc == 0)
-        append(ret, &got, MATCHER_FINE, a);
-    matchers_clear(&got);
+        append(ret, &parsed, MATCHER_FINE, a);
+    matchers_clear(&parsed);
     return rc;
 }
 
-static int one_utf8(struct str text, struct arena *a, struct matcher *ret, struct err *err)
+static int parse_one_utf8(struct str text, struct arena *a, struct matcher *ret, struct err *err)
 {
-    struct matchers got = {0};
-    int rc = matchers_read_utf8(text, a, &got, err);
+    struct matchers parsed = {0};
+    int rc = matchers_read_utf8(text, a, &parsed, err);
 
-    if (rc == 0 && got.n == 0)
+    if (rc == 0 && parsed.n == 0)
         rc = err_set(err, -EINVAL, "no matchers");
-    else if (rc == 0 && got.n > 1)
-        rc = err_set(err, -EINVAL, "expected 1 matcher, found %zu", got.n);
+    else if (rc == 0 && parsed.n > 1)
+        rc = err_set(err, -EINVAL, "expected 1 matcher, found %zu", parsed.n);
     if (rc == 0) {
-        *ret = got.v[0];
-        got.n = 0;
+        *ret = parsed.v[0];
+        parsed.n = 0;
     }
-    matchers_clear(&got);
+    matchers_clear(&parsed);
     return rc;
 }
 
-static int one_fallback(struct str text, struct arena *a, struct matcher *ret, struct err *err)
+static int parse_one_fallback(struct str text, struct arena *a, struct matcher *ret,
+                              struct err *err)
 {
     struct matcher utf8 = {0}, classic = {0};
-    int utf8_rc = one_utf8(text, a, &utf8, NULL);
+    int utf8_rc = parse_one_utf8(text, a, &utf8, NULL);
     int classic_rc = matcher_read_classic(text, &utf8, a, &classic, err);
 
     if (utf8_rc < 0 && classic_rc < 0)
@@ -124,8 +126,8 @@ int matcher_parse(struct str text, enum matcher_mode mode, struct arena *a, stru
     if (str_starts(text, STR("{")) || str_ends(text, STR("}")))
         return err_set(err, -EINVAL, "unexpected open or close brace: " STR_FMT, STR_ARG(text));
     if (mode == MATCHER_UTF8)
-        return one_utf8(text, a, ret, err);
-    return one_fallback(text, a, ret, err);
+        return parse_one_utf8(text, a, ret, err);
+    return parse_one_fallback(text, a, ret, err);
 }
 
 int matchers_parse_typed(struct str text, enum matcher_mode mode, struct arena *a,

@@ -2,9 +2,9 @@
 
 #include "common/base/ascii.h"
 
-#define MEANT_MAX 16
+#define SUGGESTIONS_MAX 16
 
-struct meant {
+struct suggestion {
     enum matcher_op op;
     struct str name, value;
 };
@@ -12,7 +12,7 @@ struct meant {
 struct reader {
     struct str rest;
     struct arena *arena;
-    struct meant v[MEANT_MAX];
+    struct suggestion v[SUGGESTIONS_MAX];
     size_t n;
 };
 
@@ -74,7 +74,7 @@ static void add_escaped(struct buf *b, struct str text)
 
 /* Converts a glob to a regex by replacing "*" with ".*". Parts that already look like a regex are
  * kept, unless the result does not compile. */
-static struct str expression_of(struct str glob, struct arena *a)
+static struct str glob_to_regex(struct str glob, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
@@ -90,14 +90,14 @@ static struct str expression_of(struct str glob, struct arena *a)
     return buf_take(&b, a);
 }
 
-static void settle(struct meant *m, struct arena *a)
+static void normalize(struct suggestion *m, struct arena *a)
 {
     while (is_quoted(m->value))
         m->value = str_trim(str_sub(m->value, 1, m->value.n - 1));
     if (is_exact(m->op) ? !is_glob(m->op, m->value) : compiles(m->value))
         return;
     m->op = m->op == MATCH_EQ || m->op == MATCH_RE ? MATCH_RE : MATCH_NRE;
-    m->value = expression_of(m->value, a);
+    m->value = glob_to_regex(m->value, a);
 }
 
 /* ---- lenient parsing ---- */
@@ -113,7 +113,7 @@ static void skip_space(struct str *s)
         *s = str_sub(*s, 1, s->n);
 }
 
-static bool take_word(struct str *s, struct str word)
+static bool consume_word(struct str *s, struct str word)
 {
     if (!str_starts(*s, word) || (is_name_char(word.p[0]) && s->n > word.n && s->p[word.n] != ' '))
         return false;
@@ -124,7 +124,7 @@ static bool take_word(struct str *s, struct str word)
 
 /* Consumes a label name and an operator, accepting spellings from other languages such as "==" and
  * "<>". */
-static bool take_start(struct str *s, struct meant *ret)
+static bool parse_name_and_op(struct str *s, struct suggestion *ret)
 {
     bool not = false, expression = false, equal = false;
     size_t n = 0;
@@ -150,23 +150,24 @@ enum join { JOIN_NONE, JOIN_AND, JOIN_OR };
 
 /* Consumes the separator between two matchers, such as a comma, "and" or "or". Returns JOIN_NONE if
  * no other matcher follows. */
-static enum join take_join(struct str *s)
+static enum join parse_separator(struct str *s)
 {
-    struct meant next;
+    struct suggestion next;
     struct str at = *s;
     enum join ret = JOIN_AND;
 
     skip_space(&at);
-    while (take_word(&at, STR(",")) || take_word(&at, STR(";")))
+    while (consume_word(&at, STR(",")) || consume_word(&at, STR(";")))
         ;
-    if (take_word(&at, STR("or")) || take_word(&at, STR("OR")) || take_word(&at, STR("||")))
+    if (consume_word(&at, STR("or")) || consume_word(&at, STR("OR")) ||
+        consume_word(&at, STR("||")))
         ret = JOIN_OR;
     else
-        (void)(take_word(&at, STR("and")) || take_word(&at, STR("AND")) ||
-               take_word(&at, STR("&&")));
+        (void)(consume_word(&at, STR("and")) || consume_word(&at, STR("AND")) ||
+               consume_word(&at, STR("&&")));
     struct str after = at;
 
-    if (at.p == s->p || !take_start(&after, &next))
+    if (at.p == s->p || !parse_name_and_op(&after, &next))
         return JOIN_NONE;
     *s = at;
     return ret;
@@ -182,7 +183,7 @@ static bool at_end(struct str s)
 
 /* Consumes a quoted or unquoted value, up to the next matcher or the end of the input. Sets
  * *ret_join to the separator that follows, or to JOIN_NONE at the end. */
-static struct str take_raw_value(struct str *s, enum join *ret_join)
+static struct str parse_raw_value(struct str *s, enum join *ret_join)
 {
     struct str all = *s, rest;
     size_t first = all.n > 0 && is_quote(all.p[0]) ? 1 : 0;
@@ -196,7 +197,7 @@ static struct str take_raw_value(struct str *s, enum join *ret_join)
         if (first == 0 && strchr(" \t,;&|", all.p[i]) == NULL)
             continue;
         rest = str_sub(all, end, all.n);
-        *ret_join = take_join(&rest);
+        *ret_join = parse_separator(&rest);
         if (*ret_join != JOIN_NONE || (first > 0 && at_end(rest))) {
             *s = rest;
             return str_sub(all, 0, end);
@@ -210,9 +211,9 @@ static struct str take_raw_value(struct str *s, enum join *ret_join)
 
 /* Consumes a value. Unquoted words separated by commas become an alternation, so a,b becomes
  * a|b. */
-static struct str take_value(struct reader *r, enum join *ret_join)
+static struct str parse_value(struct reader *r, enum join *ret_join)
 {
-    struct str raw = take_raw_value(&r->rest, ret_join), word;
+    struct str raw = parse_raw_value(&r->rest, ret_join), word;
     struct buf b = BUF_EMPTY;
 
     if ((raw.n > 0 && is_quote(raw.p[0])) || str_find_char(raw, ',') == raw.n)
@@ -227,7 +228,7 @@ static struct str take_value(struct reader *r, enum join *ret_join)
 
 /* Merges "severity=a or severity=b" into one regex matcher. Returns false for negations and for
  * different label names, which would need separate routes. */
-static bool unite(struct meant *to, const struct meant *m, struct arena *a)
+static bool merge_alternatives(struct suggestion *to, const struct suggestion *m, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
@@ -235,7 +236,7 @@ static bool unite(struct meant *to, const struct meant *m, struct arena *a)
         (m->op != MATCH_EQ && m->op != MATCH_RE))
         return false;
     for (int i = 0; i < 2; i++) {
-        const struct meant *part = i == 0 ? to : m;
+        const struct suggestion *part = i == 0 ? to : m;
 
         if (i > 0)
             buf_add_char(&b, '|');
@@ -254,17 +255,17 @@ static bool read_all(struct reader *r)
     enum join join = JOIN_AND;
 
     do {
-        struct meant m;
+        struct suggestion m;
         enum join next;
 
-        if (!take_start(&r->rest, &m))
+        if (!parse_name_and_op(&r->rest, &m))
             return false;
-        m.value = take_value(r, &next);
-        settle(&m, r->arena);
+        m.value = parse_value(r, &next);
+        normalize(&m, r->arena);
         if (join == JOIN_OR) {
-            if (!unite(&r->v[r->n - 1], &m, r->arena))
+            if (!merge_alternatives(&r->v[r->n - 1], &m, r->arena))
                 return false;
-        } else if (r->n == MEANT_MAX) {
+        } else if (r->n == SUGGESTIONS_MAX) {
             return false;
         } else {
             r->v[r->n++] = m;
@@ -276,7 +277,7 @@ static bool read_all(struct reader *r)
 
 /* ---- suggestions ---- */
 
-static bool is_fine(struct str text, struct arena *a)
+static bool is_warning_free(struct str text, struct arena *a)
 {
     struct matchers m = {0};
     bool fine = matchers_parse(text, MATCHER_FALLBACK, a, &m, NULL) == 0;
@@ -288,7 +289,7 @@ static bool is_fine(struct str text, struct arena *a)
     return fine;
 }
 
-static bool propose(struct buf *b, const struct meant *v, size_t n, struct arena *a)
+static bool add_suggestion(struct buf *b, const struct suggestion *v, size_t n, struct arena *a)
 {
     struct buf text CLEARED = BUF_EMPTY;
     bool fine;
@@ -299,7 +300,7 @@ static bool propose(struct buf *b, const struct meant *v, size_t n, struct arena
         matcher_add_text(&text,
                          &(struct matcher){.op = v[i].op, .name = v[i].name, .value = v[i].value});
     }
-    fine = is_fine(buf_str(&text), a);
+    fine = is_warning_free(buf_str(&text), a);
     if (fine)
         buf_add_str(b, buf_str(&text));
     return fine;
@@ -307,7 +308,7 @@ static bool propose(struct buf *b, const struct meant *v, size_t n, struct arena
 
 /* Rewrites YAML-style "severity: critical" or "severity:critical" as "severity=critical". Returns
  * any other input unchanged. */
-static struct str with_operator(struct str text, struct arena *a)
+static struct str colon_to_equals(struct str text, struct arena *a)
 {
     size_t colon = str_find_char(text, ':');
 
@@ -321,34 +322,34 @@ static struct str with_operator(struct str text, struct arena *a)
 bool matchers_add_meant(struct buf *b, struct str text)
 {
     struct reader r = {.arena = arena_new(0)};
-    bool clear;
+    bool found;
 
     text = str_trim(text);
     while (is_quoted(text) || (str_starts(text, STR("{")) && str_ends(text, STR("}"))))
         text = str_trim(str_sub(text, 1, text.n - 1));
-    r.rest = with_operator(text, r.arena);
-    clear = read_all(&r) && propose(b, r.v, r.n, r.arena);
+    r.rest = colon_to_equals(text, r.arena);
+    found = read_all(&r) && add_suggestion(b, r.v, r.n, r.arena);
     arena_free(r.arena);
-    return clear;
+    return found;
 }
 
 /* A quoted value is always treated as one value. If only the classic parser accepted the matcher,
  * its unquoted value may really contain more matchers, so it is parsed again. */
 bool matcher_add_meant(struct buf *b, const struct matcher *m)
 {
-    struct meant one = {.op = m->op, .name = m->name, .value = m->value};
+    struct suggestion one = {.op = m->op, .name = m->name, .value = m->value};
     struct arena *a = arena_new(0);
-    bool clear;
+    bool found;
 
     if (m->note == MATCHER_INCOMPATIBLE) {
         struct str text = arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(m->name),
                                     matcher_op_text(m->op), STR_ARG(m->value));
 
-        clear = matchers_add_meant(b, text);
+        found = matchers_add_meant(b, text);
     } else {
-        settle(&one, a);
-        clear = propose(b, &one, 1, a);
+        normalize(&one, a);
+        found = add_suggestion(b, &one, 1, a);
     }
     arena_free(a);
-    return clear;
+    return found;
 }

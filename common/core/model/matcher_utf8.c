@@ -134,18 +134,18 @@ static int peek(struct reader *r, struct token *t)
     return 0;
 }
 
-static void take(struct reader *r, const struct token *t)
+static void consume(struct reader *r, const struct token *t)
 {
     r->rest = str_sub(r->rest, t->text.n, r->rest.n);
     r->column = t->to;
 }
 
-static int unexpected(struct reader *r, const struct token *t, const char *wanted)
+static int unexpected(struct reader *r, const struct token *t, const char *expected)
 {
     if (t->kind == T_END)
-        return err_set(r->err, -EINVAL, "end of input: %s", wanted);
+        return err_set(r->err, -EINVAL, "end of input: %s", expected);
     return err_set(r->err, -EINVAL, "%zu:%zu: unexpected " STR_FMT ": %s", t->from, t->to,
-                   STR_ARG(t->text), wanted);
+                   STR_ARG(t->text), expected);
 }
 
 static bool hex_value(struct str digits, uint32_t *ret)
@@ -227,7 +227,7 @@ static bool unquote(struct str quoted, struct buf *b)
 }
 
 /* Parses a label name or value into b. */
-static int read_text(struct reader *r, const char *wanted, struct buf *b)
+static int read_text(struct reader *r, const char *expected, struct buf *b)
 {
     struct token t;
     int rc = peek(r, &t);
@@ -235,10 +235,10 @@ static int read_text(struct reader *r, const char *wanted, struct buf *b)
     if (rc < 0) {
         struct err bad_token = *r->err;
 
-        return err_set(r->err, rc, "%s: %s", bad_token.text, wanted);
+        return err_set(r->err, rc, "%s: %s", bad_token.text, expected);
     }
     if (t.kind != T_QUOTED && t.kind != T_UNQUOTED)
-        return unexpected(r, &t, wanted);
+        return unexpected(r, &t, expected);
 
     bool good = t.kind == T_QUOTED ? unquote(t.text, b) : utf8_valid(t.text);
 
@@ -247,7 +247,7 @@ static int read_text(struct reader *r, const char *wanted, struct buf *b)
                        STR_ARG(t.text));
     if (t.kind == T_UNQUOTED)
         buf_add_str(b, t.text);
-    take(r, &t);
+    consume(r, &t);
     return 0;
 }
 
@@ -271,7 +271,7 @@ static int read_matcher(struct reader *r)
         rc = unexpected(r, &t, "expected an operator such as '=', '!=', '=~' or '!~'");
         goto out;
     }
-    take(r, &t);
+    consume(r, &t);
     rc = read_text(r, "expected label value", &value);
     if (rc < 0)
         goto out;
@@ -301,7 +301,7 @@ static int read_list(struct reader *r)
             return 0;
         if (t.kind != T_COMMA)
             return unexpected(r, &t, "expected a comma or close brace");
-        take(r, &t);
+        consume(r, &t);
         rc = peek(r, &t);
         if (rc < 0)
             return rc;
@@ -324,7 +324,7 @@ static int read_end(struct reader *r, bool opened)
     if (!opened && t.kind == T_CLOSE)
         return err_set(r->err, -EINVAL, "0:%zu: }: expected opening brace", t.to);
     if (t.kind == T_CLOSE)
-        take(r, &t);
+        consume(r, &t);
     rc = peek(r, &t);
     if (rc < 0)
         return rc;
@@ -336,14 +336,14 @@ static int read_end(struct reader *r, bool opened)
 
 int matchers_read_utf8(struct str text, struct arena *a, struct matchers *ret, struct err *err)
 {
-    struct err own = {0};
-    struct reader r = {.rest = text, .arena = a, .ret = ret, .err = err != NULL ? err : &own};
+    struct err local_err = {0};
+    struct reader r = {.rest = text, .arena = a, .ret = ret, .err = err != NULL ? err : &local_err};
     struct token t;
     int rc = peek(&r, &t);
     bool opened = rc == 0 && t.kind == T_OPEN;
 
     if (opened) {
-        take(&r, &t);
+        consume(&r, &t);
         rc = peek(&r, &t);
     }
     if (rc < 0)

@@ -3,25 +3,26 @@
 #include "common/base/text/confusables.h"
 #include "common/core/model/matcher_suggest.h"
 
-static void add(struct buf *b, const struct matcher *m, enum matcher_op op, struct str value)
+static void add_matcher(struct buf *b, const struct matcher *m, enum matcher_op op,
+                        struct str value)
 {
     matcher_add_text(b, &(struct matcher){.op = op, .name = m->name, .value = value});
 }
 
-static bool doubt_literal(struct buf *b, const struct matcher *m)
+static bool warn_about_literal(struct buf *b, const struct matcher *m)
 {
-    struct buf meant CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY;
 
     if (!matcher_is_quoted_twice(m) && !matcher_is_glob(m))
         return false;
-    add(b, m, m->op, m->value);
+    add_matcher(b, m, m->op, m->value);
     if (matcher_is_quoted_twice(m))
         buf_add_str(b, STR(" has quotes in the value itself"));
     else
         buf_add_str(b, STR(" compares with this very text"));
-    if (matcher_add_meant(&meant, m))
+    if (matcher_add_meant(&suggestion, m))
         buf_add_fmt(b, "; %swrite " STR_FMT, matcher_is_quoted_twice(m) ? "" : "for an expression ",
-                    STR_ARG(buf_str(&meant)));
+                    STR_ARG(buf_str(&suggestion)));
     return true;
 }
 
@@ -32,9 +33,9 @@ bool matcher_add_doubt(struct buf *b, const struct matcher *m)
     if (odd == NULL)
         odd = odd_char_name(m->value);
     if (odd != NULL) {
-        add(b, m, m->op, m->value);
+        add_matcher(b, m, m->op, m->value);
         buf_add_fmt(b, " has %s in it: type it anew", odd);
         return true;
     }
-    return doubt_literal(b, m);
+    return warn_about_literal(b, m);
 }

@@ -4,14 +4,14 @@
 #include "common/base/buf.h"
 #include "common/base/utf8.h"
 
-struct reading {
+struct literal_list {
     struct arena *arena;
     struct literal *v;
     size_t n;
 };
 
 #define NESTING_MAX 8
-#define GROUPS_OPENED_MAX 3
+#define GROUPS_EXPANDED_MAX 3
 
 /* Returns the index just past the character class that starts at i, or 0 if its end cannot be
  * determined. */
@@ -63,7 +63,7 @@ static size_t part_end(struct str p, size_t i, bool stop_at_bar)
     return i;
 }
 
-static bool understood(struct str p)
+static bool is_supported(struct str p)
 {
     int depth = 0;
 
@@ -75,7 +75,7 @@ static bool understood(struct str p)
     return depth == 0;
 }
 
-static bool add(struct reading *r, const struct buf *text, bool exact)
+static bool add_literal(struct literal_list *r, const struct buf *text, bool exact)
 {
     if (text->n == 0 || text->overflow || r->n == LITERALS_MAX)
         return false;
@@ -106,7 +106,7 @@ static bool is_alnum_or_high(char c)
 }
 
 /* Returns whether the class at i consists of one ordinary ASCII character, such as "[.]". */
-static bool one_member(struct str alt, size_t i)
+static bool is_single_char_class(struct str alt, size_t i)
 {
     return i + 2 < alt.n && alt.p[i + 2] == ']' && (unsigned char)alt.p[i + 1] < 0x80 &&
            str_find_char(STR("^]\\["), alt.p[i + 1]) == 4;
@@ -129,7 +129,8 @@ static bool read_run(struct str alt, struct buf *run)
             c = alt.p[++i];
         } else if (c == '$') {
             return i + 1 == alt.n;
-        } else if (c == '[' && one_member(alt, i)) { /* "[.]" is another way to write "\.". */
+        } else if (c == '[' &&
+                   is_single_char_class(alt, i)) { /* "[.]" is another way to write "\.". */
             c = alt.p[i + 1];
             i += 2;
         } else if (str_find_char(STR(".[(+^"), c) < 5) {
@@ -140,9 +141,9 @@ static bool read_run(struct str alt, struct buf *run)
     return true;
 }
 
-static bool read_alternatives(struct reading *r, struct str p, int nesting);
+static bool read_alternatives(struct literal_list *r, struct str p, int nesting);
 
-static bool read_alternative(struct reading *r, struct str alt, int nesting)
+static bool read_alternative(struct literal_list *r, struct str alt, int nesting)
 {
     struct buf run CLEARED = BUF_UP_TO(KIB(4));
     bool exact, whole;
@@ -163,10 +164,10 @@ static bool read_alternative(struct reading *r, struct str alt, int nesting)
         return true;
     }
     exact = read_run(alt, &run);
-    return add(r, &run, exact);
+    return add_literal(r, &run, exact);
 }
 
-static bool read_alternatives(struct reading *r, struct str p, int nesting)
+static bool read_alternatives(struct literal_list *r, struct str p, int nesting)
 {
     if (nesting > NESTING_MAX)
         return false;
@@ -181,7 +182,7 @@ static bool read_alternatives(struct reading *r, struct str p, int nesting)
     }
 }
 
-static bool covered(const struct literal *v, size_t n, const struct literal *l)
+static bool is_redundant(const struct literal *v, size_t n, const struct literal *l)
 {
     for (size_t i = 0; i < n; i++) {
         if (&v[i] != l && (v[i].exact ? l->exact && &v[i] < l && str_eq(v[i].text, l->text)
@@ -194,14 +195,14 @@ static bool covered(const struct literal *v, size_t n, const struct literal *l)
 
 size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITERALS_MAX])
 {
-    struct reading r = {.arena = a, .v = ret};
+    struct literal_list r = {.arena = a, .v = ret};
     struct literal kept[LITERALS_MAX];
     size_t n = 0;
 
-    if (!understood(pattern) || !read_alternatives(&r, pattern, 0))
+    if (!is_supported(pattern) || !read_alternatives(&r, pattern, 0))
         return 0;
     for (size_t i = 0; i < r.n; i++) {
-        if (!covered(ret, r.n, &ret[i]))
+        if (!is_redundant(ret, r.n, &ret[i]))
             kept[n++] = ret[i];
     }
     memcpy(ret, kept, n * sizeof(*ret));
@@ -216,12 +217,12 @@ struct runs {
     size_t n;
     struct buf run; /* Substring currently being collected. */
     struct str best;
-    bool each; /* If true, every substring is added to v instead of only the longest. */
+    bool collect_all; /* If true, every substring is added to v instead of only the longest. */
 };
 
 static void end_run(struct runs *r)
 {
-    if (r->each && r->run.n >= LITERAL_RUN_MIN && r->n < LITERALS_MAX)
+    if (r->collect_all && r->run.n >= LITERAL_RUN_MIN && r->n < LITERALS_MAX)
         r->v[r->n++] = arena_str(r->arena, buf_str(&r->run));
     else if (r->run.n > r->best.n)
         r->best = arena_str(r->arena, buf_str(&r->run));
@@ -237,7 +238,7 @@ static size_t rune_end(struct str alt, size_t i)
     if (alt.p[i] == '\\')
         return is_alnum_or_high(alt.p[i + 1]) ? 0 : i + 2;
     if (alt.p[i] == '[')
-        return one_member(alt, i) ? i + 3 : 0;
+        return is_single_char_class(alt, i) ? i + 3 : 0;
     if (str_find_char(STR(".()*+?{}|^$]"), alt.p[i]) < 12)
         return 0;
     return i + utf8_decode(str_sub(alt, i, alt.n), &rune);
@@ -246,7 +247,7 @@ static size_t rune_end(struct str alt, size_t i)
 /* Returns the index just past the group, class, repetition or metacharacter at i. Only escapes
  * known to be one letter long are skipped individually. For any other escape, such as \x41, the
  * rest of the alternative is skipped. */
-static size_t skip_other(struct str alt, size_t i)
+static size_t skip_non_literal(struct str alt, size_t i)
 {
     size_t end;
     int depth = 0;
@@ -272,7 +273,7 @@ static void read_runs(struct runs *r, struct str alt)
         end = rune_end(alt, i);
         if (end == 0) {
             end_run(r);
-            end = skip_other(alt, i);
+            end = skip_non_literal(alt, i);
             end = end > i ? end : alt.n;
         } else if (end < alt.n && is_quantifier(alt.p[end])) { /* The character is optional. */
             end_run(r);
@@ -287,7 +288,7 @@ static void read_runs(struct runs *r, struct str alt)
 
 /* Returns whether `alt` is a single group, optionally between "^" and "$". If so, sets *ret to the
  * group's contents. */
-static bool only_a_group(struct str alt, struct str *ret)
+static bool is_single_group(struct str alt, struct str *ret)
 {
     size_t from, end;
 
@@ -313,7 +314,7 @@ static bool read_all_runs(struct runs *r, struct str p, int nesting)
         size_t end = part_end(p, i, true);
         struct str alt = str_sub(p, i, end), inner;
 
-        if (only_a_group(alt, &inner)) {
+        if (is_single_group(alt, &inner)) {
             if (!read_all_runs(r, inner, nesting + 1))
                 return false;
         } else {
@@ -335,16 +336,16 @@ size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITER
     bool known;
 
     buf_init(&r.run, KIB(4));
-    known = understood(pattern) && read_all_runs(&r, pattern, 0);
+    known = is_supported(pattern) && read_all_runs(&r, pattern, 0);
     buf_clear(&r.run);
     return known ? r.n : 0;
 }
 
 size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX])
 {
-    struct runs r = {.arena = a, .v = ret, .each = true};
+    struct runs r = {.arena = a, .v = ret, .collect_all = true};
 
-    if (pattern.n >= KIB(4) || !understood(pattern) || part_end(pattern, 0, true) != pattern.n)
+    if (pattern.n >= KIB(4) || !is_supported(pattern) || part_end(pattern, 0, true) != pattern.n)
         return 0;
     buf_init(&r.run, KIB(4));
     read_runs(&r, pattern);
@@ -354,7 +355,7 @@ size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITER
 
 /* ---- expanding alternations ---- */
 
-struct ways {
+struct expansions {
     struct arena *arena;
     struct str *v;
     size_t n;
@@ -386,9 +387,10 @@ static bool find_group(struct str alt, struct str ret[3])
 
 /* Joins the three parts with empty groups, so that literals in adjacent parts are not read as one
  * substring. */
-static struct str between(struct arena *a, struct str before, struct str middle, struct str behind)
+static struct str join_parts(struct arena *a, struct str before, struct str middle,
+                             struct str after)
 {
-    const struct str parts[] = {before, STR("()"), middle, STR("()"), behind};
+    const struct str parts[] = {before, STR("()"), middle, STR("()"), after};
     struct buf b CLEARED = BUF_EMPTY;
 
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
@@ -399,20 +401,20 @@ static struct str between(struct arena *a, struct str before, struct str middle,
 /* Adds one expansion for each alternative of part[1], placed between part[0] and part[2].
  * Recursively expands up to `groups` more groups. Returns false if there are too many
  * expansions. */
-static bool add_ways(struct ways *w, const struct str part[3], int groups)
+static bool add_expansions(struct expansions *w, const struct str part[3], int groups)
 {
     for (size_t i = 0, end = 0; i <= part[1].n; i = end + 1) {
-        struct str inner[3], way;
+        struct str inner[3], expansion;
 
         end = part_end(part[1], i, true);
-        way = between(w->arena, part[0], str_sub(part[1], i, end), part[2]);
-        if (groups > 0 && find_group(way, inner)) {
-            if (!add_ways(w, inner, groups - 1))
+        expansion = join_parts(w->arena, part[0], str_sub(part[1], i, end), part[2]);
+        if (groups > 0 && find_group(expansion, inner)) {
+            if (!add_expansions(w, inner, groups - 1))
                 return false;
         } else if (w->n == LITERAL_WAYS_MAX) {
             return false;
         } else {
-            w->v[w->n++] = way;
+            w->v[w->n++] = expansion;
         }
     }
     return true;
@@ -425,12 +427,12 @@ size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL
     struct str part[3] = {STR_EMPTY, str_sub(pattern, any_case ? 4 : 0, pattern.n), STR_EMPTY};
 
     *ret_any_case = any_case;
-    if (pattern.n >= KIB(2) || !understood(part[1]))
+    if (pattern.n >= KIB(2) || !is_supported(part[1]))
         return 0;
-    for (int groups = GROUPS_OPENED_MAX; groups >= 0; groups--) {
-        struct ways w = {.arena = a, .v = ret};
+    for (int groups = GROUPS_EXPANDED_MAX; groups >= 0; groups--) {
+        struct expansions w = {.arena = a, .v = ret};
 
-        if (add_ways(&w, part, groups))
+        if (add_expansions(&w, part, groups))
             return w.n;
     }
     return 0;

@@ -92,10 +92,10 @@ struct inhibit *inhibit_new(const struct inhibit_rule *rules, size_t n)
  * labels. */
 static struct str slot_key(struct inhibit *ih, const struct rule *r, struct labels l)
 {
-    uint64_t place = (uint64_t)(r - ih->rules);
+    uint64_t rule_index = (uint64_t)(r - ih->rules);
 
     buf_reset(&ih->key);
-    buf_add(&ih->key, &place, sizeof(place));
+    buf_add(&ih->key, &rule_index, sizeof(rule_index));
     for (size_t i = 0; i < r->config->equal_n; i++) {
         struct str value = labels_get(l, r->config->equal[i]);
 
@@ -139,7 +139,7 @@ static struct source_list *list_of(const struct source *src)
     return src->two_sided ? &src->slot->two_sided : &src->slot->one_sided;
 }
 
-static void note_if_empty(struct inhibit *ih, const struct source *src)
+static void record_change_if_empty(struct inhibit *ih, const struct source *src)
 {
     struct buf *b = &ih->changed[ih->changes % INHIBIT_REMEMBERED];
 
@@ -155,7 +155,7 @@ static void source_drop(struct inhibit *ih, struct source *src)
     struct slot *s = src->slot;
 
     TAILQ_REMOVE(list_of(src), src, in_slot);
-    note_if_empty(ih, src);
+    record_change_if_empty(ih, src);
     s->rule->sources--;
     ih->sources--;
     ih->others -= !src->own;
@@ -189,14 +189,14 @@ static void source_add(struct inhibit *ih, struct rule *r, struct source_alert *
     src->two_sided = matchers_match(&r->config->target, l);
     src->next = a->sources;
     a->sources = src;
-    note_if_empty(ih, src);
+    record_change_if_empty(ih, src);
     TAILQ_INSERT_TAIL(list_of(src), src, in_slot);
     r->sources++;
     ih->sources++;
     ih->others += !src->own;
 }
 
-static bool has_room(const struct inhibit *ih, uint64_t origin, size_t more)
+static bool has_capacity(const struct inhibit *ih, uint64_t origin, size_t more)
 {
     return ih->sources + more <= INHIBIT_SOURCES_MAX &&
            (origin == INHIBIT_OWN || ih->others + more <= INHIBIT_OTHERS_MAX);
@@ -211,7 +211,7 @@ bool inhibit_put(struct inhibit *ih, uint64_t origin, uint64_t fp, struct labels
     match_index_find(ih->by_source, l, NULL, NULL, &ih->hits);
     if (ih->hits.n == 0)
         return false;
-    if (!has_room(ih, origin, ih->hits.n)) {
+    if (!has_capacity(ih, origin, ih->hits.n)) {
         ih->refused++;
         return false;
     }
@@ -348,13 +348,13 @@ bool inhibit_changed(const struct inhibit *ih, uint64_t n, struct arena *a, stru
     const char *key = ih->changed[n % INHIBIT_REMEMBERED].p;
     const struct inhibit_rule *rule;
     struct label *v;
-    uint64_t place;
+    uint64_t rule_index;
 
     if (n >= ih->changes || ih->changes - n > INHIBIT_REMEMBERED)
         return false;
-    memcpy(&place, key, sizeof(place));
-    key += sizeof(place);
-    rule = ih->rules[place].config;
+    memcpy(&rule_index, key, sizeof(rule_index));
+    key += sizeof(rule_index);
+    rule = ih->rules[rule_index].config;
     v = ARENA_ARRAY(a, struct label, rule->equal_n);
     for (size_t i = 0; i < rule->equal_n; i++) {
         v[i].name = rule->equal[i];

@@ -52,7 +52,7 @@ static bool day_in(struct interval_range r, const struct civil *c)
     return begin <= n && c->day >= begin && c->day <= end;
 }
 
-static bool range_holds(enum interval_field_id id, struct interval_range r, const struct civil *c)
+static bool range_matches(enum interval_field_id id, struct interval_range r, const struct civil *c)
 {
     switch (id) {
     case INTERVAL_TIMES:
@@ -74,11 +74,11 @@ static bool range_holds(enum interval_field_id id, struct interval_range r, cons
     return false;
 }
 
-static bool field_holds(const struct interval_field *f, enum interval_field_id id,
-                        const struct civil *c)
+static bool field_matches(const struct interval_field *f, enum interval_field_id id,
+                          const struct civil *c)
 {
     for (size_t i = 0; i < f->n; i++) {
-        if (range_holds(id, f->v[i], c))
+        if (range_matches(id, f->v[i], c))
             return true;
     }
     return !f->present;
@@ -100,7 +100,7 @@ bool interval_contains(const struct interval *i, int64_t wall_ms, struct interva
     struct civil c = civil_at(wall_ms, offset_s);
 
     for (unsigned id = 0; id < INTERVAL_FIELDS; id++) {
-        if (!field_holds(&i->fields[id], (enum interval_field_id)id, &c))
+        if (!field_matches(&i->fields[id], (enum interval_field_id)id, &c))
             return false;
     }
     return true;
@@ -166,8 +166,8 @@ int64_t named_interval_until(const struct named_interval *i, int64_t wall_ms,
 
 /* Counts the intervals in `v` that contain wall_ms, or every interval if `all` is set. Also stores
  * their names in `names` unless it is NULL. */
-static size_t holding(const struct named_interval *const *v, size_t n, int64_t wall_ms,
-                      struct interval_zones zones, bool all, struct str *names)
+static size_t count_matching(const struct named_interval *const *v, size_t n, int64_t wall_ms,
+                             struct interval_zones zones, bool all, struct str *names)
 {
     size_t found = 0;
 
@@ -184,17 +184,17 @@ static size_t holding(const struct named_interval *const *v, size_t n, int64_t w
 bool interval_mutes(const struct interval_use *use, int64_t wall_ms, struct interval_zones zones,
                     struct arena *a, struct str_list *ret_names)
 {
-    size_t muting = holding(use->mute, use->mute_n, wall_ms, zones, false, NULL);
-    bool inactive =
-        use->active_n > 0 && holding(use->active, use->active_n, wall_ms, zones, false, NULL) == 0;
+    size_t muting = count_matching(use->mute, use->mute_n, wall_ms, zones, false, NULL);
+    bool inactive = use->active_n > 0 &&
+                    count_matching(use->active, use->active_n, wall_ms, zones, false, NULL) == 0;
 
     if (ret_names != NULL && (muting > 0 || inactive)) {
         struct str *names = ARENA_ARRAY(a, struct str, muting > 0 ? muting : use->active_n);
 
         ret_names->v = names;
-        ret_names->n = muting > 0
-                           ? holding(use->mute, use->mute_n, wall_ms, zones, false, names)
-                           : holding(use->active, use->active_n, wall_ms, zones, true, names);
+        ret_names->n =
+            muting > 0 ? count_matching(use->mute, use->mute_n, wall_ms, zones, false, names)
+                       : count_matching(use->active, use->active_n, wall_ms, zones, true, names);
     }
     return muting > 0 || inactive;
 }
@@ -218,7 +218,7 @@ static bool day_possible(const struct interval_field *days, int64_t month)
         struct civil c = {.year = year, .month = month};
 
         for (c.day = 1; c.day <= days_in_month(year, month); c.day++) {
-            if (field_holds(days, INTERVAL_DAYS_OF_MONTH, &c))
+            if (field_matches(days, INTERVAL_DAYS_OF_MONTH, &c))
                 return true;
         }
     }
@@ -234,14 +234,14 @@ bool interval_possible(const struct interval *i)
     for (int64_t month = 1; month <= 12; month++) {
         struct civil c = {.month = month};
 
-        if (field_holds(&i->fields[INTERVAL_MONTHS], INTERVAL_MONTHS, &c) &&
+        if (field_matches(&i->fields[INTERVAL_MONTHS], INTERVAL_MONTHS, &c) &&
             day_possible(&i->fields[INTERVAL_DAYS_OF_MONTH], month))
             return true;
     }
     return false;
 }
 
-static bool years_are_over(const struct interval_field *years, int64_t year)
+static bool years_have_passed(const struct interval_field *years, int64_t year)
 {
     for (size_t i = 0; i < years->n; i++) {
         if (years->v[i].end >= year)
@@ -256,7 +256,7 @@ bool named_interval_is_over(const struct named_interval *i, int64_t wall_ms)
     int64_t year = civil_at(wall_ms - MS_PER_DAY, 0).year;
 
     for (size_t k = 0; k < i->n; k++) {
-        if (!years_are_over(&i->v[k].fields[INTERVAL_YEARS], year))
+        if (!years_have_passed(&i->v[k].fields[INTERVAL_YEARS], year))
             return false;
     }
     return i->n > 0;

@@ -4,7 +4,7 @@
 
 #define SHOWN(s) STR_ARG(str_sub((s), 0, 60))
 
-struct reading {
+struct field_parser {
     struct config_loader *l;
     int line;
     enum interval_field_id id;
@@ -13,7 +13,7 @@ struct reading {
 /* ---- range endpoints ---- */
 
 /* Parses an optional sign followed by digits, like Go's strconv.Atoi. */
-static bool read_number(struct reading *r, struct str s, int64_t *ret)
+static bool read_number(struct field_parser *r, struct str s, int64_t *ret)
 {
     struct str digits = s.n > 1 && (s.p[0] == '+' || s.p[0] == '-') ? str_sub(s, 1, s.n) : s;
     bool valid = digits.n > 0;
@@ -44,7 +44,7 @@ static bool read_word(const char *const *words, size_t n, struct str s, int64_t 
     return false;
 }
 
-static bool read_member(struct reading *r, struct str s, int64_t *ret)
+static bool read_endpoint(struct field_parser *r, struct str s, int64_t *ret)
 {
     if (r->id == INTERVAL_WEEKDAYS) {
         if (read_word(interval_weekdays, ARRAY_SIZE(interval_weekdays), s, ret))
@@ -62,7 +62,7 @@ static bool read_member(struct reading *r, struct str s, int64_t *ret)
 
 /* ---- ranges ---- */
 
-static bool check_day(struct reading *r, int64_t day)
+static bool check_day(struct field_parser *r, int64_t day)
 {
     if (day != 0 && day >= -31 && day <= 31)
         return true;
@@ -74,7 +74,7 @@ static bool check_day(struct reading *r, int64_t day)
 /* Validates a range of days of the month. Negative days count from the end of the month. As in
  * Alertmanager, the order of the start and end is checked against the shortest month, which has 28
  * days. */
-static bool check_days(struct reading *r, struct interval_range v)
+static bool check_days(struct field_parser *r, struct interval_range v)
 {
     int64_t begin = v.begin < 0 ? 28 + v.begin : v.begin, end = v.end < 0 ? 28 + v.end : v.end;
 
@@ -95,7 +95,7 @@ static const char *month_word(int64_t month)
     return month >= 1 && month <= 12 ? interval_months[month - 1] : "";
 }
 
-static bool check_range(struct reading *r, struct interval_range v)
+static bool check_range(struct field_parser *r, struct interval_range v)
 {
     if (r->id == INTERVAL_DAYS_OF_MONTH)
         return check_days(r, v);
@@ -113,7 +113,7 @@ static bool check_range(struct reading *r, struct interval_range v)
     return false;
 }
 
-static bool read_range(struct reading *r, struct str text, struct interval_range *ret)
+static bool read_range(struct field_parser *r, struct str text, struct interval_range *ret)
 {
     struct str s = ascii_lower_copy(text, r->l->arena);
     size_t colon = str_find_char(s, ':');
@@ -124,10 +124,10 @@ static bool read_range(struct reading *r, struct str text, struct interval_range
         config_mistake(r->l, r->line, "couldn't parse range " STR_FMT ", invalid format", SHOWN(s));
         return false;
     }
-    if (!read_member(r, begin, &v.begin))
+    if (!read_endpoint(r, begin, &v.begin))
         return false;
     v.end = v.begin;
-    if (colon < s.n && !read_member(r, end, &v.end))
+    if (colon < s.n && !read_endpoint(r, end, &v.end))
         return false;
     if (!check_range(r, v))
         return false;
@@ -141,7 +141,7 @@ struct time_texts {
     struct str start, end;
 };
 
-static bool read_minute(struct reading *r, struct str s, int64_t *ret)
+static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
 {
     bool shape = s.n == 5 && ascii_is_digit(s.p[0]) && ascii_is_digit(s.p[1]) && s.p[2] == ':' &&
                  ascii_is_digit(s.p[3]) && ascii_is_digit(s.p[4]);
@@ -166,7 +166,8 @@ static const struct config_field times_fields[] = {
 };
 static const struct config_section times_section = {"times", KEYS(times_fields)};
 
-static bool read_times(struct reading *r, const struct yaml_node *node, struct interval_range *ret)
+static bool read_times(struct field_parser *r, const struct yaml_node *node,
+                       struct interval_range *ret)
 {
     struct time_texts t = {0};
     struct interval_range v;
@@ -194,7 +195,8 @@ static bool read_times(struct reading *r, const struct yaml_node *node, struct i
 
 /* Loads one range. As in Alertmanager, a null item becomes the range 0:0, which means Sunday for
  * weekdays and never matches for other fields. */
-static void load_item(struct reading *r, const struct yaml_node *item, struct interval_field *f)
+static void load_item(struct field_parser *r, const struct yaml_node *item,
+                      struct interval_field *f)
 {
     struct interval_range *v = &f->v[f->n];
 
@@ -213,7 +215,7 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
 {
     struct interval_field *f = ret;
     size_t at = l->field->offset - offsetof(struct interval, fields);
-    struct reading r = {.l = l, .id = (enum interval_field_id)(at / sizeof(*f))};
+    struct field_parser r = {.l = l, .id = (enum interval_field_id)(at / sizeof(*f))};
 
     if (!config_is_list(l, node, l->field->name))
         return;
@@ -316,7 +318,7 @@ void intervals_load(struct config_loader *l, const struct yaml_node *node, bool 
 
 /* Returns whether `s` is a well-formed time zone name that Go's time package would look up in the
  * tz database. */
-static bool can_be_location(struct str s)
+static bool is_valid_location_name(struct str s)
 {
     return s.n <= INTERVAL_LOCATION_MAX && !str_contains(s, STR("..")) && s.p[0] != '/' &&
            str_find_char(s, '\\') == s.n && str_find_char(s, '\'') == s.n &&
@@ -344,15 +346,15 @@ static void report_unknown_location(struct config_loader *l, const struct interv
 {
     static const char *const regions[] = {"",        "Europe/",    "America/", "Asia/",
                                           "Africa/", "Australia/", "Pacific/"};
-    struct buf meant CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY;
 
     for (size_t i = 0; i < 2 * ARRAY_SIZE(regions); i++) {
-        buf_reset(&meant);
-        buf_add_str(&meant, str_from(regions[i / 2]));
-        add_respelled(&meant, v->location, i % 2 == 1);
-        if (!str_eq_c(buf_str(&meant), "Local") && known(buf_str(&meant), arg)) {
+        buf_reset(&suggestion);
+        buf_add_str(&suggestion, str_from(regions[i / 2]));
+        add_respelled(&suggestion, v->location, i % 2 == 1);
+        if (!str_eq_c(buf_str(&suggestion), "Local") && known(buf_str(&suggestion), arg)) {
             config_mistake(l, v->line, "unknown time zone " STR_FMT "; did you mean %s?",
-                           SHOWN(v->location), meant.p);
+                           SHOWN(v->location), suggestion.p);
             return;
         }
     }
@@ -369,7 +371,7 @@ void intervals_check_locations(struct config_loader *l, const struct named_inter
 
             if (s.n == 0 || str_eq_c(s, "UTC") || str_eq_c(s, "Local"))
                 continue;
-            if (!can_be_location(s))
+            if (!is_valid_location_name(s))
                 config_mistake(l, v->line, "time: invalid location name");
             else if (!known(s, arg))
                 report_unknown_location(l, v, known, arg);

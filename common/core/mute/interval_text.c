@@ -10,7 +10,7 @@ const char *const interval_months[12] = {"january",   "february", "march",    "a
 const char *const interval_field_names[INTERVAL_FIELDS] = {"times", "weekdays", "days_of_month",
                                                            "months", "years"};
 
-static void add_member(struct buf *b, enum interval_field_id id, int64_t v)
+static void add_endpoint(struct buf *b, enum interval_field_id id, int64_t v)
 {
     if (id == INTERVAL_WEEKDAYS && v >= 0 && v < 7)
         buf_add_str(b, str_from(interval_weekdays[v]));
@@ -20,10 +20,10 @@ static void add_member(struct buf *b, enum interval_field_id id, int64_t v)
 
 void interval_range_add(struct buf *b, enum interval_field_id id, struct interval_range r)
 {
-    add_member(b, id, r.begin);
+    add_endpoint(b, id, r.begin);
     if (r.begin != r.end) {
         buf_add_char(b, ':');
-        add_member(b, id, r.end);
+        add_endpoint(b, id, r.end);
     }
 }
 

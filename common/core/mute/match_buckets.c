@@ -8,7 +8,7 @@
 
 /* Returns the index of the bucket for `hash`, or of the unused bucket where it would be
  * inserted. */
-static size_t place(const struct match_buckets *t, uint32_t hash)
+static size_t find_slot(const struct match_buckets *t, uint32_t hash)
 {
     size_t i = hash & (t->cap - 1);
 
@@ -25,7 +25,7 @@ static void resize(struct match_buckets *t, size_t cap)
     t->cap = cap;
     for (size_t i = 0; i < old.cap; i++) {
         if (old.v[i].n > 0)
-            t->v[place(t, old.v[i].hash)] = old.v[i];
+            t->v[find_slot(t, old.v[i].hash)] = old.v[i];
     }
     free(old.v);
 }
@@ -59,7 +59,7 @@ void match_buckets_add(struct match_buckets *t, uint32_t hash, struct match_entr
 
     if (4 * (t->n + 1) > 3 * t->cap)
         resize(t, t->cap == 0 ? CAP_MIN : 2 * t->cap);
-    b = &t->v[place(t, hash)];
+    b = &t->v[find_slot(t, hash)];
     if (b->n == 0) {
         *b = (struct match_bucket){.hash = hash};
         t->n++;
@@ -79,7 +79,7 @@ static void release(struct match_buckets *t, size_t i)
         struct match_bucket b = t->v[k];
 
         t->v[k].n = 0;
-        t->v[place(t, b.hash)] = b;
+        t->v[find_slot(t, b.hash)] = b;
     }
     t->n--;
     if (t->n == 0) {
@@ -92,7 +92,7 @@ static void release(struct match_buckets *t, size_t i)
 
 void match_buckets_remove(struct match_buckets *t, uint32_t hash, const struct match_entry *e)
 {
-    size_t at = place(t, hash);
+    size_t at = find_slot(t, hash);
     struct match_bucket *b = &t->v[at];
     uint32_t i = 0;
 
@@ -116,7 +116,7 @@ size_t match_buckets_find(const struct match_buckets *t, uint32_t hash,
 
     if (t->cap == 0)
         return 0;
-    b = &t->v[place(t, hash)];
+    b = &t->v[find_slot(t, hash)];
     *ret = b->order == 0 ? &b->of.one : b->of.many;
     return b->n;
 }

@@ -62,7 +62,7 @@ void match_index_free(struct match_index *ix)
     free(ix);
 }
 
-static uint32_t finish(uint64_t h, bool exact)
+static uint32_t finish_hash(uint64_t h, bool exact)
 {
     return (uint32_t)hash_mix(h, exact ? 1 : 2);
 }
@@ -73,7 +73,7 @@ struct choice {
     const struct matcher *matcher;
     struct literal *literals;
     size_t n;
-    size_t company; /* Number of entries in the fullest bucket that this matcher would use. */
+    size_t bucket_load; /* Number of entries in the fullest bucket that this matcher would use. */
 };
 
 static uint64_t name_seed(struct str name)
@@ -83,10 +83,10 @@ static uint64_t name_seed(struct str name)
 
 static uint32_t literal_hash(uint64_t seed, const struct literal *l)
 {
-    return finish(fnv1a_64(seed, l->text.p, l->text.n), l->exact);
+    return finish_hash(fnv1a_64(seed, l->text.p, l->text.n), l->exact);
 }
 
-static void consider(struct match_index *ix, const struct matcher *m, struct choice *best)
+static void consider_matcher(struct match_index *ix, const struct matcher *m, struct choice *best)
 {
     struct choice c = {.matcher = m,
                        .literals = ix->literals[best->literals == ix->literals[0] ? 1 : 0]};
@@ -103,13 +103,14 @@ static void consider(struct match_index *ix, const struct matcher *m, struct cho
         return;
     seed = name_seed(m->name);
     for (size_t i = 0; i < c.n; i++) {
-        size_t company = match_buckets_find(&ix->buckets, literal_hash(seed, &c.literals[i]), &v);
+        size_t bucket_load =
+            match_buckets_find(&ix->buckets, literal_hash(seed, &c.literals[i]), &v);
 
-        if (company > c.company)
-            c.company = company;
+        if (bucket_load > c.bucket_load)
+            c.bucket_load = bucket_load;
     }
-    if (best->n == 0 || c.company < best->company ||
-        (c.company == best->company && m->op == MATCH_EQ && best->matcher->op != MATCH_EQ))
+    if (best->n == 0 || c.bucket_load < best->bucket_load ||
+        (c.bucket_load == best->bucket_load && m->op == MATCH_EQ && best->matcher->op != MATCH_EQ))
         *best = c;
 }
 
@@ -213,7 +214,7 @@ void match_index_add(struct match_index *ix, struct match_entry *e)
     struct choice best = {0};
 
     for (size_t i = 0; i < e->matchers->n; i++)
-        consider(ix, &e->matchers->v[i], &best);
+        consider_matcher(ix, &e->matchers->v[i], &best);
     ix->entries++;
     e->keys_n = best.n;
     if (best.n == 0) {
@@ -235,7 +236,7 @@ void match_index_add(struct match_index *ix, struct match_entry *e)
     arena_reset(ix->scratch);
 }
 
-static void forget_unkeyed(struct match_index *ix, const struct match_entry *e)
+static void remove_unkeyed(struct match_index *ix, const struct match_entry *e)
 {
     size_t i = 0;
 
@@ -249,7 +250,7 @@ void match_index_remove(struct match_index *ix, struct match_entry *e)
 {
     ix->entries--;
     if (e->name == NULL) {
-        forget_unkeyed(ix, e);
+        remove_unkeyed(ix, e);
         return;
     }
     for (size_t i = 0; i < e->keys_n; i++)
@@ -303,10 +304,10 @@ static void try_label(const struct match_index *ix, const struct search *s, cons
             break;
         h = fnv1a_64(h, l->value.p + done, p->bytes - done);
         done = p->bytes;
-        try_bucket(ix, s, finish(h, false));
+        try_bucket(ix, s, finish_hash(h, false));
     }
     if (n->exact > 0)
-        try_bucket(ix, s, finish(fnv1a_64(h, l->value.p + done, l->value.n - done), true));
+        try_bucket(ix, s, finish_hash(fnv1a_64(h, l->value.p + done, l->value.n - done), true));
 }
 
 static int by_order(const void *pa, const void *pb)

@@ -11,12 +11,12 @@
 #include <assert.h>
 #include <stdlib.h>
 
-struct kept {
+struct stored_silence {
     struct silence s; /* Its arrays and strings are packed into this allocation, after `entries`. */
     /* Heap node keyed by the wall time at which the silence next starts, ends or is deleted. */
     struct heap_node wake;
     bool indexed;
-    enum silence_state seen; /* State as of the last tick or modification. */
+    enum silence_state last_state; /* State as of the last tick or modification. */
     /* One index entry per matcher set. Their `order` is the silence's creation order in this
      * set. */
     struct match_entry entries[];
@@ -82,12 +82,12 @@ void silence_set_watch(struct silence_set *set,
 }
 
 /* Returns the silence at heap position i, which must be less than wakes.n. */
-static struct kept *kept_at(const struct silence_set *set, size_t i)
+static struct stored_silence *stored_at(const struct silence_set *set, size_t i)
 {
-    return CONTAINER_OF(set->wakes.v[i], struct kept, wake);
+    return CONTAINER_OF(set->wakes.v[i], struct stored_silence, wake);
 }
 
-static uint64_t order_of(const struct kept *k)
+static uint64_t order_of(const struct stored_silence *k)
 {
     return k->entries[0].order;
 }
@@ -97,20 +97,20 @@ static uint64_t id_hash(struct str id)
     return xxh64(id.p, id.n, 0);
 }
 
-static void tell_change(struct silence_set *set, const struct kept *k)
+static void notify_change(struct silence_set *set, const struct stored_silence *k)
 {
     if (set->on_change != NULL)
         set->on_change(&k->s, set->on_change_arg);
 }
 
-static void unindex(struct silence_set *set, struct kept *k)
+static void remove_from_index(struct silence_set *set, struct stored_silence *k)
 {
     for (size_t i = 0; k->indexed && i < k->s.sets_n; i++)
         match_index_remove(set->index, &k->entries[i]);
     k->indexed = false;
 }
 
-static void index_it(struct silence_set *set, struct kept *k)
+static void add_to_index(struct silence_set *set, struct stored_silence *k)
 {
     if (k->indexed)
         return;
@@ -119,19 +119,19 @@ static void index_it(struct silence_set *set, struct kept *k)
     k->indexed = true;
 }
 
-static void kept_free(struct kept *k)
+static void stored_free(struct stored_silence *k)
 {
     silence_clear(&k->s);
     free(k);
 }
 
-static void drop(struct silence_set *set, struct kept *k)
+static void remove_silence(struct silence_set *set, struct stored_silence *k)
 {
     set->changes++;
-    unindex(set, k);
+    remove_from_index(set, k);
     heap_remove(&set->wakes, &k->wake);
     id_map_drop(&set->by_id, id_hash(k->s.id), (uintptr_t)k);
-    kept_free(k);
+    stored_free(k);
 }
 
 void silence_set_free(struct silence_set *set)
@@ -139,7 +139,7 @@ void silence_set_free(struct silence_set *set)
     if (set == NULL)
         return;
     while (set->wakes.n > 0)
-        drop(set, kept_at(set, set->wakes.n - 1));
+        remove_silence(set, stored_at(set, set->wakes.n - 1));
     id_map_clear(&set->by_id);
     match_index_free(set->index);
     heap_clear(&set->wakes);
@@ -148,12 +148,12 @@ void silence_set_free(struct silence_set *set)
     free(set);
 }
 
-static struct kept *find(const struct silence_set *set, struct str id)
+static struct stored_silence *find(const struct silence_set *set, struct str id)
 {
     uint64_t hash = id_hash(id);
 
     for (struct id_slot *s = NULL; (s = id_map_next(&set->by_id, hash, s)) != NULL;) {
-        struct kept *k = id_slot_pointer(s);
+        struct stored_silence *k = id_slot_pointer(s);
 
         if (str_eq(k->s.id, id))
             return k;
@@ -161,7 +161,7 @@ static struct kept *find(const struct silence_set *set, struct str id)
     return NULL;
 }
 
-static int64_t later(int64_t wall_ms, int64_t by_ms)
+static int64_t add_saturating(int64_t wall_ms, int64_t by_ms)
 {
     int64_t sum;
 
@@ -169,31 +169,31 @@ static int64_t later(int64_t wall_ms, int64_t by_ms)
 }
 
 /* Updates the silence's state, index entries and wake-up time for the current time. */
-static void settle(struct silence_set *set, struct kept *k, struct now now)
+static void update_state(struct silence_set *set, struct stored_silence *k, struct now now)
 {
     int64_t next = k->s.expires_wall_ms;
-    bool was_active = k->seen == SILENCE_ACTIVE;
+    bool was_active = k->last_state == SILENCE_ACTIVE;
 
     set->changes++;
-    k->seen = silence_state(&k->s, now);
-    if (k->seen == SILENCE_EXPIRED) {
-        unindex(set, k);
+    k->last_state = silence_state(&k->s, now);
+    if (k->last_state == SILENCE_EXPIRED) {
+        remove_from_index(set, k);
     } else {
-        index_it(set, k);
-        next = k->seen == SILENCE_PENDING ? k->s.starts_wall_ms : k->s.ends_wall_ms;
+        add_to_index(set, k);
+        next = k->last_state == SILENCE_PENDING ? k->s.starts_wall_ms : k->s.ends_wall_ms;
     }
     heap_set(&set->wakes, &k->wake, next);
-    if (was_active != (k->seen == SILENCE_ACTIVE))
-        tell_change(set, k);
+    if (was_active != (k->last_state == SILENCE_ACTIVE))
+        notify_change(set, k);
 }
 
 /* Stores a validated silence and takes ownership of its regexes. If `old` is not NULL, the new
  * silence replaces it and `old` is freed. */
-static struct kept *keep(struct silence_set *set, struct silence *checked, struct kept *old,
-                         struct now now)
+static struct stored_silence *store_silence(struct silence_set *set, struct silence *checked,
+                                            struct stored_silence *old, struct now now)
 {
     size_t entries = checked->sets_n * sizeof(struct match_entry);
-    struct kept *k = xmalloc(sizeof(*k) + entries + silence_pack_bytes(checked));
+    struct stored_silence *k = xmalloc(sizeof(*k) + entries + silence_pack_bytes(checked));
     uint64_t order = old != NULL ? order_of(old) : set->next_order++;
 
     memset(k, 0, sizeof(*k));
@@ -201,18 +201,18 @@ static struct kept *keep(struct silence_set *set, struct silence *checked, struc
     for (size_t i = 0; i < k->s.sets_n; i++)
         k->entries[i] = (struct match_entry){.matchers = &k->s.sets[i], .owner = k, .order = order};
     if (old != NULL) {
-        if (old->seen == SILENCE_ACTIVE)
-            tell_change(set, old);
-        drop(set, old);
+        if (old->last_state == SILENCE_ACTIVE)
+            notify_change(set, old);
+        remove_silence(set, old);
     }
     id_map_add(&set->by_id, id_hash(k->s.id), (uintptr_t)k);
-    settle(set, k, now);
+    update_state(set, k, now);
     return k;
 }
 
 /* Validates a silence and copies it into the scratch arena, which is reset first. */
-static int check(struct silence_set *set, const struct silence *in, bool classic_names,
-                 struct silence *ret, struct err *err)
+static int validate_and_copy(struct silence_set *set, const struct silence *in, bool classic_names,
+                             struct silence *ret, struct err *err)
 {
     arena_reset(set->scratch);
     return silence_copy_checked(in, classic_names, set->scratch, ret, err);
@@ -222,7 +222,7 @@ static int check(struct silence_set *set, const struct silence *in, bool classic
 
 /* Returns the update time for a new version. It is always later than that of `old`, even if `old`
  * came from a node whose clock is ahead. */
-static int64_t stamp_us(const struct kept *old, struct now now)
+static int64_t next_update_us(const struct stored_silence *old, struct now now)
 {
     int64_t us = now.wall_ms * 1000;
 
@@ -250,14 +250,14 @@ static bool updatable(const struct silence *old, const struct silence *in, struc
     return false;
 }
 
-static void end_now(struct silence_set *set, struct kept *k, struct now now)
+static void expire_now(struct silence_set *set, struct stored_silence *k, struct now now)
 {
     if (silence_state(&k->s, now) == SILENCE_PENDING)
         k->s.starts_wall_ms = now.wall_ms;
     k->s.ends_wall_ms = now.wall_ms;
-    k->s.updated_wall_us = stamp_us(k, now);
-    k->s.expires_wall_ms = later(now.wall_ms, set->options.retention_ms);
-    settle(set, k, now);
+    k->s.updated_wall_us = next_update_us(k, now);
+    k->s.expires_wall_ms = add_saturating(now.wall_ms, set->options.retention_ms);
+    update_state(set, k, now);
 }
 
 static int check_limits(const struct silence_set *set, const struct silence *s, bool creates,
@@ -276,8 +276,8 @@ static int check_limits(const struct silence_set *set, const struct silence *s, 
 
 /* Assigns an ID to a new silence. If its start time is in the past, moves it to the current
  * time. */
-static int begin(const struct silence_set *set, struct silence *s, struct now now,
-                 struct rand *rand, struct err *err)
+static int init_new_silence(const struct silence_set *set, struct silence *s, struct now now,
+                            struct rand *rand, struct err *err)
 {
     char uuid[37];
 
@@ -295,36 +295,36 @@ int silence_set_put(struct silence_set *set, const struct silence *in, struct no
                     struct rand *rand, struct silence_change *ret, struct err *err)
 {
     struct silence_change change = {0};
-    struct silence asked = *in, s;
-    struct kept *old = NULL;
+    struct silence requested = *in, s;
+    struct stored_silence *old = NULL;
     int rc;
 
-    if (asked.starts_wall_ms == WALL_ABSENT)
-        asked.starts_wall_ms = now.wall_ms;
-    rc = check(set, &asked, set->options.classic_names, &s, err);
+    if (requested.starts_wall_ms == WALL_ABSENT)
+        requested.starts_wall_ms = now.wall_ms;
+    rc = validate_and_copy(set, &requested, set->options.classic_names, &s, err);
     if (rc < 0)
         return rc;
     if (in->id.n > 0 && (old = find(set, in->id)) == NULL) {
         rc = err_set(err, -ENOENT, "silence not found");
-        goto refused;
+        goto rejected;
     }
     change.created = old == NULL || !updatable(&old->s, &s, now);
-    if (change.created && (rc = begin(set, &s, now, rand, err)) < 0)
-        goto refused;
-    s.updated_wall_us = stamp_us(change.created ? NULL : old, now);
-    s.expires_wall_ms = later(s.ends_wall_ms, set->options.retention_ms);
+    if (change.created && (rc = init_new_silence(set, &s, now, rand, err)) < 0)
+        goto rejected;
+    s.updated_wall_us = next_update_us(change.created ? NULL : old, now);
+    s.expires_wall_ms = add_saturating(s.ends_wall_ms, set->options.retention_ms);
     rc = check_limits(set, &s, change.created, err);
     if (rc < 0)
-        goto refused;
+        goto rejected;
     if (change.created && old != NULL && silence_state(&old->s, now) != SILENCE_EXPIRED) {
-        end_now(set, old, now);
+        expire_now(set, old, now);
         change.expired = &old->s;
     }
-    change.silence = &keep(set, &s, change.created ? NULL : old, now)->s;
+    change.silence = &store_silence(set, &s, change.created ? NULL : old, now)->s;
     *ret = change;
     return 0;
 
-refused:
+rejected:
     silence_clear(&s);
     return rc;
 }
@@ -332,13 +332,13 @@ refused:
 int silence_set_expire(struct silence_set *set, struct str id, struct now now,
                        const struct silence **ret)
 {
-    struct kept *k = find(set, id);
+    struct stored_silence *k = find(set, id);
 
     if (k == NULL)
         return -ENOENT;
     *ret = NULL;
     if (silence_state(&k->s, now) != SILENCE_EXPIRED) {
-        end_now(set, k, now);
+        expire_now(set, k, now);
         *ret = &k->s;
     }
     return 0;
@@ -348,7 +348,7 @@ int silence_set_expire(struct silence_set *set, struct str id, struct now now,
 
 /* Returns whether the stored version wins over `s`. The later update wins, and ties are broken by
  * hash so that all nodes choose the same version. */
-static bool stays(const struct silence *old, const struct silence *s)
+static bool stored_version_wins(const struct silence *old, const struct silence *s)
 {
     return old->updated_wall_us > s->updated_wall_us ||
            (old->updated_wall_us == s->updated_wall_us && silence_hash(old) >= silence_hash(s));
@@ -363,19 +363,19 @@ void silence_set_expect(const struct silence_set *set, struct str id)
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,
                                      struct now now, struct err *err)
 {
-    struct kept *old = find(set, in->id);
+    struct stored_silence *old = find(set, in->id);
     struct silence s = *in, checked;
 
     if (s.expires_wall_ms == WALL_ABSENT)
-        s.expires_wall_ms = later(s.ends_wall_ms, set->options.retention_ms);
+        s.expires_wall_ms = add_saturating(s.ends_wall_ms, set->options.retention_ms);
     if (s.expires_wall_ms <= now.wall_ms)
         return SILENCE_GONE;
-    if (old != NULL && stays(&old->s, &s))
+    if (old != NULL && stored_version_wins(&old->s, &s))
         return SILENCE_OLD;
     if (old == NULL && set->by_id.n >= SILENCES_MAX)
         return SILENCE_FULL;
     if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX ||
-        s.updated_wall_us == INT64_MAX || check(set, &s, false, &checked, err) < 0) {
+        s.updated_wall_us == INT64_MAX || validate_and_copy(set, &s, false, &checked, err) < 0) {
         if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX)
             err_set(err, -EINVAL, "invalid silence: no id, or too large");
         set->stats.merge_invalid++;
@@ -385,22 +385,22 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
         set->stats.replaced++;
     else
         set->stats.merged++;
-    keep(set, &checked, old, now);
+    store_silence(set, &checked, old, now);
     return SILENCE_MERGED;
 }
 
 /* ---- advancing time ---- */
 
-static void settle_all(struct silence_set *set, struct now now)
+static void update_all_states(struct silence_set *set, struct now now)
 {
     size_t n = set->wakes.n;
-    struct kept **v = xcalloc(n, sizeof(struct kept *));
+    struct stored_silence **v = xcalloc(n, sizeof(struct stored_silence *));
 
     /* Copy the pointers first, because updating a silence reorders the heap. */
     for (size_t i = 0; i < n; i++)
-        v[i] = kept_at(set, i);
+        v[i] = stored_at(set, i);
     for (size_t i = 0; i < n; i++)
-        settle(set, v[i], now);
+        update_state(set, v[i], now);
     free((void *)v);
 }
 
@@ -411,17 +411,17 @@ void silence_set_tick(struct silence_set *set, struct now now,
 
     /* The clock was set back, so expired silences may be active again. */
     if (now.wall_ms < set->tick_wall_ms)
-        settle_all(set, now);
+        update_all_states(set, now);
     set->tick_wall_ms = now.wall_ms;
     while ((first = heap_first(&set->wakes)) != NULL && first->at_ms <= now.wall_ms) {
-        struct kept *k = CONTAINER_OF(first, struct kept, wake);
+        struct stored_silence *k = CONTAINER_OF(first, struct stored_silence, wake);
 
-        if (k->seen == SILENCE_EXPIRED) {
+        if (k->last_state == SILENCE_EXPIRED) {
             if (on_gone != NULL)
                 on_gone(&k->s, arg);
-            drop(set, k);
+            remove_silence(set, k);
         } else {
-            settle(set, k, now);
+            update_state(set, k, now);
         }
     }
 }
@@ -437,7 +437,7 @@ static bool is_active(const struct match_entry *e, void *arg)
 {
     const struct now *now = arg;
 
-    return silence_state(&((const struct kept *)e->owner)->s, *now) == SILENCE_ACTIVE;
+    return silence_state(&((const struct stored_silence *)e->owner)->s, *now) == SILENCE_ACTIVE;
 }
 
 bool silence_set_mutes(struct silence_set *set, struct labels l, struct now now)
@@ -458,7 +458,7 @@ size_t silence_set_match(struct silence_set *set, struct labels l, struct now no
     v = ARENA_ARRAY(a, const struct silence *, set->hits.n);
     for (size_t i = 0; i < set->hits.n; i++) {
         /* Hits for the same silence are adjacent, so duplicates are easy to skip. */
-        const struct kept *k = set->hits.v[i]->owner;
+        const struct stored_silence *k = set->hits.v[i]->owner;
 
         if (n == 0 || v[n - 1] != &k->s)
             v[n++] = &k->s;
@@ -469,7 +469,7 @@ size_t silence_set_match(struct silence_set *set, struct labels l, struct now no
 
 const struct silence *silence_set_find(const struct silence_set *set, struct str id)
 {
-    const struct kept *k = find(set, id);
+    const struct stored_silence *k = find(set, id);
 
     return k != NULL ? &k->s : NULL;
 }
@@ -485,7 +485,8 @@ static bool has_matcher(const struct silence *s, const struct matcher *m)
     return false;
 }
 
-static bool passes(const struct silence *s, const struct silence_query *q, enum silence_state state)
+static bool matches_query(const struct silence *s, const struct silence_query *q,
+                          enum silence_state state)
 {
     if ((q->states & BIT(state)) == 0)
         return false;
@@ -497,7 +498,7 @@ static bool passes(const struct silence *s, const struct silence_query *q, enum 
 }
 
 struct listed {
-    const struct kept *k;
+    const struct stored_silence *k;
     int rank;   /* 0 for active, 1 for pending, 2 for expired. */
     int64_t by; /* Ascending sort key within a rank. */
 };
@@ -513,7 +514,7 @@ static int cmp_listed(const void *pa, const void *pb)
     return order_of(a->k) < order_of(b->k) ? -1 : order_of(a->k) > order_of(b->k);
 }
 
-static struct listed to_listed(const struct kept *k, enum silence_state state)
+static struct listed to_listed(const struct stored_silence *k, enum silence_state state)
 {
     switch (state) {
     case SILENCE_ACTIVE:
@@ -534,10 +535,10 @@ size_t silence_set_query(const struct silence_set *set, const struct silence_que
     size_t n = 0;
 
     for (size_t i = 0; i < set->wakes.n; i++) {
-        const struct kept *k = kept_at(set, i);
+        const struct stored_silence *k = stored_at(set, i);
         enum silence_state state = silence_state(&k->s, now);
 
-        if (passes(&k->s, q, state))
+        if (matches_query(&k->s, q, state))
             v[n++] = to_listed(k, state);
     }
     if (n > 1)
@@ -554,7 +555,7 @@ struct silence_stats silence_set_stats(const struct silence_set *set, struct now
     struct silence_stats stats = set->stats;
 
     for (size_t i = 0; i < set->wakes.n; i++)
-        stats.by_state[silence_state(&kept_at(set, i)->s, now)]++;
+        stats.by_state[silence_state(&stored_at(set, i)->s, now)]++;
     stats.unkeyed = match_index_stats(set->index).unkeyed;
     return stats;
 }
@@ -569,6 +570,6 @@ uint64_t silence_set_digest(const struct silence_set *set)
     uint64_t sum = 0;
 
     for (size_t i = 0; i < set->wakes.n; i++)
-        sum += silence_hash(&kept_at(set, i)->s);
+        sum += silence_hash(&stored_at(set, i)->s);
     return sum;
 }

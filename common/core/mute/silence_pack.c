@@ -3,7 +3,7 @@
 #include <assert.h>
 
 /* Write positions in the buffer. All structs come before all strings, so no padding is needed. */
-struct room {
+struct cursor {
     char *structs, *texts;
 };
 
@@ -35,7 +35,7 @@ size_t silence_pack_bytes(const struct silence *s)
     return n;
 }
 
-static void *put_structs(struct room *r, const void *v, size_t bytes)
+static void *put_structs(struct cursor *r, const void *v, size_t bytes)
 {
     void *p = r->structs;
 
@@ -45,7 +45,7 @@ static void *put_structs(struct room *r, const void *v, size_t bytes)
     return p;
 }
 
-static void put_text(struct room *r, struct str *s)
+static void put_text(struct cursor *r, struct str *s)
 {
     char *p = r->texts;
 
@@ -56,7 +56,7 @@ static void put_text(struct room *r, struct str *s)
     r->texts += s->n + 1;
 }
 
-static void put_matchers(struct room *r, struct matchers *m)
+static void put_matchers(struct cursor *r, struct matchers *m)
 {
     struct matcher *from = m->v;
 
@@ -68,14 +68,14 @@ static void put_matchers(struct room *r, struct matchers *m)
     }
 }
 
-struct silence silence_pack(struct silence *from, char *room)
+struct silence silence_pack(struct silence *from, char *buffer)
 {
-    struct room r = {.structs = room, .texts = room + structs_bytes(from)};
+    struct cursor r = {.structs = buffer, .texts = buffer + structs_bytes(from)};
     struct silence s = *from;
     struct label *annotations =
         put_structs(&r, s.annotations.v, s.annotations.n * sizeof(*annotations));
 
-    assert((uintptr_t)room % _Alignof(struct matcher) == 0);
+    assert((uintptr_t)buffer % _Alignof(struct matcher) == 0);
     s.sets = put_structs(&r, s.sets, s.sets_n * sizeof(*s.sets));
     for (size_t i = 0; i < s.sets_n; i++)
         put_matchers(&r, &s.sets[i]);

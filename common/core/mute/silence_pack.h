@@ -8,4 +8,4 @@
 size_t silence_pack_bytes(const struct silence *s);
 /* Returns a deep copy whose arrays and NUL-terminated strings are stored in the given buffer, which
  * must be suitably aligned. Ownership of the regexes moves from `from` to the copy. */
-struct silence silence_pack(struct silence *from, char *room);
+struct silence silence_pack(struct silence *from, char *buffer);

@@ -201,7 +201,7 @@ static void read_member(struct json_reader *r, struct str key, struct arena *a, 
 
 /* Initializes the reader and enters the top-level object. Returns false if the input is not a UTF-8
  * JSON object. */
-static bool begin(struct json_reader *r, struct str object)
+static bool begin_object(struct json_reader *r, struct str object)
 {
     bool valid = utf8_valid(object);
 
@@ -213,7 +213,7 @@ static bool begin(struct json_reader *r, struct str object)
     return r->fault == NULL;
 }
 
-static int end(struct json_reader *r, struct err *err)
+static int end_object(struct json_reader *r, struct err *err)
 {
     int rc = 0;
 
@@ -234,7 +234,7 @@ int silence_sets_read(struct str object, const char *name, struct arena *a, stru
     size_t n = 0;
     int rc;
 
-    for (bool good = begin(&r, object); good && json_reader_key(&r, &key);) {
+    for (bool good = begin_object(&r, object); good && json_reader_key(&r, &key);) {
         if (str_eq_c(key, name) && json_reader_kind(&r) != JSON_NULL)
             read_sets(&r, a, &v, &n);
         else
@@ -246,7 +246,7 @@ int silence_sets_read(struct str object, const char *name, struct arena *a, stru
             v[i].v[k].value = arena_str(a, v[i].v[k].value);
         }
     }
-    rc = end(&r, err);
+    rc = end_object(&r, err);
     if (rc == 0 && v != NULL) {
         *ret = v;
         *ret_n = n;
@@ -268,11 +268,11 @@ int silence_row_parse(struct str value, struct arena *a, struct silence *ret, st
     struct str key;
     int rc;
 
-    for (bool good = begin(&r, value); good && json_reader_key(&r, &key);)
+    for (bool good = begin_object(&r, value); good && json_reader_key(&r, &key);)
         read_member(&r, key, a, &s, &version);
     if (r.fault == NULL && version != ROW_VERSION)
         json_reader_fail(&r, "a row of another version");
-    rc = end(&r, err);
+    rc = end_object(&r, err);
     if (rc == 0)
         *ret = s;
     return rc;

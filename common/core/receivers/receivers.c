@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static size_t found(const struct config_loader *l)
+static size_t error_count(const struct config_loader *l)
 {
     return l->mistakes->n + l->mistakes->left_out;
 }
@@ -17,7 +17,7 @@ static size_t found(const struct config_loader *l)
 /* Returns whether the integration is notified when a page is acknowledged. Without a
  * send_acknowledged setting, integrations read by programs (is_itemized) are not, because they
  * might treat the message as an alert. */
-static bool tells_acks(const struct integration *kind, const void *config)
+static bool sends_acknowledged(const struct integration *kind, const void *config)
 {
     const struct config_field *f = config_find_field(&kind->section, "send_acknowledged");
 
@@ -37,8 +37,8 @@ static int64_t retrigger_ms(const struct integration *kind, const void *config)
 /* Returns the effective send_resolved setting. Alertmanager's chat and email integrations default
  * to false. In tocsin's file formats they default to true, because a person who was paged needs to
  * know when the incident resolves. Integrations specific to tocsin keep their schema defaults. */
-static bool tells_ends(const struct config_loader *l, const struct yaml_node *node,
-                       const struct integration *kind, const void *config)
+static bool sends_resolved(const struct config_loader *l, const struct yaml_node *node,
+                           const struct integration *kind, const void *config)
 {
     const struct config_field *f = config_find_field(&kind->section, "send_resolved");
 
@@ -48,17 +48,18 @@ static bool tells_ends(const struct config_loader *l, const struct yaml_node *no
 
 /* Loads one integration into *ret. The receiver's n earlier integrations must directly precede
  * `ret` in the same array. */
-static void load_one(struct config_loader *l, const struct yaml_node *node,
-                     const struct integration *kind, struct receiver_integration *ret, size_t n)
+static void load_integration(struct config_loader *l, const struct yaml_node *node,
+                             const struct integration *kind, struct receiver_integration *ret,
+                             size_t n)
 {
     void *config = arena_alloc(l->arena, kind->section.size);
     struct err err = {0};
-    size_t before = found(l);
+    size_t before = error_count(l);
 
     l->whose = kind->name;
     config_load(l, node, &kind->section, config);
     config_inherit(&kind->section, config, &am_global_section, l->global);
-    if (found(l) == before && kind->complete != NULL &&
+    if (error_count(l) == before && kind->complete != NULL &&
         kind->complete(config, l->global, l->arena, &err) < 0)
         config_mistake(l, node->line, "%s: %s", kind->name, err.text);
     for (const struct receiver_integration *other = ret - n; other < ret; other++) {
@@ -67,8 +68,8 @@ static void load_one(struct config_loader *l, const struct yaml_node *node,
     }
     ret->integration = kind;
     ret->config = config;
-    ret->send_resolved = tells_ends(l, node, kind, config);
-    ret->send_acknowledged = tells_acks(kind, config);
+    ret->send_resolved = sends_resolved(l, node, kind, config);
+    ret->send_acknowledged = sends_acknowledged(kind, config);
     ret->retrigger_ms = retrigger_ms(kind, config);
 }
 
@@ -95,7 +96,7 @@ static void load_integrations(struct config_loader *l, const struct yaml_node *n
             }
             assert(r->n < total);
             v[r->n].index = i;
-            load_one(l, list->items[i], kinds[k], &v[r->n], r->n);
+            load_integration(l, list->items[i], kinds[k], &v[r->n], r->n);
             r->n++;
         }
     }
@@ -146,7 +147,7 @@ static void load_labels(struct config_loader *l, const struct yaml_node *node, s
     r->labels = (struct labels){.v = v, .n = labels_sort_all(v, n)};
 }
 
-static bool is_known(const struct config_loader *l, struct str key)
+static bool is_known_key(const struct config_loader *l, struct str key)
 {
     size_t n;
     const struct integration *const *kinds = integrations_all(&n);
@@ -167,7 +168,7 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
     struct buf b;
 
     for (size_t k = 0; k < node->n; k++) {
-        if (is_known(l, node->keys[k]))
+        if (is_known_key(l, node->keys[k]))
             continue;
         buf_init(&b, 0);
         for (size_t i = 0; i < kinds_n; i++) {
@@ -211,7 +212,7 @@ static const struct receiver *const *sort_names(struct config_loader *l, const s
 
 static void load_receiver(struct config_loader *l, const struct yaml_node *node, struct receiver *r)
 {
-    size_t before = found(l);
+    size_t before = error_count(l);
 
     if (node->kind != YAML_NULL && !config_is_map(l, node, "receiver"))
         return;
@@ -223,7 +224,7 @@ static void load_receiver(struct config_loader *l, const struct yaml_node *node,
     check_keys(l, node);
     load_labels(l, yaml_find(node, "labels"), r);
     load_integrations(l, node, r);
-    if (found(l) == before)
+    if (error_count(l) == before)
         r->settings_hash = settings_hash(r);
 }
 

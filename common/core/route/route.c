@@ -3,7 +3,7 @@
 #include "common/core/route/route_index.h"
 
 /* Frees the regexes of a route and its descendants. The recursion is limited by ROUTE_DEPTH_MAX. */
-static void clear(const struct route *r)
+static void clear_subtree(const struct route *r)
 {
     struct matchers m = r->matchers;
 
@@ -11,22 +11,22 @@ static void clear(const struct route *r)
     route_index_clear(r->finder);
     matchers_clear(&m);
     for (size_t i = 0; i < r->children_n; i++)
-        clear(r->children[i]);
+        clear_subtree(r->children[i]);
 }
 
 void route_clear(struct route *root)
 {
     if (root != NULL)
-        clear(root);
+        clear_subtree(root);
 }
 
-struct found {
+struct match_list {
     const struct route **v;
     size_t n, cap;
     struct arena *arena;
 };
 
-static void add(struct found *f, const struct route *r)
+static void add_match(struct match_list *f, const struct route *r)
 {
     if (f->n == f->cap) {
         size_t cap = f->cap != 0 ? 2 * f->cap : 4;
@@ -41,34 +41,34 @@ static void add(struct found *f, const struct route *r)
     f->v[f->n++] = r;
 }
 
-static bool match(const struct route *r, struct labels labels, struct found *f);
+static bool match(const struct route *r, struct labels labels, struct match_list *f);
 
 /* Matches one child route. Returns true if its remaining siblings must be skipped. */
-static bool take(const struct route *child, struct labels labels, struct found *f)
+static bool match_child(const struct route *child, struct labels labels, struct match_list *f)
 {
     return match(child, labels, f) && !child->go_on;
 }
 
-static void match_children(const struct route *r, struct labels labels, struct found *f)
+static void match_children(const struct route *r, struct labels labels, struct match_list *f)
 {
     struct route_walk w;
     size_t i;
 
     if (r->finder == NULL) {
         for (i = 0; i < r->children_n; i++) {
-            if (take(r->children[i], labels, f))
+            if (match_child(r->children[i], labels, f))
                 return;
         }
         return;
     }
     route_walk_begin(&w, r->finder, labels, f->arena);
     while ((i = route_walk_next(&w)) != ROUTE_WALK_END) {
-        if (take(r->children[i], labels, f))
+        if (match_child(r->children[i], labels, f))
             return;
     }
 }
 
-static bool match(const struct route *r, struct labels labels, struct found *f)
+static bool match(const struct route *r, struct labels labels, struct match_list *f)
 {
     size_t before = f->n;
 
@@ -76,13 +76,13 @@ static bool match(const struct route *r, struct labels labels, struct found *f)
         return false;
     match_children(r, labels, f);
     if (f->n == before)
-        add(f, r);
+        add_match(f, r);
     return true;
 }
 
 struct route_list route_match(const struct route *root, struct labels labels, struct arena *a)
 {
-    struct found f = {.arena = a};
+    struct match_list f = {.arena = a};
 
     (void)match(root, labels, &f); /* The root has no matchers, so it always matches. */
     return (struct route_list){.v = f.v, .n = f.n};

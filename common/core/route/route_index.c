@@ -13,18 +13,18 @@
 
 /* Maximum length of a substring key. For a longer substring, any window of this length can be the
  * key. */
-#define RUN_BYTES_MAX 8
+#define SUBSTRING_BYTES_MAX 8
 /* If a label value contains more substring keys than this, every child indexed under a substring of
  * that label becomes a candidate. */
-#define RUNS_FOUND_MAX 64
+#define SUBSTRINGS_FOUND_MAX 64
 
-enum filing_kind { FILED_EXACT, FILED_PREFIX, FILED_RUN, FILED_REGEX, FILING_KINDS };
+enum key_kind { KEY_EXACT, KEY_PREFIX, KEY_SUBSTRING, KEY_REGEX, KEY_KINDS };
 
 /* Estimated lookup cost for each kind of key, in units of one non-matching candidate. */
-static const size_t kind_cost[FILING_KINDS] = {0, 1, 8, 32};
+static const size_t kind_cost[KEY_KINDS] = {0, 1, 8, 32};
 
-struct filing {
-    enum filing_kind kind;
+struct index_key {
+    enum key_kind kind;
     uint32_t child;
     /* Identifies one way to index the child. An option's keys are adjacent in the array, and the
      * child is indexed under all keys of the chosen option. */
@@ -34,8 +34,8 @@ struct filing {
     const struct matcher *matcher;
 };
 
-struct filings {
-    struct filing *v;
+struct index_keys {
+    struct index_key *v;
     size_t n, cap;
     uint32_t options;
 };
@@ -55,7 +55,7 @@ struct indexed_name {
     uint64_t seed;
     bool exact;
     struct lengths prefixes, runs;
-    struct route_run by_run; /* All children indexed under a substring of this label. */
+    struct route_run by_substring; /* All children indexed under a substring of this label. */
     struct regex_set *set; /* NULL if there are too few regexes, in which case `regexes` is used. */
     struct route_run *by_set; /* Children for each pattern in `set`. */
     struct route_run regexes; /* All children indexed under a regex on this label. */
@@ -74,68 +74,68 @@ static uint64_t name_seed(struct str name)
     return fnv1a_64(FNV1A_64_BASIS, name.p, name.n);
 }
 
-static uint64_t finish(uint64_t h, enum filing_kind kind)
+static uint64_t finish_hash(uint64_t h, enum key_kind kind)
 {
     return hash_mix(h, (uint64_t)kind + 1);
 }
 
 /* ---- collecting candidate keys ---- */
 
-static void offer(struct filings *f, enum filing_kind kind, uint32_t child, const struct matcher *m,
-                  struct str text)
+static void propose_key(struct index_keys *f, enum key_kind kind, uint32_t child,
+                        const struct matcher *m, struct str text)
 {
     uint64_t h = fnv1a_64(name_seed(m->name), text.p, text.n);
 
-    *VEC_PUSH(f) = (struct filing){.kind = kind,
-                                   .child = child,
-                                   .option = f->options,
-                                   .hash = finish(h, kind),
-                                   .bytes = text.n,
-                                   .matcher = m};
+    *VEC_PUSH(f) = (struct index_key){.kind = kind,
+                                      .child = child,
+                                      .option = f->options,
+                                      .hash = finish_hash(h, kind),
+                                      .bytes = text.n,
+                                      .matcher = m};
 }
 
 /* Adds candidate keys for the regex's literal substrings. If there is one substring, each of its
  * windows is a separate option. If there are several, their last windows together form one
  * option. */
-static void offer_runs(struct filings *f, uint32_t child, const struct matcher *m,
-                       struct arena *scratch)
+static void propose_substring_keys(struct index_keys *f, uint32_t child, const struct matcher *m,
+                                   struct arena *scratch)
 {
     struct str runs[LITERALS_MAX];
     size_t n = literals_within(m->value, scratch, runs);
 
     for (size_t i = 0; i < n; i++) {
-        size_t bytes = runs[i].n < RUN_BYTES_MAX ? runs[i].n : RUN_BYTES_MAX;
+        size_t bytes = runs[i].n < SUBSTRING_BYTES_MAX ? runs[i].n : SUBSTRING_BYTES_MAX;
         size_t from = n > 1 ? runs[i].n - bytes : 0;
 
         for (; from + bytes <= runs[i].n; from++) {
             f->options += n == 1;
-            offer(f, FILED_RUN, child, m, str_sub(runs[i], from, from + bytes));
+            propose_key(f, KEY_SUBSTRING, child, m, str_sub(runs[i], from, from + bytes));
         }
     }
 }
 
-static void offer_regex(struct filings *f, uint32_t child, const struct matcher *m,
-                        struct arena *scratch)
+static void propose_regex_keys(struct index_keys *f, uint32_t child, const struct matcher *m,
+                               struct arena *scratch)
 {
     struct literal literals[LITERALS_MAX];
     size_t n = literals_of(m->value, scratch, literals), exact = 0;
 
     for (size_t i = 0; i < n; i++) {
-        offer(f, literals[i].exact ? FILED_EXACT : FILED_PREFIX, child, m, literals[i].text);
+        propose_key(f, literals[i].exact ? KEY_EXACT : KEY_PREFIX, child, m, literals[i].text);
         exact += literals[i].exact;
     }
     if (n == 0 || exact < n) {
         f->options++;
-        offer_runs(f, child, m, scratch);
+        propose_substring_keys(f, child, m, scratch);
         f->options++;
-        offer(f, FILED_REGEX, child, m, m->value);
+        propose_key(f, KEY_REGEX, child, m, m->value);
     }
     arena_reset(scratch);
 }
 
 /* Collects the candidate keys of all children. Skips matchers that accept a missing label, because
  * lookups only use the labels that an alert has. */
-static void offer_all(struct filings *f, const struct route *const *children, size_t n)
+static void propose_all_keys(struct index_keys *f, const struct route *const *children, size_t n)
 {
     struct arena *scratch = arena_new(0);
 
@@ -145,9 +145,9 @@ static void offer_all(struct filings *f, const struct route *const *children, si
 
             f->options++;
             if (m->op == MATCH_EQ && m->value.n > 0) {
-                offer(f, FILED_EXACT, (uint32_t)c, m, m->value);
+                propose_key(f, KEY_EXACT, (uint32_t)c, m, m->value);
             } else if (m->op == MATCH_RE && !regex_match(m->regex, STR_EMPTY)) {
-                offer_regex(f, (uint32_t)c, m, scratch);
+                propose_regex_keys(f, (uint32_t)c, m, scratch);
             }
         }
     }
@@ -161,14 +161,14 @@ static int cmp_u64(uint64_t a, uint64_t b)
 
 static int by_hash(const void *pa, const void *pb)
 {
-    const struct filing *a = pa, *b = pb;
+    const struct index_key *a = pa, *b = pb;
     int c = cmp_u64(a->hash, b->hash);
 
     return c != 0 ? c : cmp_u64(a->child, b->child);
 }
 
 /* Returns the index of the first key whose hash is at least `hash`. */
-static size_t lower_bound(const struct filings *sorted, uint64_t hash)
+static size_t lower_bound(const struct index_keys *sorted, uint64_t hash)
 {
     size_t low = 0, high = sorted->n;
 
@@ -183,7 +183,7 @@ static size_t lower_bound(const struct filings *sorted, uint64_t hash)
     return low;
 }
 
-static size_t company(const struct filings *sorted, uint64_t hash)
+static size_t count_with_hash(const struct index_keys *sorted, uint64_t hash)
 {
     size_t end = hash == UINT64_MAX ? sorted->n : lower_bound(sorted, hash + 1);
 
@@ -192,7 +192,7 @@ static size_t company(const struct filings *sorted, uint64_t hash)
 
 /* ---- choosing keys ---- */
 
-static size_t option_end(const struct filings *f, size_t i)
+static size_t option_end(const struct index_keys *f, size_t i)
 {
     size_t end = i + 1;
 
@@ -203,9 +203,9 @@ static size_t option_end(const struct filings *f, size_t i)
 
 /* Keeps the cheapest option of each child, compacted at the front of f, and drops the other
  * options. */
-static void choose(struct filings *f)
+static void choose_keys(struct index_keys *f)
 {
-    struct filings sorted = {.v = xcalloc(f->n, sizeof(*f->v)), .n = f->n, .cap = f->n};
+    struct index_keys sorted = {.v = xcalloc(f->n, sizeof(*f->v)), .n = f->n, .cap = f->n};
     size_t kept = 0;
 
     memcpy(sorted.v, f->v, f->n * sizeof(*f->v));
@@ -219,7 +219,7 @@ static void choose(struct filings *f)
 
             end = option_end(f, i);
             for (size_t k = i; k < end; k++)
-                cost += company(&sorted, f->v[k].hash) + kind_cost[f->v[k].kind];
+                cost += count_with_hash(&sorted, f->v[k].hash) + kind_cost[f->v[k].kind];
             assert(end > i);
             /* Use the average, because an alert has only one of the option's values. */
             cost /= end - i;
@@ -238,7 +238,7 @@ static void choose(struct filings *f)
 
 /* ---- building the index ---- */
 
-static struct route_run run_of(const struct filing *v, size_t n, struct arena *a)
+static struct route_run child_list_of(const struct index_key *v, size_t n, struct arena *a)
 {
     uint32_t *children = ARENA_ARRAY(a, uint32_t, n);
 
@@ -261,7 +261,7 @@ static struct bucket *bucket_at(const struct route_index *ix, uint64_t hash)
     return &ix->buckets[i];
 }
 
-static void build_buckets(struct route_index *ix, struct filings *f, struct arena *a)
+static void build_buckets(struct route_index *ix, struct index_keys *f, struct arena *a)
 {
     ix->buckets_n = 2;
     while (ix->buckets_n < 2 * f->n)
@@ -272,9 +272,9 @@ static void build_buckets(struct route_index *ix, struct filings *f, struct aren
     for (size_t i = 0, end; i < f->n; i = end) {
         for (end = i + 1; end < f->n && f->v[end].hash == f->v[i].hash; end++)
             ;
-        if (f->v[i].kind != FILED_REGEX)
+        if (f->v[i].kind != KEY_REGEX)
             *bucket_at(ix, f->v[i].hash) =
-                (struct bucket){.hash = f->v[i].hash, .run = run_of(&f->v[i], end - i, a)};
+                (struct bucket){.hash = f->v[i].hash, .run = child_list_of(&f->v[i], end - i, a)};
     }
 }
 
@@ -282,27 +282,27 @@ static void build_buckets(struct route_index *ix, struct filings *f, struct aren
  * and equal regexes next to each other. */
 static int by_name(const void *pa, const void *pb)
 {
-    const struct filing *a = pa, *b = pb;
+    const struct index_key *a = pa, *b = pb;
     int c = str_cmp(a->matcher->name, b->matcher->name);
 
     if (c == 0)
         c = cmp_u64(a->kind, b->kind);
     if (c == 0)
-        c = cmp_u64(a->kind == FILED_EXACT ? 0 : a->bytes, b->kind == FILED_EXACT ? 0 : b->bytes);
-    if (c == 0 && a->kind == FILED_REGEX)
+        c = cmp_u64(a->kind == KEY_EXACT ? 0 : a->bytes, b->kind == KEY_EXACT ? 0 : b->bytes);
+    if (c == 0 && a->kind == KEY_REGEX)
         c = str_cmp(a->matcher->value, b->matcher->value);
     return c != 0 ? c : cmp_u64(a->child, b->child);
 }
 
 static int by_child(const void *pa, const void *pb)
 {
-    const struct filing *a = pa, *b = pb;
+    const struct index_key *a = pa, *b = pb;
 
     return cmp_u64(a->child, b->child);
 }
 
 /* Indexes the regex keys of one label. Keys with equal regexes must be adjacent in `v`. */
-static void add_regexes(struct indexed_name *name, struct filing *v, size_t n, struct arena *a)
+static void add_regexes(struct indexed_name *name, struct index_key *v, size_t n, struct arena *a)
 {
     const struct regex **patterns = ARENA_ARRAY(a, const struct regex *, n);
     size_t patterns_n = 0;
@@ -312,16 +312,16 @@ static void add_regexes(struct indexed_name *name, struct filing *v, size_t n, s
         for (end = i + 1; end < n && str_eq(v[end].matcher->value, v[i].matcher->value); end++)
             ;
         patterns[patterns_n] = v[i].matcher->regex;
-        name->by_set[patterns_n++] = run_of(&v[i], end - i, a);
+        name->by_set[patterns_n++] = child_list_of(&v[i], end - i, a);
     }
     if (patterns_n >= SET_PATTERNS_MIN)
         name->set = regex_set_new(patterns, patterns_n);
     if (n > 1)
         qsort(v, n, sizeof(*v), by_child);
-    name->regexes = run_of(v, n, a);
+    name->regexes = child_list_of(v, n, a);
 }
 
-static size_t kind_end(const struct filing *v, size_t n, size_t i, enum filing_kind kind)
+static size_t kind_end(const struct index_key *v, size_t n, size_t i, enum key_kind kind)
 {
     while (i < n && v[i].kind == kind)
         i++;
@@ -329,7 +329,7 @@ static size_t kind_end(const struct filing *v, size_t n, size_t i, enum filing_k
 }
 
 /* Returns the distinct key lengths in `v`, which must be sorted by length. */
-static struct lengths lengths_of(const struct filing *v, size_t n, struct arena *a)
+static struct lengths lengths_of(const struct index_key *v, size_t n, struct arena *a)
 {
     struct lengths l = {.v = ARENA_ARRAY(a, size_t, n)};
 
@@ -340,12 +340,12 @@ static struct lengths lengths_of(const struct filing *v, size_t n, struct arena 
     return l;
 }
 
-static void add_name(struct route_index *ix, struct filing *v, size_t n, struct arena *a)
+static void add_name(struct route_index *ix, struct index_key *v, size_t n, struct arena *a)
 {
     struct indexed_name *name = &ix->names[ix->names_n++];
-    size_t prefixes = kind_end(v, n, 0, FILED_EXACT);
-    size_t runs = kind_end(v, n, prefixes, FILED_PREFIX);
-    size_t regexes = kind_end(v, n, runs, FILED_RUN);
+    size_t prefixes = kind_end(v, n, 0, KEY_EXACT);
+    size_t runs = kind_end(v, n, prefixes, KEY_PREFIX);
+    size_t regexes = kind_end(v, n, runs, KEY_SUBSTRING);
 
     name->text = v[0].matcher->name;
     name->seed = name_seed(name->text);
@@ -356,10 +356,10 @@ static void add_name(struct route_index *ix, struct filing *v, size_t n, struct 
         add_regexes(name, &v[regexes], n - regexes, a);
     if (regexes - runs > 1)
         qsort(&v[runs], regexes - runs, sizeof(*v), by_child);
-    name->by_run = run_of(&v[runs], regexes - runs, a);
+    name->by_substring = child_list_of(&v[runs], regexes - runs, a);
 }
 
-static void build_names(struct route_index *ix, struct filings *f, struct arena *a)
+static void build_names(struct route_index *ix, struct index_keys *f, struct arena *a)
 {
     size_t names = 0;
 
@@ -378,7 +378,8 @@ static void build_names(struct route_index *ix, struct filings *f, struct arena 
 
 /* Collects the children that have no key and are therefore always candidates. `f` must be sorted by
  * child. */
-static void build_always(struct route_index *ix, const struct filings *f, size_t n, struct arena *a)
+static void build_always(struct route_index *ix, const struct index_keys *f, size_t n,
+                         struct arena *a)
 {
     uint32_t *children = ARENA_ARRAY(a, uint32_t, n);
     size_t left = 0;
@@ -395,11 +396,11 @@ static void build_always(struct route_index *ix, const struct filings *f, size_t
 struct route_index *route_index_new(const struct route *const *children, size_t n, struct arena *a)
 {
     struct route_index *ix = ARENA_NEW(a, struct route_index);
-    struct filings f = {0};
+    struct index_keys f = {0};
 
-    offer_all(&f, children, n);
+    propose_all_keys(&f, children, n);
     if (f.n > 0)
-        choose(&f);
+        choose_keys(&f);
     build_always(ix, &f, n, a);
     build_names(ix, &f, a);
     build_buckets(ix, &f, a);
@@ -476,8 +477,8 @@ static bool has_run(const struct route_walk *w, size_t from, struct route_run ru
 }
 
 /* Adds the children whose substring key occurs anywhere in the value. */
-static void add_within(struct route_walk *w, const struct route_index *ix,
-                       const struct indexed_name *name, struct str value)
+static void add_substring_matches(struct route_walk *w, const struct route_index *ix,
+                                  const struct indexed_name *name, struct str value)
 {
     size_t before = w->n;
 
@@ -490,12 +491,12 @@ static void add_within(struct route_walk *w, const struct route_index *ix,
 
             h = fnv1a_64(h, value.p + at + done, name->runs.v[i] - done);
             done = name->runs.v[i];
-            run = bucket_at(ix, finish(h, FILED_RUN))->run;
+            run = bucket_at(ix, finish_hash(h, KEY_SUBSTRING))->run;
             if (run.n == 0 || has_run(w, before, run))
                 continue;
-            if (w->n - before == RUNS_FOUND_MAX) {
+            if (w->n - before == SUBSTRINGS_FOUND_MAX) {
                 w->n = before;
-                add_run(w, name->by_run);
+                add_run(w, name->by_substring);
                 return;
             }
             add_run(w, run);
@@ -512,14 +513,14 @@ static void add_value(struct route_walk *w, const struct route_index *ix,
     for (size_t i = 0; i < name->prefixes.n && name->prefixes.v[i] <= value.n; i++) {
         h = fnv1a_64(h, value.p + done, name->prefixes.v[i] - done);
         done = name->prefixes.v[i];
-        add_run(w, bucket_at(ix, finish(h, FILED_PREFIX))->run);
+        add_run(w, bucket_at(ix, finish_hash(h, KEY_PREFIX))->run);
     }
     if (name->exact) {
         h = fnv1a_64(h, value.p + done, value.n - done);
-        add_run(w, bucket_at(ix, finish(h, FILED_EXACT))->run);
+        add_run(w, bucket_at(ix, finish_hash(h, KEY_EXACT))->run);
     }
     if (name->runs.n > 0)
-        add_within(w, ix, name, value);
+        add_substring_matches(w, ix, name, value);
     if (name->set != NULL)
         add_set(w, name, value);
     else

@@ -56,7 +56,7 @@ static void parse_labels(struct config_loader *l, const struct yaml_node *n, voi
     *labels = (struct labels){.v = v, .n = labels_sort_all(v, n->n)};
 }
 
-static const struct yaml_node *present(const struct yaml_node *map, const char *key)
+static const struct yaml_node *find_non_null(const struct yaml_node *map, const char *key)
 {
     const struct yaml_node *n = yaml_find(map, key);
 
@@ -123,7 +123,7 @@ static void inherit(struct route *r)
 static bool set_interval(struct config_loader *l, const struct yaml_node *node, const char *name,
                          int64_t written_ms, int64_t *to)
 {
-    const struct yaml_node *n = present(node, name);
+    const struct yaml_node *n = find_non_null(node, name);
 
     if (n == NULL)
         return false;
@@ -147,7 +147,7 @@ static struct labels merge_labels(struct arena *a, struct labels inherited, stru
     return (struct labels){.v = v, .n = labels_sort_all(v, inherited.n + own.n)};
 }
 
-static void undefined_receiver(struct route_loader *rl, int line, struct str name)
+static void report_undefined_receiver(struct route_loader *rl, int line, struct str name)
 {
     const struct receivers *all = rl->receivers;
     size_t near = 0;
@@ -170,7 +170,7 @@ static void set_receiver(struct route_loader *rl, const struct yaml_node *node,
     if (w->receiver.n > 0) {
         r->receiver = receivers_find(rl->receivers, w->receiver);
         if (r->receiver == NULL)
-            undefined_receiver(rl, yaml_find(node, "receiver")->line, w->receiver);
+            report_undefined_receiver(rl, yaml_find(node, "receiver")->line, w->receiver);
     } else if (r->parent == NULL) {
         config_mistake(rl->l, r->line, "root route must specify a default receiver");
     }
@@ -210,16 +210,16 @@ static void set_intervals(struct route_loader *rl, const struct yaml_node *node,
     };
 }
 
-static void override(struct route_loader *rl, const struct yaml_node *node, struct route_written *w,
-                     struct route *r)
+static void apply_settings(struct route_loader *rl, const struct yaml_node *node,
+                           struct route_written *w, struct route *r)
 {
-    const struct yaml_node *n = present(node, "group_by");
+    const struct yaml_node *n = find_non_null(node, "group_by");
 
     set_receiver(rl, node, w, r);
     w->has_group_by = n != NULL;
     if (n != NULL)
         set_group_by(rl->l, n->line, w->group_by, r);
-    w->has_group_wait = present(node, "group_wait") != NULL;
+    w->has_group_wait = find_non_null(node, "group_wait") != NULL;
     if (w->has_group_wait)
         r->group_wait_ms = w->group_wait_ms;
     w->has_group_interval =
@@ -238,7 +238,7 @@ static void override(struct route_loader *rl, const struct yaml_node *node, stru
         config_mistake(rl->l, r->line, "cannot have continue in root route");
 }
 
-static void name(struct arena *a, struct route *r)
+static void set_key_and_id(struct arena *a, struct route *r)
 {
     struct buf own CLEARED = BUF_EMPTY;
 
@@ -297,8 +297,8 @@ static struct route *load(struct route_loader *rl, const struct yaml_node *node,
     r->written = w;
     config_load(rl->l, node, &route_section, w);
     inherit(r);
-    override(rl, node, w, r);
-    name(rl->l->arena, r);
+    apply_settings(rl, node, w, r);
+    set_key_and_id(rl->l->arena, r);
     load_children(rl, yaml_find(node, "routes"), r, depth);
     return r;
 }

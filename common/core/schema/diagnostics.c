@@ -23,7 +23,7 @@ void config_report_clear(struct config_report *r)
 }
 
 /* Insertion sort is fast enough for at most MISTAKES_MAX messages. */
-static void sort(struct mistakes *m)
+static void sort_by_line(struct mistakes *m)
 {
     for (size_t i = 1; i < m->n; i++) {
         struct mistake moved = m->v[i];
@@ -37,11 +37,12 @@ static void sort(struct mistakes *m)
 
 void config_report_sort(struct config_report *r)
 {
-    sort(&r->mistakes);
-    sort(&r->warnings);
+    sort_by_line(&r->mistakes);
+    sort_by_line(&r->warnings);
 }
 
-static void add(struct buf *b, struct str name, const struct mistakes *m, const char *suffix)
+static void add_messages(struct buf *b, struct str name, const struct mistakes *m,
+                         const char *suffix)
 {
     for (size_t i = 0; i < m->n; i++) {
         buf_add_str(b, name);
@@ -57,12 +58,12 @@ static void add(struct buf *b, struct str name, const struct mistakes *m, const 
 
 void config_report_add_mistakes(struct buf *b, const struct config_report *r)
 {
-    add(b, r->name, &r->mistakes, "");
+    add_messages(b, r->name, &r->mistakes, "");
 }
 
 void config_report_add_warnings(struct buf *b, const struct config_report *r)
 {
-    add(b, r->name, &r->warnings, " (warning)");
+    add_messages(b, r->name, &r->warnings, " (warning)");
 }
 
 int config_report_parse(struct config_report *r, struct str text, bool own, struct arena *a,

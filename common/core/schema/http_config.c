@@ -2,17 +2,17 @@
 
 #include "common/core/schema/scalar.h"
 
-static bool has(struct str s)
+static bool is_set(struct str s)
 {
     return s.n > 0;
 }
 
-static int count3(struct str a, struct str b, struct str c)
+static int count_set(struct str a, struct str b, struct str c)
 {
-    return (int)has(a) + (int)has(b) + (int)has(c);
+    return (int)is_set(a) + (int)is_set(b) + (int)is_set(c);
 }
 
-static int refuse(struct err *err, const char *text)
+static int reject(struct err *err, const char *text)
 {
     return err_set(err, -EINVAL, "%s", text);
 }
@@ -28,20 +28,20 @@ static bool is_tls_version(struct str s)
 static int check_tls(void *config, struct arena *a UNUSED, struct err *err)
 {
     const struct tls_config *c = config;
-    int certs = count3(c->cert, c->cert_file, c->cert_ref);
-    int keys = count3(c->key, c->key_file, c->key_ref);
+    int certs = count_set(c->cert, c->cert_file, c->cert_ref);
+    int keys = count_set(c->key, c->key_file, c->key_ref);
 
-    if (count3(c->ca, c->ca_file, c->ca_ref) > 1)
-        return refuse(err, "at most one of ca, ca_file & ca_ref must be configured");
+    if (count_set(c->ca, c->ca_file, c->ca_ref) > 1)
+        return reject(err, "at most one of ca, ca_file & ca_ref must be configured");
     if (certs > 1)
-        return refuse(err, "at most one of cert, cert_file & cert_ref must be configured");
+        return reject(err, "at most one of cert, cert_file & cert_ref must be configured");
     if (keys > 1)
-        return refuse(err, "at most one of key and key_file must be configured");
+        return reject(err, "at most one of key and key_file must be configured");
     if (certs > 0 && keys == 0)
-        return refuse(err, "exactly one of key or key_file must be configured when a client "
+        return reject(err, "exactly one of key or key_file must be configured when a client "
                            "certificate is configured");
     if (keys > 0 && certs == 0)
-        return refuse(err, "exactly one of cert or cert_file must be configured when a client key "
+        return reject(err, "exactly one of cert or cert_file must be configured when a client key "
                            "is configured");
     if (!is_tls_version(c->min_version) || !is_tls_version(c->max_version))
         return err_set(
@@ -84,17 +84,17 @@ const struct config_section tls_config_section = {"tls_config", KEYS(tls_fields)
 
 static int check_proxy(const struct proxy_config *p, struct err *err)
 {
-    if (p->connect_header.n > 0 && !has(p->url) && !p->from_environment)
-        return refuse(err, "if proxy_connect_header is configured, proxy_url or "
+    if (p->connect_header.n > 0 && !is_set(p->url) && !p->from_environment)
+        return reject(err, "if proxy_connect_header is configured, proxy_url or "
                            "proxy_from_environment must also be configured");
-    if (p->from_environment && has(p->url))
-        return refuse(err,
+    if (p->from_environment && is_set(p->url))
+        return reject(err,
                       "if proxy_from_environment is configured, proxy_url must not be configured");
-    if (p->from_environment && has(p->no_proxy))
-        return refuse(err,
+    if (p->from_environment && is_set(p->no_proxy))
+        return reject(err,
                       "if proxy_from_environment is configured, no_proxy must not be configured");
-    if (has(p->no_proxy) && !has(p->url))
-        return refuse(err, "if no_proxy is configured, proxy_url must also be configured");
+    if (is_set(p->no_proxy) && !is_set(p->url))
+        return reject(err, "if no_proxy is configured, proxy_url must also be configured");
     return 0;
 }
 
@@ -164,20 +164,20 @@ static int check_oauth2(const struct oauth2_config *c, struct err *err)
 {
     struct str alg = c->signature_algorithm;
 
-    if (!has(c->client_id))
-        return refuse(err, "oauth2 client_id must be configured");
-    if (!has(c->token_url))
-        return refuse(err, "oauth2 token_url must be configured");
+    if (!is_set(c->client_id))
+        return reject(err, "oauth2 client_id must be configured");
+    if (!is_set(c->token_url))
+        return reject(err, "oauth2 token_url must be configured");
     if (str_eq_c(c->grant_type, OAUTH2_JWT_BEARER)) {
-        if (count3(c->key, c->key_file, c->key_ref) > 1)
-            return refuse(err, "at most one of oauth2 client_certificate_key, "
+        if (count_set(c->key, c->key_file, c->key_ref) > 1)
+            return reject(err, "at most one of oauth2 client_certificate_key, "
                                "client_certificate_key_file & client_certificate_key_ref must be "
                                "configured using grant-type=" OAUTH2_JWT_BEARER);
-        if (has(alg) && !str_eq_c(alg, "RS256") && !str_eq_c(alg, "RS384") &&
+        if (is_set(alg) && !str_eq_c(alg, "RS256") && !str_eq_c(alg, "RS384") &&
             !str_eq_c(alg, "RS512"))
-            return refuse(err, "valid signature algorithms are RS256, RS384 and RS512");
-    } else if (count3(c->client_secret, c->client_secret_file, c->client_secret_ref) > 1) {
-        return refuse(err, "at most one of oauth2 client_secret, client_secret_file & "
+            return reject(err, "valid signature algorithms are RS256, RS384 and RS512");
+    } else if (count_set(c->client_secret, c->client_secret_file, c->client_secret_ref) > 1) {
+        return reject(err, "at most one of oauth2 client_secret, client_secret_file & "
                            "client_secret_ref must be configured using "
                            "grant-type=client_credentials");
     }
@@ -235,13 +235,13 @@ static int check_basic(const struct http_config *c, bool bearer, struct err *err
     const struct basic_auth *b = c->basic_auth;
 
     if (bearer && (b != NULL || c->oauth2 != NULL))
-        return refuse(err, "at most one of basic_auth, oauth2, bearer_token & bearer_token_file "
+        return reject(err, "at most one of basic_auth, oauth2, bearer_token & bearer_token_file "
                            "must be configured");
-    if (b != NULL && count3(b->username, b->username_file, b->username_ref) > 1)
-        return refuse(err, "at most one of basic_auth username, username_file & username_ref must "
+    if (b != NULL && count_set(b->username, b->username_file, b->username_ref) > 1)
+        return reject(err, "at most one of basic_auth username, username_file & username_ref must "
                            "be configured");
-    if (b != NULL && count3(b->password, b->password_file, b->password_ref) > 1)
-        return refuse(err, "at most one of basic_auth password, password_file & password_ref must "
+    if (b != NULL && count_set(b->password, b->password_file, b->password_ref) > 1)
+        return reject(err, "at most one of basic_auth password, password_file & password_ref must "
                            "be configured");
     return 0;
 }
@@ -253,20 +253,20 @@ static int check_authorization(struct http_config *c, bool bearer, struct arena 
     if (c->authorization == NULL)
         return 0;
     if (bearer)
-        return refuse(err, "authorization is not compatible with bearer_token & bearer_token_file");
+        return reject(err, "authorization is not compatible with bearer_token & bearer_token_file");
     z = ARENA_NEW(a, struct authorization);
     *z = *c->authorization;
-    if (count3(z->credentials, z->credentials_file, z->credentials_ref) > 1)
-        return refuse(
+    if (count_set(z->credentials, z->credentials_file, z->credentials_ref) > 1)
+        return reject(
             err, "at most one of authorization credentials & credentials_file must be configured");
     z->type = str_trim(z->type);
     if (z->type.n == 0)
         z->type = STR("Bearer");
     if (str_eq_nocase(z->type, STR("basic")))
-        return refuse(err,
+        return reject(err,
                       "authorization type cannot be set to \"basic\", use \"basic_auth\" instead");
     if (c->basic_auth != NULL || c->oauth2 != NULL)
-        return refuse(err, "at most one of basic_auth, oauth2 & authorization must be configured");
+        return reject(err, "at most one of basic_auth, oauth2 & authorization must be configured");
     c->authorization = z;
     return 0;
 }
@@ -274,16 +274,16 @@ static int check_authorization(struct http_config *c, bool bearer, struct arena 
 static int check_http(void *config, struct arena *a, struct err *err)
 {
     struct http_config *c = config;
-    bool bearer = has(c->bearer_token) || has(c->bearer_token_file);
+    bool bearer = is_set(c->bearer_token) || is_set(c->bearer_token_file);
     int rc;
 
-    if (has(c->bearer_token) && has(c->bearer_token_file))
-        return refuse(err, "at most one of bearer_token & bearer_token_file must be configured");
+    if (is_set(c->bearer_token) && is_set(c->bearer_token_file))
+        return reject(err, "at most one of bearer_token & bearer_token_file must be configured");
     rc = check_basic(c, bearer, err);
     if (rc == 0)
         rc = check_authorization(c, bearer, a, err);
     if (rc == 0 && c->oauth2 != NULL && c->basic_auth != NULL)
-        rc = refuse(err, "at most one of basic_auth, oauth2 & authorization must be configured");
+        rc = reject(err, "at most one of basic_auth, oauth2 & authorization must be configured");
     if (rc == 0 && c->oauth2 != NULL)
         rc = check_oauth2(c->oauth2, err);
     if (rc == 0)

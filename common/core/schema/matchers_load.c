@@ -5,29 +5,30 @@
 
 /* Reports a matcher on which the two parsers disagree. This is a warning if the author probably
  * intended a different matcher than the one in effect, and a note otherwise. */
-static void warn(struct config_loader *l, const struct yaml_node *n, const struct matcher *m)
+static void report_syntax_mismatch(struct config_loader *l, const struct yaml_node *n,
+                                   const struct matcher *m)
 {
-    struct buf meant CLEARED = BUF_EMPTY, taken CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY, parsed CLEARED = BUF_EMPTY;
 
     if (m->note == MATCHER_FINE)
         return;
-    matcher_add_text(&taken, m);
-    if (m->note == MATCHER_INCOMPATIBLE && matcher_add_meant(&meant, m)) {
-        (str_eq(buf_str(&meant), buf_str(&taken)) ? config_note : config_warn)(
+    matcher_add_text(&parsed, m);
+    if (m->note == MATCHER_INCOMPATIBLE && matcher_add_meant(&suggestion, m)) {
+        (str_eq(buf_str(&suggestion), buf_str(&parsed)) ? config_note : config_warn)(
             l, n->line, "only the classic syntax reads this matcher; better write " STR_FMT,
-            STR_ARG(buf_str(&meant)));
+            STR_ARG(buf_str(&suggestion)));
     } else {
         config_note(
             l, n->line,
             m->note == MATCHER_INCOMPATIBLE
                 ? "only the classic syntax reads this matcher; it was taken as " STR_FMT
                 : "the two matcher syntaxes read this differently; it was taken as " STR_FMT,
-            STR_ARG(buf_str(&taken)));
+            STR_ARG(buf_str(&parsed)));
     }
 }
 
-static void refuse(struct config_loader *l, const struct yaml_node *n, const char *what,
-                   struct str text, const struct err *err)
+static void report_invalid_matcher(struct config_loader *l, const struct yaml_node *n,
+                                   const char *what, struct str text, const struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -39,7 +40,7 @@ static void refuse(struct config_loader *l, const struct yaml_node *n, const cha
 
 /* Reports an error and returns false if the list item is a YAML map such as "- severity: critical".
  * That is the syntax of `match`, not of `matchers`. */
-static bool is_text(struct config_loader *l, const struct yaml_node *n, const char *what)
+static bool check_not_map(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
     struct matcher m = {.op = MATCH_EQ};
     struct buf b CLEARED = BUF_EMPTY;
@@ -62,14 +63,14 @@ void matchers_load(struct config_loader *l, const struct yaml_node *node, const 
         return;
     for (size_t i = 0; i < node->n; i++) {
         const struct yaml_node *item = node->items[i];
-        struct str text = is_text(l, item, what) ? config_str(l, item, what) : STR_EMPTY;
+        struct str text = check_not_map(l, item, what) ? config_str(l, item, what) : STR_EMPTY;
         struct err err = {0};
         size_t before = ret->n;
 
         if (matchers_parse(text, mode, l->arena, ret, &err) < 0)
-            refuse(l, item, what, text, &err);
+            report_invalid_matcher(l, item, what, text, &err);
         for (size_t k = before; k < ret->n; k++)
-            warn(l, item, &ret->v[k]);
+            report_syntax_mismatch(l, item, &ret->v[k]);
     }
 }
 
@@ -88,8 +89,8 @@ void matchers_parse_list(struct config_loader *l, const struct yaml_node *n, voi
     }
 }
 
-static void add_old(struct config_loader *l, int line, enum matcher_op op, struct str name,
-                    struct str value, struct matchers *ret)
+static void add_deprecated(struct config_loader *l, int line, enum matcher_op op, struct str name,
+                           struct str value, struct matchers *ret)
 {
     struct matcher m;
     struct err err = {0};
@@ -104,7 +105,7 @@ static void add_old(struct config_loader *l, int line, enum matcher_op op, struc
 }
 
 /* Returns the text of a scalar, or "" for other nodes, which config_pairs has already reported. */
-static struct str text_of(const struct yaml_node *n)
+static struct str scalar_text(const struct yaml_node *n)
 {
     return n->kind == YAML_SCALAR ? n->text : STR_EMPTY;
 }
@@ -117,7 +118,7 @@ void matchers_parse_match(struct config_loader *l, const struct yaml_node *n, vo
         return;
     b->match = config_pairs(l, n, "match");
     for (size_t i = 0; i < n->n; i++)
-        add_old(l, n->key_lines[i], MATCH_EQ, n->keys[i], text_of(n->items[i]), &b->all);
+        add_deprecated(l, n->key_lines[i], MATCH_EQ, n->keys[i], scalar_text(n->items[i]), &b->all);
 }
 
 void matchers_parse_match_re(struct config_loader *l, const struct yaml_node *n, void *block)
@@ -134,9 +135,10 @@ void matchers_parse_match_re(struct config_loader *l, const struct yaml_node *n,
         /* regex_new anchors the pattern anyway, but Alertmanager's route keys include these
          * anchors. */
         else
-            add_old(l, n->key_lines[i], MATCH_RE, n->keys[i],
-                    arena_fmt(l->arena, "^(?:" STR_FMT ")$", STR_ARG(text_of(n->items[i]))),
-                    &b->all);
+            add_deprecated(
+                l, n->key_lines[i], MATCH_RE, n->keys[i],
+                arena_fmt(l->arena, "^(?:" STR_FMT ")$", STR_ARG(scalar_text(n->items[i]))),
+                &b->all);
     }
 }
 

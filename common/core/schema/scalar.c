@@ -9,7 +9,7 @@
 
 #define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
-static struct str shown(struct str s)
+static struct str truncate_for_error(struct str s)
 {
     return str_sub(s, 0, utf8_cut(s, SHOWN_BYTES_MAX));
 }
@@ -142,26 +142,26 @@ static const char *check_authority(struct str authority, struct str *ret_host)
 
 int config_check_url(struct str url, struct err *err)
 {
-    const char *wrong = check_url_bytes(url);
+    const char *error = check_url_bytes(url);
     size_t colon = str_find_char(url, ':');
     struct str scheme = str_sub(url, 0, colon < url.n ? colon : 0);
     struct str rest = str_sub(url, colon + 1, url.n), host = STR_EMPTY;
 
-    if (wrong == NULL && url.n == 0)
+    if (error == NULL && url.n == 0)
         return err_set(err, -EINVAL, "unsupported scheme \"\" for URL");
-    if (wrong == NULL && !str_eq_nocase(scheme, STR("http")) &&
+    if (error == NULL && !str_eq_nocase(scheme, STR("http")) &&
         !str_eq_nocase(scheme, STR("https")))
         return err_set(err, -EINVAL, "unsupported scheme \"" STR_FMT "\" for URL",
-                       STR_ARG(shown(scheme)));
-    if (wrong == NULL && str_starts(rest, STR("//"))) {
+                       STR_ARG(truncate_for_error(scheme)));
+    if (error == NULL && str_starts(rest, STR("//"))) {
         size_t end = 2;
 
         while (end < rest.n && rest.p[end] != '/' && rest.p[end] != '?' && rest.p[end] != '#')
             end++;
-        wrong = check_authority(str_sub(rest, 2, end), &host);
+        error = check_authority(str_sub(rest, 2, end), &host);
     }
-    if (wrong != NULL) /* Leave the URL out of the message because it may contain a secret. */
-        return err_set(err, -EINVAL, "parse URL: %s", wrong);
+    if (error != NULL) /* Leave the URL out of the message because it may contain a secret. */
+        return err_set(err, -EINVAL, "parse URL: %s", error);
     if (host.n == 0)
         return err_set(err, -EINVAL, "missing host for URL");
     return 0;
@@ -193,25 +193,25 @@ static const char *find_scheme(struct str url, size_t *ret)
 
 int config_check_proxy_url(struct str url, struct err *err)
 {
-    const char *wrong = check_url_bytes(url);
+    const char *error = check_url_bytes(url);
     size_t scheme = 0, end = 0;
     struct str rest = url, host;
 
-    if (wrong == NULL)
-        wrong = find_scheme(url, &scheme);
+    if (error == NULL)
+        error = find_scheme(url, &scheme);
     if (scheme > 0)
         rest = str_sub(url, scheme + 1, url.n);
     while (end < rest.n && rest.p[end] != '/' && rest.p[end] != '?' && rest.p[end] != '#')
         end++;
-    if (wrong == NULL && scheme == 0 && str_find_char(str_sub(rest, 0, end), ':') < end)
-        wrong = "first path segment in URL cannot contain colon";
-    if (wrong == NULL && str_starts(rest, STR("//"))) {
+    if (error == NULL && scheme == 0 && str_find_char(str_sub(rest, 0, end), ':') < end)
+        error = "first path segment in URL cannot contain colon";
+    if (error == NULL && str_starts(rest, STR("//"))) {
         for (end = 2; end < rest.n && rest.p[end] != '/' && rest.p[end] != '?'; end++)
             ;
-        wrong = check_authority(str_sub(rest, 2, end), &host);
+        error = check_authority(str_sub(rest, 2, end), &host);
     }
-    if (wrong != NULL)
-        return err_set(err, -EINVAL, "parse URL: %s", wrong);
+    if (error != NULL)
+        return err_set(err, -EINVAL, "parse URL: %s", error);
     return 0;
 }
 
@@ -238,24 +238,24 @@ int config_check_hostport(struct str address, struct err *err)
         bracket = str_find_char(address, ']');
         if (bracket == address.n)
             return err_set(err, -EINVAL, "address " STR_FMT ": missing ']' in address",
-                           STR_ARG(shown(address)));
+                           STR_ARG(truncate_for_error(address)));
         bracket++;
     }
     tail = str_sub(address, bracket, address.n);
     colon = str_find_char(tail, ':');
     if (colon == tail.n || (bracket > 0 && colon > 0))
         return err_set(err, -EINVAL, "address " STR_FMT ": missing port in address",
-                       STR_ARG(shown(address)));
+                       STR_ARG(truncate_for_error(address)));
     if (str_find_char(str_sub(tail, colon + 1, tail.n), ':') < tail.n - colon - 1)
         return err_set(err, -EINVAL, "address " STR_FMT ": too many colons in address",
-                       STR_ARG(shown(address)));
+                       STR_ARG(truncate_for_error(address)));
     if (str_find_char(str_sub(tail, 0, colon), '[') < colon ||
         str_find_char(str_sub(tail, 0, colon), ']') < colon)
         return err_set(err, -EINVAL, "address " STR_FMT ": unexpected bracket in address",
-                       STR_ARG(shown(address)));
+                       STR_ARG(truncate_for_error(address)));
     if (colon + 1 == tail.n)
         return err_set(err, -EINVAL, "address \"" STR_FMT "\": port cannot be empty",
-                       STR_ARG(shown(address)));
+                       STR_ARG(truncate_for_error(address)));
     return 0;
 }
 

@@ -12,7 +12,7 @@
 static const struct kind {
     size_t size; /* Size of the member that stores this kind. */
     /* True if the member ends with a size_t count, which is 0 when the value is unset. */
-    bool counted;
+    bool has_count;
     const char *text; /* Type name in the reference document. */
 } kinds[] = {
     [CONFIG_STR] = {sizeof(struct str), true, "text"},
@@ -93,8 +93,8 @@ static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
     return c;
 }
 
-static bool has_room(struct config_loader *l, const struct config_field *f,
-                     const struct yaml_node *n)
+static bool check_list_length(struct config_loader *l, const struct config_field *f,
+                              const struct yaml_node *n)
 {
     size_t min = (size_t)f->min, max = f->max > 0 ? (size_t)f->max : SIZE_MAX;
 
@@ -114,7 +114,7 @@ static void set_sections(struct config_loader *l, const struct config_field *f,
 {
     char *v;
 
-    if (!config_is_list(l, n, f->name) || !has_room(l, f, n))
+    if (!config_is_list(l, n, f->name) || !check_list_length(l, f, n))
         return;
     v = arena_alloc_array(l->arena, n->n, f->section->size);
     for (size_t i = 0; i < n->n; i++) {
@@ -126,14 +126,14 @@ static void set_sections(struct config_loader *l, const struct config_field *f,
     *to = (struct config_list){.v = v, .n = n->n};
 }
 
-struct place { /* One key and value of a YAML map, used for sorting. */
+struct map_item { /* One key and value of a YAML map, used for sorting. */
     struct str key;
     const struct yaml_node *value;
 };
 
-static int cmp_place(const void *a, const void *b)
+static int cmp_map_item(const void *a, const void *b)
 {
-    const struct place *x = a, *y = b;
+    const struct map_item *x = a, *y = b;
 
     return str_cmp(x->key, y->key);
 }
@@ -144,25 +144,25 @@ static void set_map(struct config_loader *l, const struct config_field *f,
     bool lists = f->kind == CONFIG_SECRETS_MAP;
     size_t size = lists ? sizeof(struct str_list) : f->section->size;
     struct config_map m = {0};
-    struct place *places;
+    struct map_item *sorted;
 
     if (!config_is_map(l, n, f->name))
         return;
-    places = ARENA_ARRAY(l->arena, struct place, n->n);
+    sorted = ARENA_ARRAY(l->arena, struct map_item, n->n);
     m.keys = ARENA_ARRAY(l->arena, struct str, n->n);
     m.v = arena_alloc_array(l->arena, n->n, size);
     for (size_t i = 0; i < n->n; i++)
-        places[i] = (struct place){.key = n->keys[i], .value = n->items[i]};
+        sorted[i] = (struct map_item){.key = n->keys[i], .value = n->items[i]};
     if (n->n > 1)
-        qsort(places, n->n, sizeof(*places), cmp_place);
+        qsort(sorted, n->n, sizeof(*sorted), cmp_map_item);
     for (; m.n < n->n; m.n++) {
         void *value = (char *)m.v + m.n * size;
 
-        m.keys[m.n] = arena_str(l->arena, places[m.n].key);
+        m.keys[m.n] = arena_str(l->arena, sorted[m.n].key);
         if (lists)
-            *(struct str_list *)value = config_str_list(l, places[m.n].value, f->name);
+            *(struct str_list *)value = config_str_list(l, sorted[m.n].value, f->name);
         else
-            config_load(l, places[m.n].value, f->section, value);
+            config_load(l, sorted[m.n].value, f->section, value);
     }
     *to = m;
 }
@@ -289,23 +289,23 @@ static void set_fallbacks(struct config_loader *l, const struct config_section *
     }
 }
 
-static bool is_key(const struct config_loader *l, const struct config_field *f)
+static bool is_allowed_key(const struct config_loader *l, const struct config_field *f)
 {
     return l->own || !f->own;
 }
 
-static void unknown_key(struct config_loader *l, int line, struct str key,
-                        const struct config_section *s)
+static void report_unknown_key(struct config_loader *l, int line, struct str key,
+                               const struct config_section *s)
 {
     const char *odd = odd_char_name(key) != NULL ? odd_char_name(key) : "";
     struct buf b CLEARED = BUF_EMPTY;
 
     for (size_t i = 0; i < s->fields_n && b.n == 0; i++) {
-        if (is_key(l, &s->fields[i]) && word_is_near(key, str_from(s->fields[i].name)))
+        if (is_allowed_key(l, &s->fields[i]) && word_is_near(key, str_from(s->fields[i].name)))
             buf_add_fmt(&b, "is %s meant?", s->fields[i].name);
     }
     for (size_t i = 0, near = b.n; i < s->fields_n && near == 0; i++)
-        if (is_key(l, &s->fields[i]))
+        if (is_allowed_key(l, &s->fields[i]))
             buf_add_fmt(&b, "%s%s", i > 0 ? ", " : "it may have: ", s->fields[i].name);
     config_mistake(l, line, "field " STR_FMT "%s%s not found in %s; " STR_FMT,
                    STR_ARG(config_shown(key)), odd[0] != '\0' ? " with " : "", odd, s->name,
@@ -335,14 +335,14 @@ static void load_keys(struct config_loader *l, const struct yaml_node *node,
         size_t i = 0;
 
         while (i < s->fields_n &&
-               !(is_key(l, &s->fields[i]) && str_eq_c(node->keys[k], s->fields[i].name)))
+               !(is_allowed_key(l, &s->fields[i]) && str_eq_c(node->keys[k], s->fields[i].name)))
             i++;
         if (i == s->fields_n)
-            unknown_key(l, node->key_lines[k], node->keys[k], s);
+            report_unknown_key(l, node->key_lines[k], node->keys[k], s);
     }
 }
 
-static size_t found(const struct config_loader *l)
+static size_t error_count(const struct config_loader *l)
 {
     return l->mistakes->n + l->mistakes->left_out;
 }
@@ -370,14 +370,14 @@ void config_load(struct config_loader *l, const struct yaml_node *node,
 {
     const char *whose = l->whose;
     struct err err = {0};
-    size_t before = found(l);
+    size_t before = error_count(l);
     int r;
 
     l->whose = NULL; /* Do not prefix errors from nested blocks. */
     load_keys(l, node, section, ret);
     if (section->line > 0 && node != NULL)
         *(int *)((char *)ret + section->line) = node->line;
-    if (found(l) > before)
+    if (error_count(l) > before)
         return;
     r = check_pairs(section, ret, &err);
     if (r == 0 && section->check != NULL)
@@ -402,7 +402,7 @@ bool config_is_unset(const struct config_field *f, const void *value)
     }
     if (f->kind >= ARRAY_SIZE(kinds) || f->kind == CONFIG_SECTION)
         return true;
-    if (kinds[f->kind].counted) {
+    if (kinds[f->kind].has_count) {
         memcpy(&n, bytes + f->size - sizeof(n), sizeof(n));
         return n == 0;
     }

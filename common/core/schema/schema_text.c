@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#define STEP 2
+#define INDENT_STEP 2
 
 void config_write_indent(struct buf *b, unsigned indent)
 {
@@ -20,8 +20,8 @@ void config_write_indent(struct buf *b, unsigned indent)
  * not read as a boolean or null. */
 static bool is_plain(struct str s)
 {
-    static const char *const taken[] = {"y",   "n",    "yes",   "no",  "on",
-                                        "off", "true", "false", "null"};
+    static const char *const reserved[] = {"y",   "n",    "yes",   "no",  "on",
+                                           "off", "true", "false", "null"};
 
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
@@ -30,8 +30,8 @@ static bool is_plain(struct str s)
             (i == 0 || !(ascii_is_digit(c) || c == '-' || c == '.' || c == '/')))
             return false;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(taken); i++) {
-        if (str_eq_nocase(s, str_from(taken[i])))
+    for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
+        if (str_eq_nocase(s, str_from(reserved[i])))
             return false;
     }
     return s.n > 0;
@@ -175,7 +175,7 @@ void config_write_pairs(struct buf *b, unsigned indent, struct labels pairs)
 {
     buf_add_str(b, pairs.n == 0 ? STR(" {}\n") : STR("\n"));
     LABELS_EACH (&pairs, it) {
-        config_write_indent(b, indent + STEP);
+        config_write_indent(b, indent + INDENT_STEP);
         config_write_str(b, it->name);
         buf_add_str(b, STR(": "));
         config_write_str(b, it->value);
@@ -224,18 +224,18 @@ static void write_any(struct buf *b, unsigned indent, const struct yaml_node *n)
     case YAML_LIST:
         buf_add_str(b, n->n == 0 ? STR(" []\n") : STR("\n"));
         for (size_t i = 0; i < n->n; i++) {
-            config_write_indent(b, indent + STEP);
+            config_write_indent(b, indent + INDENT_STEP);
             buf_add_char(b, '-');
-            write_any(b, indent + STEP, n->items[i]);
+            write_any(b, indent + INDENT_STEP, n->items[i]);
         }
         break;
     case YAML_MAP:
         buf_add_str(b, n->n == 0 ? STR(" {}\n") : STR("\n"));
         for (size_t i = 0; i < n->n; i++) {
-            config_write_indent(b, indent + STEP);
+            config_write_indent(b, indent + INDENT_STEP);
             config_write_str(b, n->keys[i]);
             buf_add_char(b, ':');
-            write_any(b, indent + STEP, n->items[i]);
+            write_any(b, indent + INDENT_STEP, n->items[i]);
         }
         break;
     }
@@ -248,7 +248,7 @@ static void write_section(struct buf *b, unsigned indent, const struct config_se
 
     buf_add_char(b, '\n');
     start = b->n;
-    config_write(b, indent + STEP, s, value);
+    config_write(b, indent + INDENT_STEP, s, value);
     if (b->n > start)
         return;
     b->n = start - 1;
@@ -260,13 +260,14 @@ static void write_map(struct buf *b, unsigned indent, const struct config_field 
 {
     buf_add_str(b, m->n == 0 ? STR(" {}\n") : STR("\n"));
     for (size_t i = 0; i < m->n; i++) {
-        config_write_indent(b, indent + STEP);
+        config_write_indent(b, indent + INDENT_STEP);
         config_write_str(b, m->keys[i]);
         buf_add_char(b, ':');
         if (f->kind == CONFIG_SECRETS_MAP)
-            write_items(b, indent + STEP, ((const struct str_list *)m->v)[i], true);
+            write_items(b, indent + INDENT_STEP, ((const struct str_list *)m->v)[i], true);
         else
-            write_section(b, indent + STEP, f->section, (const char *)m->v + i * f->section->size);
+            write_section(b, indent + INDENT_STEP, f->section,
+                          (const char *)m->v + i * f->section->size);
     }
 }
 
@@ -407,13 +408,15 @@ void config_write(struct buf *b, unsigned indent, const struct config_section *s
     for (size_t i = 0; i < section->fields_n; i++) {
         const struct config_field *f = &section->fields[i];
         const void *value = (const char *)base + f->offset;
-        bool unset = config_is_unset(f, value), off = unset && has_default(f) && !f->always;
+        bool unset = config_is_unset(f, value),
+             default_cleared = unset && has_default(f) && !f->always;
 
-        if (!is_shown(f) || (unset && !off && !f->always) || (f->recent && is_default(f, value)))
+        if (!is_shown(f) || (unset && !default_cleared && !f->always) ||
+            (f->recent && is_default(f, value)))
             continue;
         config_write_indent(b, indent);
         buf_add_fmt(b, "%s:", f->name);
-        if (off || (unset && is_url(f))) {
+        if (default_cleared || (unset && is_url(f))) {
             /* Write null, because omitting the key would restore its default on reload. */
             buf_add_str(b, STR(" null\n"));
             continue;
@@ -431,7 +434,7 @@ void config_write_item(struct buf *b, unsigned indent, const struct config_secti
 {
     size_t start = b->n;
 
-    config_write(b, indent + STEP, section, base);
+    config_write(b, indent + INDENT_STEP, section, base);
     if (b->n == start) {
         config_write_indent(b, indent);
         buf_add_str(b, STR("- {}\n"));

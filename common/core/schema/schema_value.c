@@ -68,14 +68,14 @@ static const char *kind_text(const struct yaml_node *n)
 
 /* Returns the name of a look-alike character in the scalar, or "". For example, a no-break space
  * after a key's colon makes YAML read the whole line as a scalar. */
-static const char *odd_text(const struct yaml_node *n)
+static const char *lookalike_name(const struct yaml_node *n)
 {
     const char *odd = n->kind == YAML_SCALAR ? odd_char_name(n->text) : NULL;
 
     return odd != NULL ? odd : "";
 }
 
-static const char *with(const char *odd)
+static const char *with_prefix(const char *odd)
 {
     return odd[0] != '\0' ? " with " : "";
 }
@@ -96,7 +96,7 @@ bool config_is_list(struct config_loader *l, const struct yaml_node *n, const ch
         return false;
     if (n->kind != YAML_LIST)
         config_mistake(l, n->line, "%s must be a list, not %s%s%s", what, kind_text(n),
-                       with(odd_text(n)), odd_text(n));
+                       with_prefix(lookalike_name(n)), lookalike_name(n));
     return n->kind == YAML_LIST;
 }
 
@@ -106,7 +106,7 @@ bool config_is_map(struct config_loader *l, const struct yaml_node *n, const cha
         return false;
     if (n->kind != YAML_MAP)
         config_mistake(l, n->line, "%s must be a map, not %s%s%s", what, kind_text(n),
-                       with(odd_text(n)), odd_text(n));
+                       with_prefix(lookalike_name(n)), lookalike_name(n));
     return n->kind == YAML_MAP;
 }
 
@@ -225,7 +225,7 @@ static bool in_bounds(struct config_loader *l, const struct config_field *f, int
     return false;
 }
 
-static bool has_digit_but_0(struct str s)
+static bool has_nonzero_digit(struct str s)
 {
     for (size_t i = 0; i < s.n; i++) {
         if (s.p[i] >= '1' && s.p[i] <= '9')
@@ -238,8 +238,8 @@ static bool has_digit_but_0(struct str s)
  * almost certainly means seconds, and a timeout of 10 ns would resend every notification endlessly.
  * Bare numbers below 1,000,000 are therefore read as seconds. A positive duration below 1 ms is
  * rounded up to 1 ms. */
-static int go_duration(struct config_loader *l, const struct config_field *f,
-                       const struct yaml_node *n, int64_t *ret, struct err *err)
+static int parse_go_duration(struct config_loader *l, const struct config_field *f,
+                             const struct yaml_node *n, int64_t *ret, struct err *err)
 {
     int64_t v;
 
@@ -250,7 +250,7 @@ static int go_duration(struct config_loader *l, const struct config_field *f,
                         (long long)v);
     } else if (go_duration_parse(n->text, ret, err) < 0) {
         return err->code;
-    } else if (*ret == 0 && !str_starts(n->text, STR("-")) && has_digit_but_0(n->text)) {
+    } else if (*ret == 0 && !str_starts(n->text, STR("-")) && has_nonzero_digit(n->text)) {
         *ret = 1;
     }
     return 0;
@@ -267,7 +267,7 @@ static void set_number(struct config_loader *l, const struct config_field *f,
     if (f->kind == CONFIG_DURATION)
         rc = duration_parse(n->text, &v, &err);
     else if (f->kind == CONFIG_GO_DURATION || f->kind == CONFIG_GO_TEXT)
-        rc = go_duration(l, f, n, &v, &err);
+        rc = parse_go_duration(l, f, n, &v, &err);
     else if (f->kind == CONFIG_SIZE)
         rc = size_parse(n->text, &size, &err);
     else if (n->quoted || !scalar_to_whole(n->text, &v))

@@ -6,14 +6,14 @@
 #include <errno.h>
 
 /* Each parsing step returns one of these values or -EINVAL. */
-enum { NOT_YET = 0, GO_ON = 1 };
+enum { NEED_MORE = 0, STEP_DONE = 1 };
 
-void conn_reader_init(struct conn_reader *r, bool from_dialler, struct str label)
+void conn_reader_init(struct conn_reader *r, bool from_dialer, struct str label)
 {
     *r = (struct conn_reader){.label = label};
     buf_init(&r->in, CONN_BYTES_MAX);
     buf_init(&r->expanded, CONN_EXPANDED_MAX);
-    if (!from_dialler)
+    if (!from_dialer)
         r->stage = CONN_AT_TYPE;
 }
 
@@ -23,7 +23,7 @@ void conn_reader_clear(struct conn_reader *r)
     buf_clear(&r->expanded);
 }
 
-static int refuse(const char **why, const char *text)
+static int reject(const char **why, const char *text)
 {
     *why = text;
     return -EINVAL;
@@ -36,24 +36,24 @@ static struct str bytes_of(const struct conn_reader *r)
 
 /* Handles running out of input. The reader normally waits for more, but a decompressed message
  * cannot grow, so that case is an error. */
-static int wait(const struct conn_reader *r, const char **why)
+static int need_more_input(const struct conn_reader *r, const char **why)
 {
-    return r->is_expanded ? refuse(why, "the message ends too early") : NOT_YET;
+    return r->is_expanded ? reject(why, "the message ends too early") : NEED_MORE;
 }
 
 /* Advances past the map that `m` read at r->at. If reading failed, either waits for more input or
  * returns an error. */
-static int step_over(struct conn_reader *r, const struct msgpack *m, const char **why)
+static int advance_past_map(struct conn_reader *r, const struct msgpack *m, const char **why)
 {
     if (m->why == NULL) {
         r->at += m->at;
-        return GO_ON;
+        return STEP_DONE;
     }
     if (!m->more)
-        return refuse(why, m->why);
+        return reject(why, m->why);
     if (m->bytes.n > CONN_PIECE_MAX)
-        return refuse(why, "a map too long");
-    return wait(r, why);
+        return reject(why, "a map too long");
+    return need_more_input(r, why);
 }
 
 static struct msgpack reader_at(const struct conn_reader *r)
@@ -69,22 +69,22 @@ static int read_label(struct conn_reader *r, const char **why)
     size_t n;
 
     if (r->in.n < 1)
-        return NOT_YET;
+        return NEED_MORE;
     if ((uint8_t)r->in.p[0] == WIRE_LABEL) {
         if (r->in.n < 2)
-            return NOT_YET;
+            return NEED_MORE;
         n = (uint8_t)r->in.p[1];
         if (r->in.n < 2 + n)
-            return NOT_YET;
+            return NEED_MORE;
         found = (struct str){.p = r->in.p + 2, .n = n};
         r->at = 2 + n;
     }
     if (!str_eq(found, r->label)) {
         r->foreign = true;
-        return refuse(why, "the label of another cluster");
+        return reject(why, "the label of another cluster");
     }
     r->stage = CONN_AT_TYPE;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 static int expand(struct conn_reader *r, const char **why)
@@ -93,22 +93,22 @@ static int expand(struct conn_reader *r, const char **why)
     struct wire_compress c;
 
     if (m.bytes.n > CONN_COMPRESSED_MAX + CONN_PIECE_MAX)
-        return refuse(why, "a compressed message too long");
+        return reject(why, "a compressed message too long");
     if (!msgpack_skip(&m) && m.more)
-        return NOT_YET;
+        return NEED_MORE;
     wire_read_compress(&whole, &c);
     if (whole.why != NULL)
-        return refuse(why, whole.why);
+        return reject(why, whole.why);
     if (c.algorithm != 0)
-        return refuse(why, "compressed in an unknown way");
+        return reject(why, "compressed in an unknown way");
     if (lzw_expand(c.bytes, &r->expanded, why) < 0)
         return -EINVAL;
     if (r->expanded.n == 0)
-        return refuse(why, "compressed nothing");
+        return reject(why, "compressed nothing");
     buf_clear(&r->in);
     r->is_expanded = true;
     r->at = 0;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 static int read_type(struct conn_reader *r, const char **why)
@@ -116,17 +116,17 @@ static int read_type(struct conn_reader *r, const char **why)
     struct str all = bytes_of(r);
 
     if (all.n <= r->at)
-        return wait(r, why);
+        return need_more_input(r, why);
     r->begin = r->at;
     switch ((uint8_t)all.p[r->at]) {
     case WIRE_COMPRESS:
         if (r->is_expanded)
-            return refuse(why, "compressed twice");
+            return reject(why, "compressed twice");
         r->at++;
-        if (expand(r, why) == GO_ON)
-            return GO_ON;
+        if (expand(r, why) == STEP_DONE)
+            return STEP_DONE;
         r->at--;
-        return *why == NULL ? NOT_YET : -EINVAL;
+        return *why == NULL ? NEED_MORE : -EINVAL;
     case WIRE_PUSH_PULL:
     case WIRE_USER:
     case WIRE_PING:
@@ -135,11 +135,11 @@ static int read_type(struct conn_reader *r, const char **why)
         r->at++;
         r->stage = CONN_AT_HEAD;
         r->head_read = true;
-        return GO_ON;
+        return STEP_DONE;
     case WIRE_ENCRYPT:
-        return refuse(why, "the other side encrypts, which this one does not");
+        return reject(why, "the other side encrypts, which this one does not");
     default:
-        return refuse(why, "a message of unknown type, or out of place");
+        return reject(why, "a message of unknown type, or out of place");
     }
 }
 
@@ -150,17 +150,17 @@ static int read_push_pull_head(struct conn_reader *r, const char **why)
     int step;
 
     wire_read_push_pull(&m, &head);
-    step = step_over(r, &m, why);
-    if (step != GO_ON)
+    step = advance_past_map(r, &m, why);
+    if (step != STEP_DONE)
         return step;
     if (head.nodes > CONN_NODES_MAX)
-        return refuse(why, "too many node records");
+        return reject(why, "too many node records");
     if (head.user_state > CONN_USER_STATE_MAX)
-        return refuse(why, "too much user state");
+        return reject(why, "too much user state");
     r->records = head.nodes;
     r->rest = head.user_state;
     r->stage = CONN_AT_RECORDS;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 static int read_user_head(struct conn_reader *r, const char **why)
@@ -170,14 +170,14 @@ static int read_user_head(struct conn_reader *r, const char **why)
     int step;
 
     wire_read_user_head(&m, &head);
-    step = step_over(r, &m, why);
-    if (step != GO_ON)
+    step = advance_past_map(r, &m, why);
+    if (step != STEP_DONE)
         return step;
     if (head.size > CONN_USER_MESSAGE_MAX)
-        return refuse(why, "a user message too long");
+        return reject(why, "a user message too long");
     r->rest = head.size;
     r->stage = CONN_AT_REST;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 static int read_head(struct conn_reader *r, const char **why)
@@ -193,8 +193,8 @@ static int read_head(struct conn_reader *r, const char **why)
     default:
         m = reader_at(r);
         (void)msgpack_skip(&m);
-        step = step_over(r, &m, why);
-        if (step == GO_ON)
+        step = advance_past_map(r, &m, why);
+        if (step == STEP_DONE)
             r->stage = CONN_AT_REST;
         return step;
     }
@@ -207,20 +207,20 @@ static int read_records(struct conn_reader *r, const char **why)
         int step;
 
         (void)msgpack_skip(&m);
-        step = step_over(r, &m, why);
-        if (step != GO_ON)
+        step = advance_past_map(r, &m, why);
+        if (step != STEP_DONE)
             return step;
     }
     r->stage = CONN_AT_REST;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 static int read_rest(struct conn_reader *r, const char **why)
 {
     if (bytes_of(r).n - r->at < r->rest)
-        return wait(r, why);
+        return need_more_input(r, why);
     r->stage = CONN_COMPLETE;
-    return GO_ON;
+    return STEP_DONE;
 }
 
 int conn_reader_add(struct conn_reader *r, struct str bytes, const char **why)
@@ -235,11 +235,11 @@ int conn_reader_add(struct conn_reader *r, struct str bytes, const char **why)
         return 1;
     buf_add_str(&r->in, bytes);
     if (r->in.overflow)
-        return refuse(why, "a message too long");
+        return reject(why, "a message too long");
     while (r->stage != CONN_COMPLETE) {
         int step = steps[r->stage](r, why);
 
-        if (step != GO_ON)
+        if (step != STEP_DONE)
             return step;
     }
     return 1;
@@ -266,7 +266,7 @@ int conn_reader_message(const struct conn_reader *r, struct arena *a, struct con
         m.skipped = 0; /* The limit on skipped elements applies to each record separately. */
         wire_read_record(&m, &ret->records[i]);
     }
-    return m.why == NULL ? 0 : refuse(why, m.why);
+    return m.why == NULL ? 0 : reject(why, m.why);
 }
 
 void conn_add_label(struct buf *b, struct str label)

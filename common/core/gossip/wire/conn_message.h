@@ -41,7 +41,7 @@ struct conn_reader {
 
 /* Initializes a reader. If the data comes from the side that dialed, it must start with `label` (or
  * have no label if `label` is empty). Replies never have a label. */
-void conn_reader_init(struct conn_reader *r, bool from_dialler, struct str label);
+void conn_reader_init(struct conn_reader *r, bool from_dialer, struct str label);
 void conn_reader_clear(struct conn_reader *r);
 
 /* Feeds received bytes to the reader. Returns 1 if the message is complete, in which case further

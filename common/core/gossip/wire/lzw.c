@@ -16,7 +16,7 @@ struct expander {
     uint32_t bits; /* Input bits not yet consumed. The next bit is the lowest. */
     unsigned bits_n;
     unsigned width;
-    uint32_t high, over, last;
+    uint32_t high, code_limit, last;
     struct {
         size_t at, n;
     } table[1U << WIDTH_MAX];
@@ -27,7 +27,7 @@ static void reset(struct expander *e)
 {
     e->width = WIDTH_MIN;
     e->high = CODE_END;
-    e->over = 1U << WIDTH_MIN;
+    e->code_limit = 1U << WIDTH_MIN;
     e->last = NONE;
 }
 
@@ -80,14 +80,14 @@ static int expand(struct expander *e, uint32_t code, struct buf *out, const char
     e->last_at = out->n - n;
     e->last_n = n;
     e->high++;
-    if (e->high >= e->over) {
+    if (e->high >= e->code_limit) {
         if (e->width == WIDTH_MAX) {
             /* The table is full, so add no entries until the next clear code. */
             e->last = NONE;
             e->high--;
         } else {
             e->width++;
-            e->over *= 2;
+            e->code_limit *= 2;
         }
     }
     return 0;

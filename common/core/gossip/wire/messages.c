@@ -11,22 +11,22 @@ struct field {
     const char *key;
     enum field_kind kind;
     size_t at;
-    bool unless_empty; /* Omit the field when it is zero or empty. */
-    size_t max; /* Maximum length of a FIELD_RAW value in bytes, or 0 for no separate limit. */
+    bool omit_empty; /* Omit the field when it is zero or empty. */
+    size_t max;      /* Maximum length of a FIELD_RAW value in bytes, or 0 for no separate limit. */
 };
 
-struct form {
+struct layout {
     const struct field *v;
     size_t n, size;
-    const char *wrong; /* Error message for a field with the wrong type or size. */
+    const char *type_error; /* Error message for a field with the wrong type or size. */
 };
 
-#define FORM(fields, type, name) \
+#define LAYOUT(fields, type, name) \
     { \
         .v = (fields), .n = ARRAY_SIZE(fields), .size = sizeof(type), \
-        .wrong = name ": a field of the wrong kind or size" \
+        .type_error = name ": a field of the wrong kind or size" \
     }
-#define AT(type, peer) offsetof(struct type, peer)
+#define AT(type, member) offsetof(struct type, member)
 
 static const struct field ping_fields[] = {
     {"Node", FIELD_RAW, AT(wire_ping, node), .max = WIRE_NAME_MAX},
@@ -90,24 +90,25 @@ static const struct field err_fields[] = {
     {"Error", FIELD_RAW, AT(wire_err, text)},
 };
 
-static const struct form push_pull_form =
-    FORM(push_pull_fields, struct wire_push_pull, "push/pull");
-static const struct form record_form = FORM(record_fields, struct wire_record, "node record");
-static const struct form user_head_form =
-    FORM(user_head_fields, struct wire_user_head, "user message");
-static const struct form compress_form = FORM(compress_fields, struct wire_compress, "compress");
+static const struct layout push_pull_layout =
+    LAYOUT(push_pull_fields, struct wire_push_pull, "push/pull");
+static const struct layout record_layout = LAYOUT(record_fields, struct wire_record, "node record");
+static const struct layout user_head_layout =
+    LAYOUT(user_head_fields, struct wire_user_head, "user message");
+static const struct layout compress_layout =
+    LAYOUT(compress_fields, struct wire_compress, "compress");
 
-static const struct form forms[] = {
+static const struct layout layouts[] = {
     /* Indexed by message type. n is 0 for types that are not a plain map. */
-    [WIRE_PING] = FORM(ping_fields, struct wire_ping, "ping"),
-    [WIRE_INDIRECT_PING] = FORM(indirect_fields, struct wire_indirect_ping, "indirectPing"),
-    [WIRE_ACK] = FORM(ack_fields, struct wire_ack, "ackResp"),
-    [WIRE_SUSPECT] = FORM(accusation_fields, struct wire_accusation, "suspect"),
-    [WIRE_ALIVE] = FORM(alive_fields, struct wire_alive, "alive"),
-    [WIRE_DEAD] = FORM(accusation_fields, struct wire_accusation, "dead"),
-    [WIRE_COMPRESS] = FORM(compress_fields, struct wire_compress, "compress"),
-    [WIRE_NACK] = FORM(nack_fields, struct wire_nack, "nackResp"),
-    [WIRE_ERR] = FORM(err_fields, struct wire_err, "err"),
+    [WIRE_PING] = LAYOUT(ping_fields, struct wire_ping, "ping"),
+    [WIRE_INDIRECT_PING] = LAYOUT(indirect_fields, struct wire_indirect_ping, "indirectPing"),
+    [WIRE_ACK] = LAYOUT(ack_fields, struct wire_ack, "ackResp"),
+    [WIRE_SUSPECT] = LAYOUT(accusation_fields, struct wire_accusation, "suspect"),
+    [WIRE_ALIVE] = LAYOUT(alive_fields, struct wire_alive, "alive"),
+    [WIRE_DEAD] = LAYOUT(accusation_fields, struct wire_accusation, "dead"),
+    [WIRE_COMPRESS] = LAYOUT(compress_fields, struct wire_compress, "compress"),
+    [WIRE_NACK] = LAYOUT(nack_fields, struct wire_nack, "nackResp"),
+    [WIRE_ERR] = LAYOUT(err_fields, struct wire_err, "err"),
 };
 
 /* ---- reading ---- */
@@ -119,7 +120,7 @@ static bool number_fits(const struct msgpack_value *v, uint64_t max)
 
 /* Stores a decoded value in the message. A nil value leaves the field at zero. Returns false if the
  * type or size is wrong. */
-static bool store(const struct field *f, const struct msgpack_value *v, void *message)
+static bool store_field(const struct field *f, const struct msgpack_value *v, void *message)
 {
     char *at = (char *)message + f->at;
 
@@ -147,19 +148,19 @@ static bool store(const struct field *f, const struct msgpack_value *v, void *me
     return false;
 }
 
-static const struct field *find_field(const struct form *form, struct str key)
+static const struct field *find_field(const struct layout *layout, struct str key)
 {
-    for (size_t i = 0; i < form->n; i++)
-        if (str_eq_c(key, form->v[i].key))
-            return &form->v[i];
+    for (size_t i = 0; i < layout->n; i++)
+        if (str_eq_c(key, layout->v[i].key))
+            return &layout->v[i];
     return NULL;
 }
 
-static void read_form(struct msgpack *m, const struct form *form, void *ret)
+static void read_map(struct msgpack *m, const struct layout *layout, void *ret)
 {
     struct msgpack_value map, v;
 
-    memset(ret, 0, form->size);
+    memset(ret, 0, layout->size);
     if (!msgpack_next(m, &map))
         return;
     if (map.kind != MSGPACK_MAP || map.number > WIRE_PAIRS_MAX) {
@@ -173,12 +174,12 @@ static void read_form(struct msgpack *m, const struct form *form, void *ret)
             msgpack_fail(m, "a key that is no text, or too long");
             return;
         }
-        f = find_field(form, v.raw);
+        f = find_field(layout, v.raw);
         if (f == NULL) {
             if (!msgpack_skip(m))
                 return;
-        } else if (msgpack_next(m, &v) && !store(f, &v, ret)) {
-            msgpack_fail(m, form->wrong);
+        } else if (msgpack_next(m, &v) && !store_field(f, &v, ret)) {
+            msgpack_fail(m, layout->type_error);
         }
     }
 }
@@ -205,33 +206,33 @@ int wire_read(struct str bytes, struct wire_message *ret, const char **why)
         ret->user = m.bytes;
         return 0;
     }
-    if (type >= ARRAY_SIZE(forms) || forms[type].n == 0) {
+    if (type >= ARRAY_SIZE(layouts) || layouts[type].n == 0) {
         *why = "a message of unknown type, or out of place";
         return -EINVAL;
     }
-    read_form(&m, &forms[type], body_of(ret));
+    read_map(&m, &layouts[type], body_of(ret));
     *why = m.why;
     return m.why == NULL ? 0 : -EINVAL;
 }
 
 void wire_read_push_pull(struct msgpack *m, struct wire_push_pull *ret)
 {
-    read_form(m, &push_pull_form, ret);
+    read_map(m, &push_pull_layout, ret);
 }
 
 void wire_read_record(struct msgpack *m, struct wire_record *ret)
 {
-    read_form(m, &record_form, ret);
+    read_map(m, &record_layout, ret);
 }
 
 void wire_read_user_head(struct msgpack *m, struct wire_user_head *ret)
 {
-    read_form(m, &user_head_form, ret);
+    read_map(m, &user_head_layout, ret);
 }
 
 void wire_read_compress(struct msgpack *m, struct wire_compress *ret)
 {
-    read_form(m, &compress_form, ret);
+    read_map(m, &compress_layout, ret);
 }
 
 /* ---- writing ---- */
@@ -255,19 +256,19 @@ static uint64_t field_number(const struct field *f, const void *message)
     return ((const struct str *)(const void *)at)->n;
 }
 
-static void add_form(struct buf *b, const struct form *form, const void *message)
+static void add_map(struct buf *b, const struct layout *layout, const void *message)
 {
     size_t pairs = 0;
 
-    for (size_t i = 0; i < form->n; i++)
-        if (!form->v[i].unless_empty || field_number(&form->v[i], message) != 0)
+    for (size_t i = 0; i < layout->n; i++)
+        if (!layout->v[i].omit_empty || field_number(&layout->v[i], message) != 0)
             pairs++;
     msgpack_add_map(b, pairs);
-    for (size_t i = 0; i < form->n; i++) {
-        const struct field *f = &form->v[i];
+    for (size_t i = 0; i < layout->n; i++) {
+        const struct field *f = &layout->v[i];
         uint64_t number = field_number(f, message);
 
-        if (f->unless_empty && number == 0)
+        if (f->omit_empty && number == 0)
             continue;
         msgpack_add_raw(b, str_from(f->key));
         if (f->kind == FIELD_RAW)
@@ -286,21 +287,21 @@ void wire_add(struct buf *b, const struct wire_message *m)
         buf_add_str(b, m->user);
         return;
     }
-    assert(m->type < ARRAY_SIZE(forms) && forms[m->type].n > 0);
-    add_form(b, &forms[m->type], &m->ping);
+    assert(m->type < ARRAY_SIZE(layouts) && layouts[m->type].n > 0);
+    add_map(b, &layouts[m->type], &m->ping);
 }
 
 void wire_add_push_pull(struct buf *b, const struct wire_push_pull *p)
 {
-    add_form(b, &push_pull_form, p);
+    add_map(b, &push_pull_layout, p);
 }
 
 void wire_add_record(struct buf *b, const struct wire_record *r)
 {
-    add_form(b, &record_form, r);
+    add_map(b, &record_layout, r);
 }
 
 void wire_add_user_head(struct buf *b, const struct wire_user_head *h)
 {
-    add_form(b, &user_head_form, h);
+    add_map(b, &user_head_layout, h);
 }

@@ -14,7 +14,7 @@ void msgpack_fail(struct msgpack *m, const char *why)
 }
 
 /* Consumes n bytes and returns a pointer to them, or NULL on error. */
-static const char *take(struct msgpack *m, size_t n)
+static const char *consume(struct msgpack *m, size_t n)
 {
     const char *p;
 
@@ -30,9 +30,9 @@ static const char *take(struct msgpack *m, size_t n)
     return p;
 }
 
-static uint64_t take_number(struct msgpack *m, size_t bytes)
+static uint64_t consume_number(struct msgpack *m, size_t bytes)
 {
-    const uint8_t *p = (const uint8_t *)take(m, bytes);
+    const uint8_t *p = (const uint8_t *)consume(m, bytes);
     uint64_t v = 0;
 
     for (size_t i = 0; p != NULL && i < bytes; i++)
@@ -43,7 +43,7 @@ static uint64_t take_number(struct msgpack *m, size_t bytes)
 static void set_raw(struct msgpack *m, struct msgpack_value *v, uint64_t n)
 {
     v->kind = MSGPACK_RAW;
-    v->raw.p = take(m, n <= SIZE_MAX ? (size_t)n : SIZE_MAX);
+    v->raw.p = consume(m, n <= SIZE_MAX ? (size_t)n : SIZE_MAX);
     v->raw.n = v->raw.p != NULL ? (size_t)n : 0;
 }
 
@@ -74,37 +74,37 @@ static void read_long(struct msgpack *m, uint8_t head, struct msgpack_value *v)
     case 0xc4: /* bin 8, bin 16 and bin 32. */
     case 0xc5:
     case 0xc6:
-        set_raw(m, v, take_number(m, (size_t)1 << power));
+        set_raw(m, v, consume_number(m, (size_t)1 << power));
         break;
     case 0xca: /* float 32 and float 64, which are only skipped. */
     case 0xcb:
         v->kind = MSGPACK_NEGATIVE;
-        (void)take_number(m, head == 0xca ? 4 : 8);
+        (void)consume_number(m, head == 0xca ? 4 : 8);
         break;
     case 0xcc: /* uint 8 to uint 64. */
     case 0xcd:
     case 0xce:
     case 0xcf:
         v->kind = MSGPACK_NUMBER;
-        v->number = take_number(m, (size_t)1 << power);
+        v->number = consume_number(m, (size_t)1 << power);
         break;
     case 0xd0: /* int 8 to int 64. */
     case 0xd1:
     case 0xd2:
     case 0xd3:
-        set_signed(v, take_number(m, (size_t)1 << power), 1U << power);
+        set_signed(v, consume_number(m, (size_t)1 << power), 1U << power);
         break;
     case 0xd9: /* str 8, raw 16 and raw 32. */
     case 0xda:
     case 0xdb:
-        set_raw(m, v, take_number(m, (size_t)1 << (power - 1)));
+        set_raw(m, v, consume_number(m, (size_t)1 << (power - 1)));
         break;
     case 0xdc: /* array 16, array 32, map 16 and map 32. */
     case 0xdd:
     case 0xde:
     case 0xdf:
         v->kind = head < 0xde ? MSGPACK_ARRAY : MSGPACK_MAP;
-        v->number = take_number(m, (head & 1) != 0 ? 4 : 2);
+        v->number = consume_number(m, (head & 1) != 0 ? 4 : 2);
         break;
     default:
         msgpack_fail(m, "a form that MessagePack's old specification lacks");
@@ -113,7 +113,7 @@ static void read_long(struct msgpack *m, uint8_t head, struct msgpack_value *v)
 
 bool msgpack_next(struct msgpack *m, struct msgpack_value *ret)
 {
-    const char *p = take(m, 1);
+    const char *p = consume(m, 1);
     struct msgpack_value v = {0};
     uint8_t head;
 

@@ -17,7 +17,7 @@ enum {
 
 /* ---- reading ---- */
 
-struct reading {
+struct decoder {
     struct arena *arena;
     struct nflog_record e;
     struct pb_time at, expires;
@@ -28,7 +28,7 @@ struct reading {
     struct buf entry_rest, mesh_rest;
 };
 
-static bool read_receiver(struct reading *g, struct pb_reader *parent, const struct pb_field *field)
+static bool read_receiver(struct decoder *g, struct pb_reader *parent, const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     uint64_t index = g->e.index;
@@ -51,7 +51,7 @@ static bool read_receiver(struct reading *g, struct pb_reader *parent, const str
 
 /* Decodes one entry of the receiver data into `kept`. A malformed entry does not invalidate the
  * record and is only preserved in `unread`. */
-static void read_data(struct reading *g, const struct pb_field *field)
+static void read_data(struct decoder *g, const struct pb_field *field)
 {
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(field->bytes, 0, &fault);
@@ -70,7 +70,7 @@ static void read_data(struct reading *g, const struct pb_field *field)
         g->kept[g->kept_n++] = l;
 }
 
-static void read_entry(struct reading *g, struct pb_reader *parent, const struct pb_field *field)
+static void read_entry(struct decoder *g, struct pb_reader *parent, const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     struct pb_field f;
@@ -107,7 +107,7 @@ static void read_entry(struct reading *g, struct pb_reader *parent, const struct
     }
 }
 
-static void read_mesh(struct reading *g, struct pb_reader *r)
+static void read_mesh(struct decoder *g, struct pb_reader *r)
 {
     bool has_entry = false;
     struct pb_field f;
@@ -128,13 +128,13 @@ static void read_mesh(struct reading *g, struct pb_reader *r)
         pb_fail(r, r->base, "no group key in it");
 }
 
-static void put_fine_time(struct buf *b, uint32_t number, struct pb_time t)
+static void put_precise_time(struct buf *b, uint32_t number, struct pb_time t)
 {
     if (t.nanos % 1000000 != 0)
         pb_add_time(b, number, t);
 }
 
-static void finish(struct reading *g)
+static void finish(struct decoder *g)
 {
     struct nflog_record *e = &g->e;
     struct buf unread CLEARED = BUF_EMPTY;
@@ -147,8 +147,8 @@ static void finish(struct reading *g)
     e->resolved_n = g->resolved.n;
     pb_put_bytes(&unread, UNREAD_ENTRY, buf_str(&g->entry_rest));
     pb_put_bytes(&unread, UNREAD_MESH, buf_str(&g->mesh_rest));
-    put_fine_time(&unread, UNREAD_AT, g->at);
-    put_fine_time(&unread, UNREAD_EXPIRES, g->expires);
+    put_precise_time(&unread, UNREAD_AT, g->at);
+    put_precise_time(&unread, UNREAD_EXPIRES, g->expires);
     e->unread = arena_str(g->arena, buf_str(&unread));
     e->kept = labels_copy(g->arena,
                           (struct labels){.v = g->kept, .n = labels_sort_all(g->kept, g->kept_n)});
@@ -157,7 +157,7 @@ static void finish(struct reading *g)
 int nflog_record_read(struct str record, size_t base, struct arena *a, struct nflog_record *ret,
                       struct err *err)
 {
-    struct reading g = {
+    struct decoder g = {
         .arena = a, .e = {.group_key = STR_EMPTY, .receiver = STR_EMPTY, .integration = STR_EMPTY}};
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(record, base, &fault);
@@ -187,7 +187,7 @@ struct unread {
 
 /* Decodes `unread`. Errors are ignored because this module built it from fields that were already
  * validated. */
-static struct unread unread_of(struct str bytes)
+static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.entry_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
     struct pb_fault fault = {0};
@@ -207,11 +207,11 @@ static struct unread unread_of(struct str bytes)
     return u;
 }
 
-/* Writes the original full-precision timestamp `fine` if it still matches `ms`, and `ms`
+/* Writes the original full-precision timestamp `precise` if it still matches `ms`, and `ms`
  * otherwise. */
-static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time fine)
+static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise)
 {
-    pb_add_time(b, number, pb_time_ms(fine) == ms ? fine : pb_time_of_ms(ms));
+    pb_add_time(b, number, pb_time_ms(precise) == ms ? precise : pb_time_of_ms(ms));
 }
 
 static void add_kept(struct buf *b, struct labels kept)
@@ -230,7 +230,7 @@ static void add_kept(struct buf *b, struct labels kept)
 
 void nflog_record_add(struct buf *b, const struct nflog_record *e)
 {
-    struct unread u = unread_of(e->unread);
+    struct unread u = decode_unread(e->unread);
     size_t entry = pb_open(b, MESH_ENTRY), receiver;
 
     pb_put_bytes(b, GROUP_KEY, e->group_key);

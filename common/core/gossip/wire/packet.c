@@ -18,13 +18,13 @@ static uint8_t type_of(struct str s)
     return s.n > 0 ? (uint8_t)s.p[0] : UINT8_MAX;
 }
 
-static int refuse(const char **why, const char *text)
+static int reject(const char **why, const char *text)
 {
     *why = text;
     return -EINVAL;
 }
 
-static int take_label(struct str *rest, struct str label, struct packet *ret, const char **why)
+static int strip_label(struct str *rest, struct str label, struct packet *ret, const char **why)
 {
     struct str found = STR_EMPTY;
 
@@ -32,28 +32,28 @@ static int take_label(struct str *rest, struct str label, struct packet *ret, co
         size_t n = rest->n > 1 ? (uint8_t)rest->p[1] : 0;
 
         if (n == 0 || rest->n < 2 + n)
-            return refuse(why, "a label that is empty or cut off");
+            return reject(why, "a label that is empty or cut off");
         found = str_sub(*rest, 2, 2 + n);
         *rest = str_sub(*rest, 2 + n, rest->n);
     }
     if (str_eq(found, label))
         return 0;
     ret->foreign = true;
-    return refuse(why, "the label of another cluster");
+    return reject(why, "the label of another cluster");
 }
 
-static int take_crc(struct str *rest, struct packet *ret, const char **why)
+static int strip_crc(struct str *rest, struct packet *ret, const char **why)
 {
     if (type_of(*rest) != WIRE_CRC || rest->n < 5)
         return 0;
     if (crc32_ieee(0, rest->p + 5, rest->n - 5) != load_u32be(rest->p + 1))
-        return refuse(why, "the CRC does not agree");
+        return reject(why, "the CRC does not agree");
     *rest = str_sub(*rest, 5, rest->n);
     ret->checked = true;
     return 0;
 }
 
-static int take_compress(struct str *rest, struct arena *a, struct packet *ret, const char **why)
+static int decompress(struct str *rest, struct arena *a, struct packet *ret, const char **why)
 {
     struct wire_message m;
     struct buf plain CLEARED = BUF_UP_TO(PACKET_BYTES_MAX);
@@ -65,7 +65,7 @@ static int take_compress(struct str *rest, struct arena *a, struct packet *ret, 
     if (r < 0)
         return r;
     if (m.compress.algorithm != 0)
-        return refuse(why, "compressed in an unknown way");
+        return reject(why, "compressed in an unknown way");
     r = lzw_expand(m.compress.bytes, &plain, why);
     if (r == 0)
         *rest = arena_str(a, buf_str(&plain));
@@ -74,12 +74,12 @@ static int take_compress(struct str *rest, struct arena *a, struct packet *ret, 
 }
 
 /* Splits a compound message. If it is truncated, the complete parts are still returned. */
-static int split(struct str rest, struct packet *ret, const char **why)
+static int split_compound(struct str rest, struct packet *ret, const char **why)
 {
     size_t n = rest.n > 1 ? (uint8_t)rest.p[1] : 0, at = 2 + 2 * n;
 
     if (n == 0 || rest.n < at)
-        return refuse(why, "a compound without its table");
+        return reject(why, "a compound without its table");
     ret->compound = true;
     for (size_t i = 0; i < n; i++) {
         size_t size = (size_t)(uint8_t)rest.p[2 + 2 * i] << 8 | (uint8_t)rest.p[3 + 2 * i];
@@ -111,14 +111,14 @@ int packet_read(struct str datagram, struct str label, struct arena *a, struct p
     ret->n = 0;
     ret->checked = ret->expanded = ret->compound = ret->truncated = ret->foreign = false;
     if (datagram.n > PACKET_BYTES_MAX)
-        return refuse(why, "a datagram too long");
-    if ((r = take_label(&rest, label, ret, why)) < 0 || (r = take_crc(&rest, ret, why)) < 0 ||
-        (r = take_compress(&rest, a, ret, why)) < 0)
+        return reject(why, "a datagram too long");
+    if ((r = strip_label(&rest, label, ret, why)) < 0 || (r = strip_crc(&rest, ret, why)) < 0 ||
+        (r = decompress(&rest, a, ret, why)) < 0)
         return r;
     if (rest.n == 0)
-        return refuse(why, "an empty datagram");
+        return reject(why, "an empty datagram");
     if (type_of(rest) == WIRE_COMPOUND) {
-        r = split(rest, ret, why);
+        r = split_compound(rest, ret, why);
         if (r < 0)
             return r;
     } else {
@@ -126,7 +126,7 @@ int packet_read(struct str datagram, struct str label, struct arena *a, struct p
     }
     for (size_t i = 0; i < ret->n; i++)
         if (is_envelope(ret->v[i]))
-            return refuse(why, "an envelope within another, out of order");
+            return reject(why, "an envelope within another, out of order");
     return 0;
 }
 

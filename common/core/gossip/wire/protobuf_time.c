@@ -45,7 +45,7 @@ int64_t pb_time_us(struct pb_time t)
     return t.seconds * US_PER_S + t.nanos / 1000;
 }
 
-static struct pb_time of(int64_t units, int64_t per_s)
+static struct pb_time time_from_units(int64_t units, int64_t per_s)
 {
     int64_t seconds = units / per_s, rest = units % per_s;
 
@@ -62,10 +62,10 @@ static struct pb_time of(int64_t units, int64_t per_s)
 
 struct pb_time pb_time_of_ms(int64_t ms)
 {
-    return of(ms, MS_PER_S);
+    return time_from_units(ms, MS_PER_S);
 }
 
 struct pb_time pb_time_of_us(int64_t us)
 {
-    return of(us, US_PER_S);
+    return time_from_units(us, US_PER_S);
 }

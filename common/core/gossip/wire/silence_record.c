@@ -26,7 +26,7 @@ enum {
     UNREAD_ENDS = 4,
     UNREAD_UPDATED = 5,
     UNREAD_EXPIRES = 6,
-    UNREAD_OLD_FORM = 7 /* 1 if the record had no matcher_sets field. */
+    UNREAD_LEGACY_FORM = 7 /* 1 if the record had no matcher_sets field. */
 };
 
 /* Matcher operators, indexed by their number in Alertmanager's records. */
@@ -36,19 +36,19 @@ static const enum matcher_op ops[] = {MATCH_EQ, MATCH_RE, MATCH_NE, MATCH_NRE};
 
 enum { AT_STARTS, AT_ENDS, AT_UPDATED, AT_EXPIRES, TIMES };
 
-struct reading {
+struct decoder {
     struct arena *arena;
     struct silence s;
     struct pb_time times[TIMES];
-    struct matchers old; /* Matchers from the legacy field. */
-    size_t matchers_n;   /* Total number of matchers in all sets. */
+    struct matchers legacy; /* Matchers from the legacy field. */
+    size_t matchers_n;      /* Total number of matchers in all sets. */
     bool has_sets;
     struct label *annotations;
     size_t annotations_n, annotations_cap;
     struct buf silence_rest, mesh_rest;
 };
 
-static void read_matcher(struct reading *g, struct pb_reader *parent, const struct pb_field *field,
+static void read_matcher(struct decoder *g, struct pb_reader *parent, const struct pb_field *field,
                          struct matchers *set)
 {
     struct pb_reader r = pb_within(parent, field);
@@ -74,7 +74,7 @@ static void read_matcher(struct reading *g, struct pb_reader *parent, const stru
         matchers_add(set, m, g->arena);
 }
 
-static void read_set(struct reading *g, struct pb_reader *parent, const struct pb_field *field)
+static void read_set(struct decoder *g, struct pb_reader *parent, const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     struct matchers *set;
@@ -99,8 +99,8 @@ static void read_set(struct reading *g, struct pb_reader *parent, const struct p
 
 /* Reads one entry of the legacy comments list. Only the first is kept, because Alertmanager never
  * displayed the others. */
-static void read_old_comment(struct reading *g, struct pb_reader *parent,
-                             const struct pb_field *field)
+static void read_legacy_comment(struct decoder *g, struct pb_reader *parent,
+                                const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     struct str author = STR_EMPTY, comment = STR_EMPTY;
@@ -118,7 +118,7 @@ static void read_old_comment(struct reading *g, struct pb_reader *parent,
     }
 }
 
-static void read_annotation(struct reading *g, struct pb_reader *parent,
+static void read_annotation(struct decoder *g, struct pb_reader *parent,
                             const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
@@ -150,22 +150,22 @@ static void read_annotation(struct reading *g, struct pb_reader *parent,
     g->annotations[g->annotations_n++] = l;
 }
 
-static bool read_message(struct reading *g, struct pb_reader *r, const struct pb_field *f)
+static bool read_message(struct decoder *g, struct pb_reader *r, const struct pb_field *f)
 {
     if (f->type != PB_BYTES)
         return false;
     if (f->number == MATCHERS)
-        read_matcher(g, r, f, &g->old);
+        read_matcher(g, r, f, &g->legacy);
     else if (f->number == MATCHER_SETS)
         read_set(g, r, f);
     else if (f->number == ANNOTATIONS)
         read_annotation(g, r, f);
     else
-        read_old_comment(g, r, f);
+        read_legacy_comment(g, r, f);
     return true;
 }
 
-static void read_silence(struct reading *g, struct pb_reader *parent, const struct pb_field *field)
+static void read_silence(struct decoder *g, struct pb_reader *parent, const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     struct pb_field f;
@@ -202,7 +202,7 @@ static void read_silence(struct reading *g, struct pb_reader *parent, const stru
     }
 }
 
-static void read_mesh(struct reading *g, struct pb_reader *r)
+static void read_mesh(struct decoder *g, struct pb_reader *r)
 {
     bool has_silence = false;
     struct pb_field f;
@@ -225,22 +225,22 @@ static int64_t to_ms(struct pb_time t)
     return t.seconds == PB_TIME_YEAR_1_S && t.nanos == 0 ? WALL_ABSENT : pb_time_ms(t);
 }
 
-static void put_fine_time(struct buf *b, uint32_t number, struct pb_time t, int32_t step_nanos)
+static void put_precise_time(struct buf *b, uint32_t number, struct pb_time t, int32_t step_nanos)
 {
     if (t.nanos % step_nanos != 0)
         pb_add_time(b, number, t);
 }
 
 /* Fills in the matchers, times, annotations and `unread` of g->s from the decoder state. */
-static void finish(struct reading *g)
+static void finish(struct decoder *g)
 {
     struct silence *s = &g->s;
-    bool old_form = !g->has_sets && g->old.n > 0;
+    bool legacy_form = !g->has_sets && g->legacy.n > 0;
     struct buf unread CLEARED = BUF_EMPTY;
 
-    if (old_form) {
+    if (legacy_form) {
         s->sets = ARENA_NEW(g->arena, struct matchers);
-        s->sets[0] = g->old;
+        s->sets[0] = g->legacy;
         s->sets_n = 1;
     }
     s->starts_wall_ms = to_ms(g->times[AT_STARTS]);
@@ -251,18 +251,18 @@ static void finish(struct reading *g)
                                      .n = labels_sort_all(g->annotations, g->annotations_n)};
     pb_put_bytes(&unread, UNREAD_SILENCE, buf_str(&g->silence_rest));
     pb_put_bytes(&unread, UNREAD_MESH, buf_str(&g->mesh_rest));
-    put_fine_time(&unread, UNREAD_STARTS, g->times[AT_STARTS], 1000000);
-    put_fine_time(&unread, UNREAD_ENDS, g->times[AT_ENDS], 1000000);
-    put_fine_time(&unread, UNREAD_UPDATED, g->times[AT_UPDATED], 1000);
-    put_fine_time(&unread, UNREAD_EXPIRES, g->times[AT_EXPIRES], 1000000);
-    pb_put_u64(&unread, UNREAD_OLD_FORM, old_form);
+    put_precise_time(&unread, UNREAD_STARTS, g->times[AT_STARTS], 1000000);
+    put_precise_time(&unread, UNREAD_ENDS, g->times[AT_ENDS], 1000000);
+    put_precise_time(&unread, UNREAD_UPDATED, g->times[AT_UPDATED], 1000);
+    put_precise_time(&unread, UNREAD_EXPIRES, g->times[AT_EXPIRES], 1000000);
+    pb_put_u64(&unread, UNREAD_LEGACY_FORM, legacy_form);
     s->unread = arena_str(g->arena, buf_str(&unread));
 }
 
 int silence_record_read(struct str record, size_t base, struct arena *a, struct silence *ret,
                         struct err *err)
 {
-    struct reading g = {.arena = a,
+    struct decoder g = {.arena = a,
                         .s = {.id = STR_EMPTY, .created_by = STR_EMPTY, .comment = STR_EMPTY}};
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(record, base, &fault);
@@ -288,17 +288,17 @@ int silence_record_read(struct str record, size_t base, struct arena *a, struct 
 struct unread {
     struct str silence_rest, mesh_rest;
     struct pb_time times[TIMES]; /* Full-precision timestamps, or zero if they were not stored. */
-    bool old_form;
+    bool legacy_form;
 };
 
 /* Decodes `unread`. Errors are ignored because this module built it from fields that were already
  * validated. */
-static struct unread unread_of(struct str bytes)
+static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.silence_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
-    uint64_t old_form = 0;
+    uint64_t legacy_form = 0;
     struct pb_field f;
 
     while (pb_next(&r, &f)) {
@@ -308,26 +308,26 @@ static struct unread unread_of(struct str bytes)
             u.mesh_rest = f.bytes;
         else if (f.number >= UNREAD_STARTS && f.number <= UNREAD_EXPIRES)
             (void)pb_get_time(&r, &f, &u.times[f.number - UNREAD_STARTS]);
-        else if (f.number == UNREAD_OLD_FORM)
-            (void)pb_get_u64(&f, &old_form);
+        else if (f.number == UNREAD_LEGACY_FORM)
+            (void)pb_get_u64(&f, &legacy_form);
     }
-    u.old_form = old_form != 0;
+    u.legacy_form = legacy_form != 0;
     return u;
 }
 
-/* Writes the original full-precision timestamp `fine` if it still matches `ms`, and `ms`
+/* Writes the original full-precision timestamp `precise` if it still matches `ms`, and `ms`
  * otherwise. */
-static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time fine)
+static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise)
 {
-    pb_add_time(b, number, pb_time_ms(fine) == ms ? fine : pb_time_of_ms(ms));
+    pb_add_time(b, number, pb_time_ms(precise) == ms ? precise : pb_time_of_ms(ms));
 }
 
-static void add_us(struct buf *b, uint32_t number, int64_t us, struct pb_time fine)
+static void add_us(struct buf *b, uint32_t number, int64_t us, struct pb_time precise)
 {
-    pb_add_time(b, number, pb_time_us(fine) == us ? fine : pb_time_of_us(us));
+    pb_add_time(b, number, pb_time_us(precise) == us ? precise : pb_time_of_us(us));
 }
 
-static uint64_t number_of(enum matcher_op op)
+static uint64_t op_number(enum matcher_op op)
 {
     uint64_t i = 0;
 
@@ -341,7 +341,7 @@ static void add_matchers(struct buf *b, uint32_t number, const struct matchers *
     for (size_t i = 0; i < set->n; i++) {
         size_t opened = pb_open(b, number);
 
-        pb_put_u64(b, MATCHER_TYPE, number_of(set->v[i].op));
+        pb_put_u64(b, MATCHER_TYPE, op_number(set->v[i].op));
         pb_put_bytes(b, MATCHER_NAME, set->v[i].name);
         pb_put_bytes(b, MATCHER_PATTERN, set->v[i].value);
         pb_close(b, opened);
@@ -371,7 +371,7 @@ static void add_silence(struct buf *b, const struct silence *s, const struct unr
     pb_put_bytes(b, CREATED_BY, s->created_by);
     pb_put_bytes(b, COMMENT, s->comment);
     add_annotations(b, s->annotations);
-    for (size_t i = 0; i < s->sets_n && !(u->old_form && s->sets_n == 1); i++) {
+    for (size_t i = 0; i < s->sets_n && !(u->legacy_form && s->sets_n == 1); i++) {
         size_t opened = pb_open(b, MATCHER_SETS);
 
         add_matchers(b, 1, &s->sets[i]);
@@ -382,7 +382,7 @@ static void add_silence(struct buf *b, const struct silence *s, const struct unr
 
 void silence_record_add(struct buf *b, const struct silence *s)
 {
-    struct unread u = unread_of(s->unread);
+    struct unread u = decode_unread(s->unread);
     size_t opened = pb_open(b, MESH_SILENCE);
 
     add_silence(b, s, &u);
