@@ -3,10 +3,26 @@
 #include "common/daemon/version.h"
 
 static const struct cli_table *const tables[] = {
-    &cli_alert,    &cli_silence,   &cli_check_config, &cli_config,        &cli_cluster,
-    &cli_template, &cli_receivers, &cli_incidents,    &cli_incident_acts, &cli_incident_pages,
-    &cli_status,   &cli_schedules, &cli_pki,          &cli_heartbeats,    &cli_maintenance,
-    &cli_history,  &cli_explain,   &cli_export,       &cli_backup,        &cli_capacity,
+    &cli_alert,
+    &cli_silence,
+    &cli_check_config,
+    &cli_config,
+    &cli_cluster,
+    &cli_template,
+    &cli_receivers,
+    &cli_incidents,
+    &cli_incident_actions,
+    &cli_incident_pages,
+    &cli_sites_and_teams,
+    &cli_schedules,
+    &cli_pki,
+    &cli_heartbeats,
+    &cli_maintenance,
+    &cli_history,
+    &cli_explain,
+    &cli_export,
+    &cli_backup,
+    &cli_capacity,
 };
 
 int main(int argc, char **argv)

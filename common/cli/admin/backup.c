@@ -15,16 +15,16 @@
 #include <unistd.h>
 
 #define KEEP_MAX 100000
-#define ENDING ".tar"
+#define BACKUP_SUFFIX ".tar"
 
 /* Default data directories of the packaged daemons. */
-static const char *const usual[] = {"/var/lib/tocsin-edge", "/var/lib/tocsin-global"};
+static const char *const default_data_dirs[] = {"/var/lib/tocsin-edge", "/var/lib/tocsin-global"};
 
-static bool has_store(const char *folder)
+static bool has_store(const char *directory)
 {
     char path[256];
 
-    (void)snprintf(path, sizeof(path), "%s/" BACKUP_STORE, folder);
+    (void)snprintf(path, sizeof(path), "%s/" BACKUP_STORE, directory);
     return access(path, F_OK) == 0;
 }
 
@@ -36,15 +36,15 @@ static const char *find_data(const struct cli_args *a)
 
     if (given != NULL)
         return given;
-    for (size_t i = 0; i < ARRAY_SIZE(usual); i++) {
-        if (!has_store(usual[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(default_data_dirs); i++) {
+        if (!has_store(default_data_dirs[i]))
             continue;
         if (found != NULL) {
             (void)cli_fail("this machine has two daemons: --data %s or --data %s?", found,
-                           usual[i]);
+                           default_data_dirs[i]);
             return NULL;
         }
-        found = usual[i];
+        found = default_data_dirs[i];
     }
     if (found == NULL)
         (void)cli_fail("--data DIR is needed: the daemon's --storage.path");
@@ -57,12 +57,12 @@ static const char *find_data(const struct cli_args *a)
  * lets several daemons share one backup directory. */
 static void add_series(struct buf *b, const char *data)
 {
-    struct str folder = str_from(data), last = folder;
+    struct str directory = str_from(data), last = directory;
     char host[256] = "";
 
-    while (folder.n > 1 && folder.p[folder.n - 1] == '/')
-        folder.n--;
-    for (last = folder; str_find_char(last, '/') < last.n;)
+    while (directory.n > 1 && directory.p[directory.n - 1] == '/')
+        directory.n--;
+    for (last = directory; str_find_char(last, '/') < last.n;)
         last = str_sub(last, str_find_char(last, '/') + 1, last.n);
     (void)gethostname(host, sizeof(host) - 1);
     buf_add_fmt(b, "%s_" STR_FMT "_", host, STR_ARG(last));
@@ -77,7 +77,7 @@ static void add_name(struct buf *b, const char *series)
 
     (void)gmtime_r(&now, &tm);
     (void)strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", &tm);
-    buf_add_fmt(b, "%s%s" ENDING, series, text);
+    buf_add_fmt(b, "%s%s" BACKUP_SUFFIX, series, text);
 }
 
 struct names {
@@ -90,24 +90,25 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static bool is_of_series(const char *name, const char *series)
+static bool is_in_series(const char *name, const char *series)
 {
     struct str s = str_from(name);
 
-    return s.n == strlen(series) + strlen("20260131T130000Z" ENDING) &&
-           str_starts(s, str_from(series)) && str_ends(s, STR(ENDING));
+    return s.n == strlen(series) + strlen("20260131T130000Z" BACKUP_SUFFIX) &&
+           str_starts(s, str_from(series)) && str_ends(s, STR(BACKUP_SUFFIX));
 }
 
 /* Lists the backups whose names start with `series`, sorted from oldest to newest. */
-static int list_backups(const char *folder, const char *series, struct names *ret, struct err *err)
+static int list_backups(const char *directory, const char *series, struct names *ret,
+                        struct err *err)
 {
     const struct dirent *e;
-    DIR *dir = opendir(folder);
+    DIR *dir = opendir(directory);
 
     if (dir == NULL)
-        return err_set(err, -errno, "%s: %s", folder, strerror(errno));
+        return err_set(err, -errno, "%s: %s", directory, strerror(errno));
     while ((e = readdir(dir)) != NULL) {
-        if (is_of_series(e->d_name, series))
+        if (is_in_series(e->d_name, series))
             *VEC_PUSH(ret) = xstrdup(e->d_name);
     }
     (void)closedir(dir);
@@ -123,24 +124,24 @@ static void free_names(struct names *names)
     VEC_CLEAR(names);
 }
 
-static void remove_old(const char *folder, const char *series, size_t keep)
+static void remove_old(const char *directory, const char *series, size_t keep)
 {
     struct names names = {0};
     struct err err;
 
-    if (list_backups(folder, series, &names, &err) < 0)
+    if (list_backups(directory, series, &names, &err) < 0)
         cli_warn("no older backup is removed: %s", err.text);
     for (size_t i = 0; i + keep < names.n; i++) {
         struct buf path CLEARED = BUF_EMPTY;
 
-        buf_add_fmt(&path, "%s/%s", folder, names.v[i]);
+        buf_add_fmt(&path, "%s/%s", directory, names.v[i]);
         if (unlink(path.p) < 0)
             cli_warn("%s is not removed: %s", path.p, strerror(errno));
     }
     free_names(&names);
 }
 
-static bool is_folder(const char *path)
+static bool is_directory(const char *path)
 {
     struct stat st;
 
@@ -154,13 +155,13 @@ int backup_find(const char *path, const char *data, struct buf *ret, struct err 
     int rc = 0;
 
     buf_add_fmt(ret, "%s", path);
-    if (!is_folder(path))
+    if (!is_directory(path))
         return access(path, R_OK) < 0 ? err_set(err, -errno, "%s: %s", path, strerror(errno)) : 0;
     add_series(&series, data);
     rc = list_backups(path, series.p, &names, err);
     if (rc == 0 && names.n == 0)
-        rc = err_set(err, -ENOENT, "%s has no %s*" ENDING ": name the backup that is meant", path,
-                     series.p);
+        rc = err_set(err, -ENOENT, "%s has no %s*" BACKUP_SUFFIX ": name the backup that is meant",
+                     path, series.p);
     if (rc == 0)
         buf_add_fmt(ret, "/%s", names.v[names.n - 1]);
     free_names(&names);
@@ -190,27 +191,27 @@ static int run_make(const struct cli_args *a)
 {
     struct buf series CLEARED = BUF_EMPTY, path CLEARED = BUF_EMPTY;
     const char *to = a->args[0], *keep_text = cli_get(a, "keep"), *data;
-    struct backup_manifest made;
+    struct backup_manifest manifest;
     uint64_t keep = 0;
     struct err err;
 
     if (keep_text != NULL &&
         (!str_to_u64(str_from(keep_text), &keep) || keep == 0 || keep > KEEP_MAX))
         return cli_fail("--keep %s: is no number from 1 to %d", keep_text, KEEP_MAX);
-    if (keep > 0 && !is_folder(to))
+    if (keep > 0 && !is_directory(to))
         return cli_fail("--keep is for backups in a folder, and %s is none", to);
     data = find_data(a);
     if (data == NULL)
         return 1;
     add_series(&series, data);
     buf_add_fmt(&path, "%s", to);
-    if (is_folder(to)) {
+    if (is_directory(to)) {
         buf_add_char(&path, '/');
         add_name(&path, series.p);
     }
-    if (backup_make(data, path.p, cli_on(a, "history"), &made, &err) < 0)
+    if (backup_make(data, path.p, cli_on(a, "history"), &manifest, &err) < 0)
         return cli_fail("%s", err.text);
-    printf("%s: %s, %llu rows\n", path.p, made.program, (unsigned long long)made.rows);
+    printf("%s: %s, %llu rows\n", path.p, manifest.program, (unsigned long long)manifest.rows);
     if (cli_on(a, "verify") && backup_verify(path.p, true) != 0)
         return 1; /* Keep the older backups if verification fails. */
     note_backup(data);
@@ -255,7 +256,7 @@ static const struct cli_command commands[] = {
         .text = "Run it on the daemon's machine, as its user or as root. FILE is replaced once the "
                 "backup is\nwhole; in a folder it gets a name with the time. It holds keys: keep "
                 "it as safe as the\noriginal.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(make_options)},
         .run = run_make,
     },

@@ -33,7 +33,7 @@ MUST_CHECK int backup_make(const char *data, const char *path, bool with_history
 
 /* Unpacks the backup into an empty directory and checks its integrity. Returns -EBADMSG if it is
  * damaged, or -ENOTSUP if a newer version created it. */
-MUST_CHECK int backup_open(const char *path, const char *folder, struct backup_manifest *ret,
+MUST_CHECK int backup_open(const char *path, const char *directory, struct backup_manifest *ret,
                            struct err *err);
 
 /* Checks the database file and fills in the manifest's program name, row count, sequence number and
@@ -54,7 +54,7 @@ int backup_verify(const char *path, bool start);
 
 /* When running as root, gives the files in the data directory to the directory's owner, so that the
  * daemon can write to them. */
-void backup_give_to_owner(const char *data);
+void backup_chown_files(const char *data);
 
 /* Entry points of "tocsinctl restore", "tocsinctl downgrade" and "tocsinctl backup verify". */
 int cli_backup_restore(const struct cli_args *a);

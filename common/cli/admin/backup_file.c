@@ -30,7 +30,7 @@ static const struct json_field fields[] = {
 
 /* Detects a global node's database by the "node" row that it writes at its first start. An edge's
  * rows of the same kind have hashes as keys, so they never match. */
-static void look_at_row(const struct store_db_row *row, void *arg)
+static void detect_global_node(const struct store_db_row *row, void *arg)
 {
     bool *global = arg;
 
@@ -42,7 +42,7 @@ int backup_examine(const char *file, struct backup_manifest *ret, struct err *er
 {
     struct store_contents contents;
     bool global = false;
-    int rc = store_examine(file, &contents, look_at_row, &global, err);
+    int rc = store_examine(file, &contents, detect_global_node, &global, err);
 
     if (rc < 0)
         return rc;
@@ -63,14 +63,14 @@ bool backup_is_key(const char *name)
 
 /* ---- Creating a backup ---- */
 
-struct making {
+struct backup_writer {
     const char *data, *work;
     bool with_history;
     struct bundle *bundle;
     struct backup_manifest manifest;
 };
 
-static int add_manifest(struct making *m, struct err *err)
+static int add_manifest(struct backup_writer *m, struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w;
@@ -86,7 +86,7 @@ static int add_manifest(struct making *m, struct err *err)
     return bundle_add_text(m->bundle, BACKUP_MANIFEST, buf_str(&b), err);
 }
 
-static int add_keys(struct making *m, struct err *err)
+static int add_keys(struct backup_writer *m, struct err *err)
 {
     DIR *dir = opendir(m->data);
     const struct dirent *e;
@@ -108,7 +108,7 @@ static int add_keys(struct making *m, struct err *err)
 
 /* Adds the history database. A failure to copy it is only a warning, because nothing depends on the
  * history and a backup without it is still useful. */
-static int add_history(struct making *m, struct err *err)
+static int add_history(struct backup_writer *m, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct err why;
@@ -125,7 +125,7 @@ static int add_history(struct making *m, struct err *err)
     return bundle_add_file(m->bundle, BACKUP_HISTORY, path.p, err);
 }
 
-static int fill(struct making *m, struct err *err)
+static int write_bundle(struct backup_writer *m, struct err *err)
 {
     struct buf store CLEARED = BUF_EMPTY;
     int rc;
@@ -163,24 +163,24 @@ static int put_in_place(const char *from, const char *path, struct err *err)
 int backup_make(const char *data, const char *path, bool with_history, struct backup_manifest *ret,
                 struct err *err)
 {
-    struct making m = {.data = data, .with_history = with_history};
+    struct backup_writer m = {.data = data, .with_history = with_history};
     struct buf work CLEARED = BUF_EMPTY, part CLEARED = BUF_EMPTY;
-    struct work_folder folder;
+    struct temp_directory directory;
     int rc;
 
     buf_add_fmt(&work, "%s.part", path);
-    rc = work_folder_open(&folder, work.p, err);
+    rc = temp_directory_open(&directory, work.p, err);
     if (rc < 0)
         return rc;
-    m.work = folder.path;
+    m.work = directory.path;
     buf_add_fmt(&part, "%s/backup", m.work);
     rc = bundle_new(part.p, &m.bundle, err);
     if (rc == 0)
-        rc = fill(&m, err);
+        rc = write_bundle(&m, err);
     if (rc == 0)
         rc = put_in_place(part.p, path, err);
     bundle_free(m.bundle);
-    work_folder_close(&folder);
+    temp_directory_close(&directory);
     if (rc == 0)
         *ret = m.manifest;
     return rc;
@@ -188,14 +188,14 @@ int backup_make(const char *data, const char *path, bool with_history, struct ba
 
 /* ---- Opening a backup ---- */
 
-static int read_manifest(const char *folder, struct backup_manifest *ret, struct err *err)
+static int read_manifest(const char *directory, struct backup_manifest *ret, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY, text CLEARED = BUF_UP_TO(MANIFEST_BYTES_MAX + 1);
     struct json_object *o = NULL;
     uint64_t v = 0;
     int rc;
 
-    buf_add_fmt(&path, "%s/" BACKUP_MANIFEST, folder);
+    buf_add_fmt(&path, "%s/" BACKUP_MANIFEST, directory);
     rc = file_read(path.p, MANIFEST_BYTES_MAX, &text, err);
     if (rc < 0)
         return err_set(err, -EBADMSG, "it has no %s", BACKUP_MANIFEST);
@@ -211,24 +211,25 @@ static int read_manifest(const char *folder, struct backup_manifest *ret, struct
     return rc;
 }
 
-int backup_open(const char *path, const char *folder, struct backup_manifest *ret, struct err *err)
+int backup_open(const char *path, const char *directory, struct backup_manifest *ret,
+                struct err *err)
 {
     struct buf store CLEARED = BUF_EMPTY;
-    struct backup_manifest said = {0}, found = {0};
-    int rc = bundle_unpack(path, folder, err);
+    struct backup_manifest declared = {0}, found = {0};
+    int rc = bundle_unpack(path, directory, err);
 
     if (rc < 0)
         return rc; /* The error already names the file. */
-    buf_add_fmt(&store, "%s/" BACKUP_STORE, folder);
-    rc = read_manifest(folder, &said, err);
+    buf_add_fmt(&store, "%s/" BACKUP_STORE, directory);
+    rc = read_manifest(directory, &declared, err);
     if (rc == 0)
         rc = backup_examine(store.p, &found, err);
-    if (rc == 0 && (strcmp(said.program, found.program) != 0 || said.rows != found.rows ||
-                    said.seq != found.seq))
+    if (rc == 0 && (strcmp(declared.program, found.program) != 0 || declared.rows != found.rows ||
+                    declared.seq != found.seq))
         rc = err_set(err, -EBADMSG, "its store is another one than its %s says", BACKUP_MANIFEST);
     if (rc < 0)
         return err_wrap(err, "%s", path);
-    *ret = said;
+    *ret = declared;
     memcpy(ret->id, found.id, sizeof(ret->id));
     return 0;
 }

@@ -18,7 +18,7 @@
 
 #define NAME_MAX_BYTES 1024
 
-struct restoring {
+struct restore_state {
     const char *file, *data;
     bool force;
     int lock;
@@ -27,11 +27,11 @@ struct restoring {
     struct backup_manifest manifest;
 };
 
-static bool exists(const char *folder, const char *name)
+static bool exists(const char *directory, const char *name)
 {
     struct buf path CLEARED = BUF_EMPTY;
 
-    buf_add_fmt(&path, "%s/%s", folder, name);
+    buf_add_fmt(&path, "%s/%s", directory, name);
     return access(path.p, F_OK) == 0;
 }
 
@@ -50,23 +50,23 @@ static int move(const char *name, const char *from, const char *to, struct err *
 
 /* Rejects restoring an edge's backup over a global node's database, or vice versa. An unreadable
  * database passes the check, because it is usually the reason for the restore. */
-static int check_program(const struct restoring *r, struct err *err)
+static int check_program(const struct restore_state *r, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
-    struct backup_manifest there = {0};
+    struct backup_manifest existing = {0};
 
     buf_add_fmt(&path, "%s/" BACKUP_STORE, r->data);
-    if (backup_examine(path.p, &there, NULL) < 0 || there.rows == 0 ||
-        strcmp(there.program, r->manifest.program) == 0)
+    if (backup_examine(path.p, &existing, NULL) < 0 || existing.rows == 0 ||
+        strcmp(existing.program, r->manifest.program) == 0)
         return 0;
     return err_set(err, -EINVAL, "%s is a backup of a %s, and %s is the folder of a %s", r->file,
-                   r->manifest.program, r->data, there.program);
+                   r->manifest.program, r->data, existing.program);
 }
 
 /* Moves the existing databases and the high-water mark to a new "replaced-…" subdirectory. Key
  * files stay in place because the restored database may need them, but keys in the backup later
  * overwrite those with the same name. */
-static int move_away(struct restoring *r, struct err *err)
+static int move_existing_files(struct restore_state *r, struct err *err)
 {
     static const char *const names[] = {"tocsin.db",  "tocsin.db-wal",  "hwm",
                                         "history.db", "history.db-wal", "history.db-shm"};
@@ -97,7 +97,7 @@ static bool has_store(const char *data)
 
 /* ---- Installing the backup ---- */
 
-static int write_mark(const struct restoring *r, const char *folder, struct err *err)
+static int write_mark(const struct restore_state *r, const char *directory, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct hwm_mark mark = r->mark, ignored;
@@ -110,7 +110,7 @@ static int write_mark(const struct restoring *r, const char *folder, struct err 
     memcpy(mark.store_id, r->manifest.id, sizeof(mark.store_id));
     mark.clean = false;
     mark.missing = true;
-    buf_add_fmt(&path, "%s/hwm", folder);
+    buf_add_fmt(&path, "%s/hwm", directory);
     hwm_open(&hwm, path.p, &ignored, &found);
     rc = hwm_write(&hwm, &mark);
     hwm_close(&hwm);
@@ -119,7 +119,7 @@ static int write_mark(const struct restoring *r, const char *folder, struct err 
 
 /* Moves the unpacked files into the data directory. The database is moved last, so an interrupted
  * restore leaves no database and can be repeated. */
-static int move_in(const char *work, const char *data, struct err *err)
+static int install_files(const char *work, const char *data, struct err *err)
 {
     DIR *dir = opendir(work);
     const struct dirent *e;
@@ -141,7 +141,7 @@ static int move_in(const char *work, const char *data, struct err *err)
     return rc == 0 ? dir_sync(data, err) : rc;
 }
 
-void backup_give_to_owner(const char *data)
+void backup_chown_files(const char *data)
 {
     struct stat st;
     const struct dirent *e;
@@ -160,22 +160,22 @@ void backup_give_to_owner(const char *data)
         cli_warn("%s belongs to root: give it to the daemon's user", data);
 }
 
-static int restore(struct restoring *r, const char *work, struct err *err)
+static int restore(struct restore_state *r, const char *work, struct err *err)
 {
     int rc = backup_open(r->file, work, &r->manifest, err);
 
     if (rc == 0 && exists(r->data, "tocsin.db"))
         rc = check_program(r, err);
     if (rc == 0 && has_store(r->data))
-        rc = move_away(r, err);
+        rc = move_existing_files(r, err);
     if (rc == 0)
         rc = write_mark(r, work, err);
-    return rc == 0 ? move_in(work, r->data, err) : rc;
+    return rc == 0 ? install_files(work, r->data, err) : rc;
 }
 
 /* Acquires the same directory lock as the daemon, so that no daemon can run there during the
  * restore. Fails if a database exists and --force is not given. */
-static int take_data(struct restoring *r, struct err *err)
+static int lock_data_directory(struct restore_state *r, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
     int rc = dir_make(r->data, 0700, err);
@@ -194,7 +194,7 @@ static int take_data(struct restoring *r, struct err *err)
     return rc;
 }
 
-static void tell_restored(const struct restoring *r)
+static void print_restored(const struct restore_state *r)
 {
     struct buf at CLEARED = BUF_EMPTY;
 
@@ -206,27 +206,27 @@ static void tell_restored(const struct restoring *r)
 
 int cli_backup_restore(const struct cli_args *a)
 {
-    struct restoring r = {.data = cli_get(a, "data"), .force = cli_on(a, "force")};
+    struct restore_state r = {.data = cli_get(a, "data"), .force = cli_on(a, "force")};
     struct buf file CLEARED = BUF_EMPTY, work CLEARED = BUF_EMPTY;
-    struct work_folder folder;
+    struct temp_directory directory;
     struct err err;
     int rc;
 
-    if (backup_find(a->args[0], r.data, &file, &err) < 0 || take_data(&r, &err) < 0)
+    if (backup_find(a->args[0], r.data, &file, &err) < 0 || lock_data_directory(&r, &err) < 0)
         return cli_fail("%s", err.text);
     r.file = file.p;
     buf_add_fmt(&work, "%s/restore.part", r.data);
-    rc = work_folder_open(&folder, work.p, &err);
+    rc = temp_directory_open(&directory, work.p, &err);
     if (rc == 0) {
-        rc = restore(&r, folder.path, &err);
-        work_folder_close(&folder);
+        rc = restore(&r, directory.path, &err);
+        temp_directory_close(&directory);
     }
-    backup_give_to_owner(r.data);
+    backup_chown_files(r.data);
     close(r.lock);
     if (r.replaced[0] != '\0')
         printf("what was there is in %s: delete it when all is well\n", r.replaced);
     if (rc < 0)
         return cli_fail("%s", err.text);
-    tell_restored(&r);
+    print_restored(&r);
     return 0;
 }

@@ -67,45 +67,45 @@ static void count_row(const struct store_db_row *row, void *arg)
 
 /* ---- Comparing with the running daemon ---- */
 
-static int compare(uint64_t there, uint64_t shown, const char *what, struct err *err)
+static int compare(uint64_t expected, uint64_t reported, const char *what, struct err *err)
 {
-    return shown >= there
+    return reported >= expected
                ? 0
                : err_set(err, -EBADMSG, "the store has %llu %s, and the daemon shows %llu",
-                         (unsigned long long)there, what, (unsigned long long)shown);
+                         (unsigned long long)expected, what, (unsigned long long)reported);
 }
 
-static int compare_metric(const struct aside *a, const char *name, uint64_t there, const char *what,
-                          struct err *err)
+static int compare_metric(const struct sandbox *a, const char *name, uint64_t expected,
+                          const char *what, struct err *err)
 {
-    uint64_t shown = 0;
-    int rc = aside_metric(a, name, &shown, err);
+    uint64_t reported = 0;
+    int rc = sandbox_metric(a, name, &reported, err);
 
-    return rc == 0 ? compare(there, shown, what, err) : rc;
+    return rc == 0 ? compare(expected, reported, what, err) : rc;
 }
 
-static int compare_incidents(const struct aside *a, const char *query, uint64_t there,
+static int compare_incidents(const struct sandbox *a, const char *query, uint64_t expected,
                              const char *what, struct err *err)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct buf path CLEARED = BUF_EMPTY;
-    uint64_t shown = 0;
+    uint64_t reported = 0;
     int rc;
 
     buf_add_fmt(&path, "/api/v1/incidents?limit=1%s", query);
-    rc = cli_http_get(&a->http, path.p, &answer, err);
+    rc = cli_http_get(&a->http, path.p, &response, err);
     if (rc == 0)
-        rc = JSON_GET(answer.json, err, INTO("matching", &shown));
-    cli_answer_clear(&answer);
-    return rc == 0 ? compare(there, shown, what, err) : rc;
+        rc = JSON_GET(response.json, err, INTO("matching", &reported));
+    cli_response_clear(&response);
+    return rc == 0 ? compare(expected, reported, what, err) : rc;
 }
 
 /* Compares all counts. Also checks the daemon's count of damaged rows, because it skips such rows
  * and the other counts could still match. */
-static int compare_all(const struct aside *a, const struct contents *c, struct err *err)
+static int compare_all(const struct sandbox *a, const struct contents *c, struct err *err)
 {
     uint64_t bad = 0;
-    int rc = aside_metric(
+    int rc = sandbox_metric(
         a, c->global ? "tocsin_global_store_rows_damaged_total" : "tocsin_bad_rows_total", &bad,
         err);
 
@@ -123,7 +123,7 @@ static int compare_all(const struct aside *a, const struct contents *c, struct e
     return rc;
 }
 
-static void tell_contents(const struct contents *c)
+static void print_contents(const struct contents *c)
 {
     if (c->global)
         printf("it starts: %llu incidents, %llu of them open\n", (unsigned long long)c->incidents,
@@ -133,27 +133,27 @@ static void tell_contents(const struct contents *c)
                (unsigned long long)c->silences);
 }
 
-static int try_start(const struct backup_manifest *m, const char *folder, struct err *err)
+static int try_start(const struct backup_manifest *m, const char *directory, struct err *err)
 {
     struct contents c = {.global = strcmp(m->program, "tocsin-global") == 0,
                          .now_ms = clock_wall_ms(),
                          .stored = {.on_alert = count_alert, .arg = &c}};
     struct buf store CLEARED = BUF_EMPTY;
     struct store_contents ignored;
-    struct aside aside;
+    struct sandbox sandbox;
     int rc;
 
-    buf_add_fmt(&store, "%s/data/" BACKUP_STORE, folder);
+    buf_add_fmt(&store, "%s/data/" BACKUP_STORE, directory);
     rc = store_examine(store.p, &ignored, count_row, &c, err);
     stored_alerts_clear(&c.stored);
     if (rc == 0)
-        rc = aside_start(&aside, m->program, folder, err);
+        rc = sandbox_start(&sandbox, m->program, directory, err);
     if (rc < 0)
         return rc;
-    rc = compare_all(&aside, &c, err);
-    aside_stop(&aside);
+    rc = compare_all(&sandbox, &c, err);
+    sandbox_stop(&sandbox);
     if (rc == 0)
-        tell_contents(&c);
+        print_contents(&c);
     return rc;
 }
 
@@ -171,18 +171,18 @@ static void add_work_path(struct buf *b, const char *file)
         buf_add_fmt(b, "%s.verify-%ld", file, (long)getpid());
 }
 
-static int verify(const char *file, bool start, const char *folder, struct backup_manifest *ret,
+static int verify(const char *file, bool start, const char *directory, struct backup_manifest *ret,
                   struct err *err)
 {
     struct buf data CLEARED = BUF_EMPTY;
     int rc;
 
-    buf_add_fmt(&data, "%s/data", folder);
+    buf_add_fmt(&data, "%s/data", directory);
     if (mkdir(data.p, 0700) < 0)
         return err_set(err, -errno, "%s: %s", data.p, strerror(errno));
     rc = backup_open(file, data.p, ret, err);
     if (rc == 0 && start) {
-        rc = try_start(ret, folder, err);
+        rc = try_start(ret, directory, err);
         if (rc == -ENOENT)
             err_wrap(err, "--no-start only checks the file");
     }
@@ -193,17 +193,17 @@ int backup_verify(const char *path, bool start)
 {
     struct buf work CLEARED = BUF_EMPTY, at CLEARED = BUF_EMPTY;
     struct backup_manifest m;
-    struct work_folder folder;
+    struct temp_directory directory;
     struct err err;
     int rc;
 
     if (access(path, R_OK) < 0)
         return cli_fail("%s: %s", path, strerror(errno));
     add_work_path(&work, path);
-    if (work_folder_open(&folder, work.p, &err) < 0)
+    if (temp_directory_open(&directory, work.p, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = verify(path, start, folder.path, &m, &err);
-    work_folder_close(&folder);
+    rc = verify(path, start, directory.path, &m, &err);
+    temp_directory_close(&directory);
     if (rc < 0)
         return cli_fail("%s", err.text);
     time_add_rfc3339_ms(&at, m.made_wall_ms);

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-struct unfolding {
+struct conversion {
     struct stored_alerts stored;
     struct alerts *table; /* Temporarily holds one alert so that it can be serialized as a row. */
     struct arena *arena, *scratch;
@@ -25,7 +25,7 @@ struct unfolding {
 
 static void add_row(uint64_t fp, struct alert_row *row, bool logged, void *arg)
 {
-    struct unfolding *u = arg;
+    struct conversion *u = arg;
     struct buf b = BUF_EMPTY;
     struct alert *a;
     char key[17];
@@ -43,9 +43,9 @@ static void add_row(uint64_t fp, struct alert_row *row, bool logged, void *arg)
     arena_reset(u->scratch);
 }
 
-static void unfold_row(const struct store_db_row *row, void *arg)
+static void convert_row(const struct store_db_row *row, void *arg)
 {
-    struct unfolding *u = arg;
+    struct conversion *u = arg;
     struct err err;
 
     if (!row->good)
@@ -59,7 +59,7 @@ static void unfold_row(const struct store_db_row *row, void *arg)
 
 /* Applies the collected changes in one transaction. The sequence number does not advance, so the
  * high-water mark file stays valid for the database. */
-static int rewrite(struct store_db *db, const struct unfolding *u, struct err *err)
+static int rewrite(struct store_db *db, const struct conversion *u, struct err *err)
 {
     int rc = store_db_begin(db, err);
 
@@ -74,7 +74,7 @@ static int rewrite(struct store_db *db, const struct unfolding *u, struct err *e
 
 static int downgrade_store(const char *file, struct err *err)
 {
-    struct unfolding u = {.stored = {.on_alert = add_row, .arg = &u}};
+    struct conversion u = {.stored = {.on_alert = add_row, .arg = &u}};
     struct store_db db = {.file = file, .patience_ms = 1000, .stays_keyed = true};
     struct backup_manifest m;
     int rc = backup_examine(file, &m, err);
@@ -87,7 +87,7 @@ static int downgrade_store(const char *file, struct err *err)
     u.arena = arena_new(0);
     u.scratch = arena_new(0);
     if (strcmp(m.program, "tocsin-edge") == 0)
-        rc = store_db_scan(&db, 0, unfold_row, &u, err);
+        rc = store_db_scan(&db, 0, convert_row, &u, err);
     if (rc == 0)
         rc = rewrite(&db, &u, err);
     store_db_close(&db);
@@ -116,7 +116,7 @@ int cli_downgrade(const struct cli_args *a)
     rc = downgrade_store(file.p, &err);
     if (rc == 0)
         rc = history_file_downgrade(data, &err);
-    backup_give_to_owner(data);
+    backup_chown_files(data);
     close(lock);
     if (rc < 0)
         return cli_fail("%s", err.text);

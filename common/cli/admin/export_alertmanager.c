@@ -22,7 +22,7 @@ struct export
     struct now now;
     struct nflog *nflog;
     struct buf silences, entries;
-    size_t silences_n, entries_n, left_out_n;
+    size_t silences_n, entries_n, skipped_n;
 };
 
 static void add_silence(struct export *x, struct str value)
@@ -37,7 +37,7 @@ static void add_silence(struct export *x, struct str value)
         cli_warn("silence " STR_FMT " (\"" STR_FMT
                  "\") is left out: Alertmanager knows no alternatives in one silence",
                  STR_ARG(s.id), STR_ARG(s.comment));
-        x->left_out_n++;
+        x->skipped_n++;
     } else if (s.expires_wall_ms > x->now.wall_ms) {
         edge_record_add_silence(&x->silences, &s);
         x->silences_n++;
@@ -68,15 +68,15 @@ static void on_entry(struct str key, const struct nflog_entry *entry, void *arg)
     x->entries_n += x->entries.n > before;
 }
 
-static int read_store(struct export *x, const char *folder, struct err *err)
+static int read_store(struct export *x, const char *directory, struct err *err)
 {
-    struct store_options options = {.path = folder};
+    struct store_options options = {.path = directory};
     struct store_opening opening;
     struct store *store = NULL;
     char path[STORE_PATH_MAX];
     int rc;
 
-    if ((size_t)snprintf(path, sizeof(path), "%s/tocsin.db", folder) >= sizeof(path))
+    if ((size_t)snprintf(path, sizeof(path), "%s/tocsin.db", directory) >= sizeof(path))
         return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
     if (access(path, F_OK) < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
@@ -89,13 +89,13 @@ static int read_store(struct export *x, const char *folder, struct err *err)
     return rc;
 }
 
-static int write_file(const char *folder, const char *name, const struct buf *b, struct err *err)
+static int write_file(const char *directory, const char *name, const struct buf *b, struct err *err)
 {
     char path[STORE_PATH_MAX];
 
     if (b->overflow)
         return err_set(err, -EFBIG, "%s would have more than 1 GiB", name);
-    if ((size_t)snprintf(path, sizeof(path), "%s/%s", folder, name) >= sizeof(path))
+    if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory, name) >= sizeof(path))
         return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
     return file_write_atomic(path, buf_str(b), 0644, err);
 }
@@ -118,7 +118,7 @@ static int run(const struct cli_args *a)
     buf_clear(&x.silences);
     buf_clear(&x.entries);
     nflog_free(x.nflog);
-    return rc < 0 ? cli_fail("%s", err.text) : x.left_out_n > 0;
+    return rc < 0 ? cli_fail("%s", err.text) : x.skipped_n > 0;
 }
 
 static const struct cli_command commands[] = {

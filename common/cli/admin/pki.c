@@ -50,7 +50,8 @@ static int get_time(const struct cli_args *a, const char *option, int64_t *ret, 
 
 /* Computes the validity period from --not-before and --not-after. By default it starts slightly in
  * the past and ends in --days days. */
-static int get_term(const struct cli_args *a, int64_t days, struct pki_term *ret, struct err *err)
+static int get_validity(const struct cli_args *a, int64_t days, struct pki_term *ret,
+                        struct err *err)
 {
     struct pki_term term = {.from_wall_ms = wall_ms() - PKI_BACKDATE_MS};
     int64_t length_ms = 0;
@@ -92,7 +93,7 @@ static int run_init(const struct cli_args *a)
 
     if (domain == NULL)
         domain = "example.org";
-    if (get_term(a, CA_DAYS, &term, &err) < 0 || get_crl_until(a, &crl_until, &err) < 0 ||
+    if (get_validity(a, CA_DAYS, &term, &err) < 0 || get_crl_until(a, &crl_until, &err) < 0 ||
         pki_init(get_dir(a), str_from(domain), &term, crl_until, wall_ms(), cli_on(a, "force"),
                  &err) < 0)
         return cli_fail("%s", err.text);
@@ -120,7 +121,7 @@ static int issue(const struct cli_args *a, struct pki_request *r, int64_t days)
     struct err err;
 
     r->out_prefix = cli_get(a, "out");
-    if (get_term(a, days, &r->term, &err) < 0 || pki_issue(get_dir(a), r, &entry, &err) < 0)
+    if (get_validity(a, days, &r->term, &err) < 0 || pki_issue(get_dir(a), r, &entry, &err) < 0)
         return cli_fail("%s", err.text);
     time_add_rfc3339_ms(&uri, entry.term.until_wall_ms);
     printf("%s  certificate %s, until %s\n", entry.file, entry.serial, uri.p);

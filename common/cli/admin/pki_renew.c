@@ -61,7 +61,7 @@ static bool is_in_use(const struct pki_index *x, const struct pki_entry *e)
 
 /* Returns whether the command line selects the certificate, regardless of its expiry. --all selects
  * all node certificates, but no user certificates. */
-static bool is_meant(const struct renewal *r, const struct pki_entry *e)
+static bool is_selected(const struct renewal *r, const struct pki_entry *e)
 {
     if (cli_on(r->args, "all"))
         return e->identity.kind != IDENTITY_USER;
@@ -175,14 +175,14 @@ static void push_marked(struct renewal *r)
 static void renew_one(struct renewal *r, const struct pki_entry *old)
 {
     struct pki_term term = {r->now_ms - PKI_BACKDATE_MS, r->now_ms + r->term_ms};
-    struct buf name CLEARED = BUF_EMPTY, was CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
+    struct buf name CLEARED = BUF_EMPTY, old_until CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
     struct pki_entry new;
     struct err err;
 
     add_name(&name, &old->identity);
-    time_add_rfc3339_ms(&was, old->term.until_wall_ms);
+    time_add_rfc3339_ms(&old_until, old->term.until_wall_ms);
     if (mark(r, old, &err) < 0 || pki_renew(r->dir, old, &term, &new, &err) < 0) {
-        (void)cli_fail("%s: %s ends at %s and is not renewed: %s", name.p, old->file, was.p,
+        (void)cli_fail("%s: %s ends at %s and is not renewed: %s", name.p, old->file, old_until.p,
                        err.text);
         r->failed++;
         return;
@@ -205,7 +205,7 @@ static void renew_crl(struct renewal *r)
     if (!cli_on(r->args, "all") || !is_due(r, pki_crl_until(path.p)))
         return;
     for (size_t i = 0; rc == 0 && i < r->index.n; i++) {
-        if (is_in_use(&r->index, &r->index.v[i]) && is_meant(r, &r->index.v[i]))
+        if (is_in_use(&r->index, &r->index.v[i]) && is_selected(r, &r->index.v[i]))
             rc = mark(r, &r->index.v[i], &err);
     }
     if (rc == 0)
@@ -246,7 +246,7 @@ static int renew_all(struct renewal *r)
     for (size_t i = 0; i < r->index.n; i++) {
         const struct pki_entry *e = &r->index.v[i];
 
-        if (is_in_use(&r->index, e) && is_meant(r, e) && is_due(r, e->term.until_wall_ms))
+        if (is_in_use(&r->index, e) && is_selected(r, e) && is_due(r, e->term.until_wall_ms))
             renew_one(r, e);
     }
     renew_crl(r);

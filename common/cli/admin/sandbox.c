@@ -34,7 +34,7 @@ static const char global_config[] =
 
 /* ---- Network isolation ---- */
 
-static int raise_loopback(void)
+static int enable_loopback(void)
 {
     struct ifreq lo = {.ifr_name = "lo", .ifr_flags = IFF_UP | IFF_RUNNING};
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), rc;
@@ -48,13 +48,13 @@ static int raise_loopback(void)
 
 /* Moves this process and its future children into a network namespace with only a loopback
  * interface. If the system does not allow that, isolation relies on the configuration alone. */
-static int leave_network(struct err *err)
+static int isolate_network(struct err *err)
 {
     int rc;
 
     if (unshare(geteuid() == 0 ? CLONE_NEWNET : CLONE_NEWUSER | CLONE_NEWNET) < 0)
         return 0;
-    rc = raise_loopback();
+    rc = enable_loopback();
     return rc < 0 ? err_set(err, rc, "loopback: %s", strerror(-rc)) : 0;
 }
 
@@ -62,17 +62,17 @@ static int leave_network(struct err *err)
 
 struct files {
     struct arena *arena;
-    const char *folder;
+    const char *directory;
 };
 
 static const char *path_in(const struct files *f, const char *name)
 {
-    return arena_fmt(f->arena, "%s/%s", f->folder, name).p;
+    return arena_fmt(f->arena, "%s/%s", f->directory, name).p;
 }
 
 static const char *flag(const struct files *f, const char *name, const char *file)
 {
-    return arena_fmt(f->arena, "--%s=%s/%s", name, f->folder, file).p;
+    return arena_fmt(f->arena, "--%s=%s/%s", name, f->directory, file).p;
 }
 
 static int make_certificate(const struct files *f, struct err *err)
@@ -148,20 +148,20 @@ static void make_args(const struct files *f, const char *program, bool global,
 
 /* ---- The daemon process ---- */
 
-static _Noreturn void run(const char *log, const char *beside, const char *const *args)
+static _Noreturn void run(const char *log, const char *sibling_path, const char *const *args)
 {
     int fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (fd >= 0 && dup2(fd, STDERR_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0) {
-        (void)execv(beside, (char *const *)(uintptr_t)args);
+        (void)execv(sibling_path, (char *const *)(uintptr_t)args);
         (void)execvp(args[0], (char *const *)(uintptr_t)args);
     }
     _exit(127);
 }
 
 /* Returns the path that `program` would have in the directory of the running executable. */
-static const char *find_beside(const struct files *f, const char *program)
+static const char *sibling_binary_path(const struct files *f, const char *program)
 {
     char self[1024];
     ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
@@ -192,7 +192,7 @@ static struct str find_address(struct str log)
 
 /* Returns the log line that best explains why the daemon exited, which is the last error or else
  * the last line. */
-static struct str last_words(struct str log)
+static struct str last_error_line(struct str log)
 {
     struct str rest = str_trim(log), line = STR_EMPTY, found = STR_EMPTY;
 
@@ -204,7 +204,7 @@ static struct str last_words(struct str log)
     return found;
 }
 
-static int has_ended(struct aside *a, const char *program, struct str log, struct err *err)
+static int check_exited(struct sandbox *a, const char *program, struct str log, struct err *err)
 {
     int status = 0;
 
@@ -214,10 +214,11 @@ static int has_ended(struct aside *a, const char *program, struct str log, struc
     if (WIFEXITED(status) && WEXITSTATUS(status) == 127 && log.n == 0)
         return err_set(err, -ENOENT, "%s is neither beside tocsinctl nor in PATH", program);
     return err_set(err, -EIO, "%s does not start on it: " STR_FMT, program,
-                   STR_ARG(last_words(log)));
+                   STR_ARG(last_error_line(log)));
 }
 
-static int wait_for_it(struct aside *a, const char *program, const char *log, struct err *err)
+static int wait_until_listening(struct sandbox *a, const char *program, const char *log,
+                                struct err *err)
 {
     int64_t deadline_ms = clock_mono_ms() + START_MS;
     struct buf text CLEARED = BUF_UP_TO(LOG_BYTES_MAX + 1);
@@ -233,7 +234,7 @@ static int wait_for_it(struct aside *a, const char *program, const char *log, st
             a->http.url = arena_fmt(a->http.arena, "http://" STR_FMT, STR_ARG(address)).p;
             return 0;
         }
-        rc = has_ended(a, program, buf_str(&text), err);
+        rc = check_exited(a, program, buf_str(&text), err);
         if (rc < 0)
             return rc;
         if (clock_mono_ms() > deadline_ms)
@@ -242,34 +243,35 @@ static int wait_for_it(struct aside *a, const char *program, const char *log, st
     }
 }
 
-int aside_start(struct aside *ret, const char *program, const char *folder, struct err *err)
+int sandbox_start(struct sandbox *ret, const char *program, const char *directory, struct err *err)
 {
     bool global = strcmp(program, "tocsin-global") == 0;
     struct arena *arena = arena_new(0);
-    struct files f = {.arena = arena, .folder = folder};
-    struct aside a = {
+    struct files f = {.arena = arena, .directory = directory};
+    struct sandbox a = {
         .http = {.arena = arena, .proxy = "", .no_proxy = "*", .timeout_ms = MS_PER_MIN}};
-    const char *args[ARGS_MAX], *log = path_in(&f, "log"), *beside = find_beside(&f, program);
+    const char *args[ARGS_MAX], *log = path_in(&f, "log"),
+                                *sibling_path = sibling_binary_path(&f, program);
     int rc = make_files(&f, global, &a.http, err);
 
     if (rc == 0)
-        rc = leave_network(err);
+        rc = isolate_network(err);
     if (rc == 0) {
         make_args(&f, program, global, args);
         (void)fflush(NULL);
         a.pid = fork();
         if (a.pid == 0)
-            run(log, beside, args);
+            run(log, sibling_path, args);
         rc = a.pid < 0 ? err_set(err, -errno, "fork: %s", strerror(errno))
-                       : wait_for_it(&a, program, log, err);
+                       : wait_until_listening(&a, program, log, err);
     }
     *ret = a;
     if (rc < 0)
-        aside_stop(ret);
+        sandbox_stop(ret);
     return rc;
 }
 
-void aside_stop(struct aside *a)
+void sandbox_stop(struct sandbox *a)
 {
     if (a->pid > 0) {
         (void)kill(a->pid, SIGKILL); /* No clean shutdown is needed because the data is a copy. */
@@ -281,18 +283,18 @@ void aside_stop(struct aside *a)
     a->http.arena = NULL;
 }
 
-int aside_metric(const struct aside *a, const char *name, uint64_t *ret, struct err *err)
+int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret, struct err *err)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct str rest, line;
     size_t n = strlen(name);
-    int rc = cli_http_call(&a->http, "GET", "/metrics", NULL, &answer, err);
+    int rc = cli_http_call(&a->http, "GET", "/metrics", NULL, &response, err);
 
-    if (rc == 0 && answer.status != 200)
-        rc = err_set(err, -EIO, "/metrics: %s (status %ld)", cli_answer_error(&answer),
-                     answer.status);
+    if (rc == 0 && response.status != 200)
+        rc = err_set(err, -EIO, "/metrics: %s (status %ld)", cli_response_error(&response),
+                     response.status);
     *ret = 0;
-    rest = buf_str(&answer.body);
+    rest = buf_str(&response.body);
     while (rc == 0 && rest.n > 0) {
         line = str_sub(rest, 0, str_find_char(rest, '\n'));
         rest = str_sub(rest, line.n + 1, rest.n);
@@ -304,6 +306,6 @@ int aside_metric(const struct aside *a, const char *name, uint64_t *ret, struct 
             *ret += strtoull(line.p, NULL, 10); /* Parsing stops at the newline after the value. */
         }
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return rc;
 }

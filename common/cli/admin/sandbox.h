@@ -9,19 +9,19 @@
 
 #include <sys/types.h>
 
-struct aside {
+struct sandbox {
     pid_t pid;
     struct cli_http http; /* Client for the daemon's API, including credentials. */
 };
 
 /* Starts `program` (tocsin-edge or tocsin-global) and returns once it is listening. The binary is
  * looked up next to tocsinctl and then in PATH, and -ENOENT is returned if it is not found.
- * Generated files are written to `folder`, whose "data" subdirectory must contain the data. The
+ * Generated files are written to `directory`, whose "data" subdirectory must contain the data. The
  * daemon is killed when this process exits. */
-MUST_CHECK int aside_start(struct aside *ret, const char *program, const char *folder,
-                           struct err *err);
-void aside_stop(struct aside *a);
+MUST_CHECK int sandbox_start(struct sandbox *ret, const char *program, const char *directory,
+                             struct err *err);
+void sandbox_stop(struct sandbox *a);
 
 /* Returns the sum of a metric over all its label sets, or 0 if the metric is absent. */
-MUST_CHECK int aside_metric(const struct aside *a, const char *name, uint64_t *ret,
-                            struct err *err);
+MUST_CHECK int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret,
+                              struct err *err);

@@ -81,7 +81,7 @@ static void add_row(const struct am *am, struct tabbed *t, struct json_object *a
         list_add_date(am, t, alert, "endsAt");
         tabbed_add(t, am_text_of(alert, "generatorURL"), CLI_PLAIN);
     }
-    tabbed_add(t, state, am_state_colour(state));
+    tabbed_add(t, state, am_state_color(state));
     tabbed_end(t, STR_EMPTY);
 }
 
@@ -108,7 +108,7 @@ static void print_table(const struct am *am, struct json_object *alerts)
 
 static int run_query(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
     struct am am;
@@ -117,14 +117,14 @@ static int run_query(const struct cli_args *a)
     if (rc < 0)
         return cli_fail("%s", err.text);
     make_query(a, &am, &path);
-    rc = am_get(&am, path.p, json_type_array, &answer, &err);
-    if (rc == 0 && json_object_array_length(answer.json) == 0)
+    rc = am_get(&am, path.p, json_type_array, &response, &err);
+    if (rc == 0 && json_object_array_length(response.json) == 0)
         label_hints_filters(&am, a->args, a->args_n);
     if (rc == 0 && am.output == AM_JSON)
-        list_print_json(answer.json);
+        list_print_json(response.json);
     else if (rc == 0)
-        print_table(&am, answer.json);
-    cli_answer_clear(&answer);
+        print_table(&am, response.json);
+    cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -200,7 +200,7 @@ static int make_alert(const struct cli_args *a, const struct am *am, struct buf 
     return 0;
 }
 
-static void warn_of_odd(struct labels l)
+static void warn_about_suspicious_labels(struct labels l)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -210,7 +210,7 @@ static void warn_of_odd(struct labels l)
 
 static int run_add(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct labels labels = {0};
     struct buf body CLEARED = BUF_EMPTY;
     struct err err;
@@ -221,12 +221,12 @@ static int run_add(const struct cli_args *a)
         return cli_fail("%s", err.text);
     rc = make_alert(a, &am, &body, &labels, &err);
     if (rc == 0) {
-        warn_of_odd(labels);
+        warn_about_suspicious_labels(labels);
         rc = label_hints_connect(a, &am, labels, &err);
     }
     if (rc == 0)
-        rc = am_call(&am, "POST", "/alerts", body.p, &answer, &err);
-    cli_answer_clear(&answer);
+        rc = am_call(&am, "POST", "/alerts", body.p, &response, &err);
+    cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -262,7 +262,7 @@ static const struct cli_command commands[] = {
         .text = "All matchers must hold: name=value, !=, =~ or !~. A first one without an operator "
                 "is the\nalertname. Unless -a, -i, -s or -u say otherwise, only active alerts are "
                 "shown.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_query,

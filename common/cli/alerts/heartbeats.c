@@ -10,15 +10,15 @@
 static const struct object_column columns[] = {
     {"HEARTBEAT", {"name"}}, {"STATE", {"state"}}, {"EVERY", {"every"}}, {"LAST", {"last"}, "-"}};
 
-static int get(const struct am *am, struct cli_answer *ret, struct err *err)
+static int get(const struct am *am, struct cli_response *ret, struct err *err)
 {
     /* Try the edge's path first, then the global node's. */
     int rc = cli_http_get(&am->http, "/api/tocsin/v1/heartbeats", ret, err);
 
     if (ret->status != 404)
         return rc;
-    cli_answer_clear(ret);
-    *ret = (struct cli_answer){0};
+    cli_response_clear(ret);
+    *ret = (struct cli_response){0};
     rc = cli_http_get(&am->http, "/api/v1/heartbeats", ret, err);
     return ret->status == 404 || ret->status == 410
                ? err_set(err, -ENOTSUP, "this server knows no heartbeats")
@@ -36,7 +36,7 @@ static bool any_missing(struct json_object *list)
 
 static int run(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct json_object *list = NULL;
     struct err err;
     struct am am;
@@ -44,9 +44,9 @@ static int run(const struct cli_args *a)
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = get(&am, &answer, &err);
+    rc = get(&am, &response, &err);
     if (rc == 0)
-        rc = json_get_array(answer.json, "heartbeats", &list, &err);
+        rc = json_get_array(response.json, "heartbeats", &list, &err);
     if (rc == 0 && list == NULL)
         rc = err_set(&err, -EIO, "the answer has no heartbeats");
     if (rc == 0 && am.output == AM_JSON)
@@ -55,7 +55,7 @@ static int run(const struct cli_args *a)
         objects_print_table(list, columns, ARRAY_SIZE(columns), "no heartbeats are configured");
     if (rc == 0 && any_missing(list))
         rc = 1;
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }

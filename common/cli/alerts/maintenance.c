@@ -13,18 +13,18 @@
 
 /* Returns the server's error message. The Alertmanager-compatible endpoints respond with a bare
  * JSON string. */
-static const char *words_of(const struct cli_answer *a)
+static const char *error_message(const struct cli_response *a)
 {
     return json_object_is_type(a->json, json_type_string) ? json_object_get_string(a->json)
-                                                          : cli_answer_error(a);
+                                                          : cli_response_error(a);
 }
 
 static int call(const struct cli_http *http, const char *method, const char *path, const char *body,
-                struct cli_answer *ret, struct err *err)
+                struct cli_response *ret, struct err *err)
 {
     int rc = cli_http_call(http, method, path, body, ret, err);
 
-    return rc == 0 && ret->status != 200 ? err_set(err, -EIO, "%s", words_of(ret)) : rc;
+    return rc == 0 && ret->status != 200 ? err_set(err, -EIO, "%s", error_message(ret)) : rc;
 }
 
 /* ---- maintenance add and preview ---- */
@@ -92,7 +92,7 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
     return 0;
 }
 
-static uint64_t number(struct json_object *o, const char *key)
+static uint64_t get_count(struct json_object *o, const char *key)
 {
     uint64_t n = 0;
 
@@ -120,7 +120,7 @@ static void print_incidents(struct json_object *o, FILE *to)
 
 static void print_preview(struct json_object *o, FILE *to)
 {
-    uint64_t alerts = number(o, "alerts"), others = number(o, "of_other_teams");
+    uint64_t alerts = get_count(o, "alerts"), others = get_count(o, "of_other_teams");
     struct json_object *next = NULL;
     struct str warning = STR_EMPTY;
     bool at_edges = true;
@@ -140,11 +140,11 @@ static void print_preview(struct json_object *o, FILE *to)
         cli_warn(STR_FMT, STR_ARG(warning));
 }
 
-/* Previews the silence, and also creates it if `make` is true. When creating it, prints only the ID
- * to stdout, for scripts, and the preview to stderr. */
-static int run(const struct cli_args *a, bool make)
+/* Previews the silence, and also creates it if `create` is true. When creating it, prints only the
+ * ID to stdout, for scripts, and the preview to stderr. */
+static int run(const struct cli_args *a, bool create)
 {
-    struct cli_answer preview = {0}, made = {0};
+    struct cli_response preview = {0}, created = {0};
     struct buf body = BUF_EMPTY;
     struct str id = STR_EMPTY;
     struct cli_http http;
@@ -156,18 +156,18 @@ static int run(const struct cli_args *a, bool make)
     rc = make_body(a, http.arena, &body, &err);
     if (rc == 0)
         rc = call(&http, "POST", "/api/v1/silences/preview", body.p, &preview, &err);
-    if (rc == 0 && make)
-        rc = call(&http, "POST", "/api/v2/silences", body.p, &made, &err);
-    if (rc == 0 && make)
-        rc = json_get_str(made.json, "silenceID", &id, &err);
+    if (rc == 0 && create)
+        rc = call(&http, "POST", "/api/v2/silences", body.p, &created, &err);
+    if (rc == 0 && create)
+        rc = json_get_str(created.json, "silenceID", &id, &err);
     if (rc == 0 && http.json)
-        objects_print_json(make ? &made : &preview);
+        objects_print_json(create ? &created : &preview);
     else if (rc == 0)
-        print_preview(preview.json, make ? stderr : stdout);
-    if (rc == 0 && make && !http.json)
+        print_preview(preview.json, create ? stderr : stdout);
+    if (rc == 0 && create && !http.json)
         printf(STR_FMT "\n", STR_ARG(id));
-    cli_answer_clear(&preview);
-    cli_answer_clear(&made);
+    cli_response_clear(&preview);
+    cli_response_clear(&created);
     buf_clear(&body);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
@@ -200,21 +200,21 @@ static int run_list(const struct cli_args *a)
         {"ONLY TEAMS", {"teams"}, "(none)"},
     };
     struct json_object *list = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
     int rc = cli_http_open(a, &http, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, "/api/v1/silences", &answer, &err);
+    rc = cli_http_get(&http, "/api/v1/silences", &response, &err);
     if (rc == 0)
-        rc = json_get_array(answer.json, "silences", &list, &err);
+        rc = json_get_array(response.json, "silences", &list, &err);
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0)
         objects_print_table(list, columns, ARRAY_SIZE(columns), "nothing is planned or silenced");
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -228,14 +228,14 @@ static int run_end(const struct cli_args *a)
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     for (size_t i = 0; i < a->args_n; i++) { /* Continue with the other IDs if one fails. */
-        struct cli_answer answer = {0};
+        struct cli_response response = {0};
         struct buf path = BUF_EMPTY;
 
         buf_add_str(&path, STR("/api/v2/silence/"));
         url_escape(&path, str_from(a->args[i]), "");
-        if (call(&http, "DELETE", path.p, NULL, &answer, &err) < 0)
+        if (call(&http, "DELETE", path.p, NULL, &response, &err) < 0)
             status = cli_fail("%s: %s", a->args[i], err.text);
-        cli_answer_clear(&answer);
+        cli_response_clear(&response);
         buf_clear(&path);
     }
     cli_http_close(&http);
@@ -260,7 +260,7 @@ static const struct cli_command commands[] = {
         .summary = "list what is planned or silenced, and what it silences now",
         .text = "Also what has ended within a day, with the alerts that still fire. \"ending\" is "
                 "what has\nlasted for more than a day and has less than one left.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_list,

@@ -12,7 +12,7 @@
 
 /* --- silence query --- */
 
-struct wanted {
+struct query_filter {
     struct go_time now;
     bool expired;
     int64_t within_ms; /* Value of --within, or 0 for no time limit. */
@@ -21,7 +21,7 @@ struct wanted {
 
 /* Returns whether the silence passes the query options. As in amtool, a silence that ends exactly
  * at w->now is listed both with and without --expired. */
-static bool is_wanted(const struct wanted *w, struct json_object *s)
+static bool passes_filter(const struct query_filter *w, struct json_object *s)
 {
     struct go_time ends = am_time_of(s, "endsAt");
     int order = go_time_cmp(ends, w->now);
@@ -39,14 +39,14 @@ static bool is_wanted(const struct wanted *w, struct json_object *s)
     return w->id == NULL || w->id[0] == '\0' || str_eq_c(am_text_of(s, "id"), w->id);
 }
 
-static int read_wanted(const struct cli_args *a, struct wanted *ret, struct err *err)
+static int parse_filter(const struct cli_args *a, struct query_filter *ret, struct err *err)
 {
     const char *within = cli_get(a, "within");
 
-    *ret = (struct wanted){.now = go_time_from_ms(clock_wall_ms()),
-                           .expired = cli_on(a, "expired"),
-                           .created_by = cli_get(a, "created-by"),
-                           .id = cli_get(a, "id")};
+    *ret = (struct query_filter){.now = go_time_from_ms(clock_wall_ms()),
+                                 .expired = cli_on(a, "expired"),
+                                 .created_by = cli_get(a, "created-by"),
+                                 .id = cli_get(a, "id")};
     if (within == NULL || within[0] == '\0')
         return 0;
     /* Accept Go's duration syntax, as amtool does, and the syntax of --duration, which has days. */
@@ -57,7 +57,7 @@ static int read_wanted(const struct cli_args *a, struct wanted *ret, struct err 
     return 0;
 }
 
-static void print_chosen(const struct cli_args *a, const struct am *am, struct json_object *list)
+static void print_silences(const struct cli_args *a, const struct am *am, struct json_object *list)
 {
     if (!cli_on(a, "quiet")) {
         silences_print(am, list);
@@ -67,32 +67,32 @@ static void print_chosen(const struct cli_args *a, const struct am *am, struct j
         printf(STR_FMT "\n", STR_ARG(am_text_of(json_object_array_get_idx(list, i), "id")));
 }
 
-static void print_wanted(const struct cli_args *a, const struct am *am, const struct wanted *w,
-                         struct json_object *all)
+static void print_filtered(const struct cli_args *a, const struct am *am,
+                           const struct query_filter *w, struct json_object *all)
 {
-    struct json_object *chosen = json_object_new_array();
+    struct json_object *selected = json_object_new_array();
 
     for (size_t i = 0; i < json_object_array_length(all); i++) {
         struct json_object *s = json_object_array_get_idx(all, i);
 
-        if (is_wanted(w, s))
-            json_object_array_add(chosen, json_object_get(s));
+        if (passes_filter(w, s))
+            json_object_array_add(selected, json_object_get(s));
     }
-    print_chosen(a, am, chosen);
-    json_object_put(chosen);
+    print_silences(a, am, selected);
+    json_object_put(selected);
 }
 
 static int run_query(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
-    struct wanted wanted;
+    struct cli_response response = {0};
+    struct query_filter query_filter;
     const char *const *filters;
     size_t n = a->args_n;
     struct buf path = BUF_EMPTY;
     struct err err;
     struct am am;
 
-    if (read_wanted(a, &wanted, &err) < 0 || am_start(a, &am, &err) < 0)
+    if (parse_filter(a, &query_filter, &err) < 0 || am_start(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
     filters = args_plain(a->args, &n, am.mode, am.arena);
     buf_add_str(&path, STR("/silences"));
@@ -103,13 +103,13 @@ static int run_query(const struct cli_args *a)
         url_escape(&path, str_from(filters[i]), "");
     }
 
-    int rc = am_get(&am, path.p, json_type_array, &answer, &err);
+    int rc = am_get(&am, path.p, json_type_array, &response, &err);
 
-    if (rc == 0 && json_object_array_length(answer.json) == 0)
+    if (rc == 0 && json_object_array_length(response.json) == 0)
         label_hints_filters(&am, a->args, a->args_n);
     if (rc == 0)
-        print_wanted(a, &am, &wanted, answer.json);
-    cli_answer_clear(&answer);
+        print_filtered(a, &am, &query_filter, response.json);
+    cli_response_clear(&response);
     buf_clear(&path);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
@@ -248,8 +248,8 @@ static void set_text(struct json_object *o, const char *key, struct str text)
     json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
 }
 
-static int change(const struct cli_args *a, const struct am *am, struct json_object *s,
-                  struct err *err)
+static int apply_changes(const struct cli_args *a, const struct am *am, struct json_object *s,
+                         struct err *err)
 {
     struct go_time start, end = am_time_of(s, "endsAt");
     const char *comment = text_or_null(cli_get(a, "comment"));
@@ -268,7 +268,7 @@ static int change(const struct cli_args *a, const struct am *am, struct json_obj
 static int update_one(const struct cli_args *a, const struct am *am, const char *id,
                       struct json_object *updated, struct err *err)
 {
-    struct cli_answer answer;
+    struct cli_response response;
     struct json_writer w;
     struct str new_id;
     struct buf b = BUF_EMPTY;
@@ -277,20 +277,20 @@ static int update_one(const struct cli_args *a, const struct am *am, const char 
 
     buf_add_str(&b, STR("/silence/"));
     url_escape(&b, str_from(id), "");
-    rc = am_get(am, b.p, json_type_object, &answer, err);
+    rc = am_get(am, b.p, json_type_object, &response, err);
     if (rc == 0)
-        rc = change(a, am, answer.json, err);
+        rc = apply_changes(a, am, response.json, err);
     if (rc == 0) {
         buf_reset(&b);
         json_writer_init(&w, &b);
-        silences_put_postable(&w, answer.json, am_text_of(answer.json, "id").p);
+        silences_put_postable(&w, response.json, am_text_of(response.json, "id").p);
         rc = silences_post(am, b.p, NULL, &new_id, &status, err);
     }
     if (rc == 0) { /* Some changes make the server create a new silence with a new ID. */
-        set_text(answer.json, "id", new_id);
-        json_object_array_add(updated, json_object_get(answer.json));
+        set_text(response.json, "id", new_id);
+        json_object_array_add(updated, json_object_get(response.json));
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     buf_clear(&b);
     return rc < 0 ? err_wrap(err, "silence %s", id) : 0;
 }
@@ -311,7 +311,7 @@ static int run_update(const struct cli_args *a)
         rc = update_one(a, &am, a->args[i], updated, &err);
     /* Unlike amtool, print the silences that were updated before a failure. */
     if (rc == 0 || json_object_array_length(updated) > 0)
-        print_chosen(a, &am, updated);
+        print_silences(a, &am, updated);
     json_object_put(updated);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
@@ -330,13 +330,13 @@ static int run_expire(const struct cli_args *a)
     if (am_start(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
     for (size_t i = 0; i < a->args_n && rc == 0; i++) {
-        struct cli_answer answer;
+        struct cli_response response;
         struct buf path = BUF_EMPTY;
 
         buf_add_str(&path, STR("/silence/"));
         url_escape(&path, str_from(a->args[i]), "");
-        rc = am_call(&am, "DELETE", path.p, NULL, &answer, &err);
-        cli_answer_clear(&answer);
+        rc = am_call(&am, "DELETE", path.p, NULL, &response, &err);
+        cli_response_clear(&response);
         buf_clear(&path);
         if (rc < 0)
             rc = err_wrap(&err, "silence %s", a->args[i]);
@@ -395,7 +395,7 @@ static const struct cli_command commands[] = {
         .summary = "show silences",
         .text = "Shows the silences that have each of these matchers, literally. A first one "
                 "without an\noperator is the alertname.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_query,

@@ -107,18 +107,18 @@ void silences_put_postable(struct json_writer *w, struct json_object *silence, c
 int silences_post(const struct am *am, const char *body, struct arena *arena, struct str *ret_id,
                   long *ret_status, struct err *err)
 {
-    struct cli_answer answer;
-    int rc = am_call(am, "POST", "/silences", body, &answer, err);
+    struct cli_response response;
+    int rc = am_call(am, "POST", "/silences", body, &response, err);
 
-    *ret_status = answer.status;
+    *ret_status = response.status;
     if (rc == 0) {
         *ret_id =
-            arena_str(arena != NULL ? arena : am->arena, am_text_of(answer.json, "silenceID"));
+            arena_str(arena != NULL ? arena : am->arena, am_text_of(response.json, "silenceID"));
         if (ret_id->n == 0)
             rc = err_set(err, -EIO, "POST /silences: the answer has no silenceID");
-        if (am_text_of(answer.json, "warning").n > 0) /* Only global nodes return a warning. */
-            cli_warn(STR_FMT, STR_ARG(am_text_of(answer.json, "warning")));
+        if (am_text_of(response.json, "warning").n > 0) /* Only global nodes return a warning. */
+            cli_warn(STR_FMT, STR_ARG(am_text_of(response.json, "warning")));
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return rc;
 }

@@ -60,7 +60,7 @@ static void *work(void *arg)
 }
 
 /* Waits for each job in order and prints its result. Returns the number of failed jobs. */
-static size_t tell(struct import *im)
+static size_t print_results(struct import *im)
 {
     size_t failed = 0;
 
@@ -95,7 +95,7 @@ static size_t run(const struct am *am, struct job *jobs, size_t n, size_t worker
         started++;
     if (started == 0)
         (void)work(&im);
-    failed = tell(&im);
+    failed = print_results(&im);
     for (size_t i = 0; i < started; i++)
         pthread_join(threads[i], NULL);
     pthread_cond_destroy(&im.progress);

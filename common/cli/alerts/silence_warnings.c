@@ -5,24 +5,24 @@
 
 /* Warns about a matcher that the classic and UTF-8 parsers treat differently. The matcher is sent
  * as parsed, and the warning suggests the likely alternative. */
-static void warn_of_note(const struct matcher *m)
+static void warn_about_ambiguous_syntax(const struct matcher *m)
 {
-    struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;
+    struct buf parsed CLEARED = BUF_EMPTY, suggestion CLEARED = BUF_EMPTY;
 
-    matcher_add_text(&taken, m);
-    if (matcher_add_meant(&meant, m) && !str_eq(buf_str(&taken), buf_str(&meant)))
-        cli_warn("%s was taken as it stands; if that is not what you mean, write %s", taken.p,
-                 meant.p);
+    matcher_add_text(&parsed, m);
+    if (matcher_add_meant(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion)))
+        cli_warn("%s was taken as it stands; if that is not what you mean, write %s", parsed.p,
+                 suggestion.p);
     else
         cli_warn("a matcher is written in a way that newer versions read otherwise; it was taken "
                  "for %s",
-                 taken.p);
+                 parsed.p);
 }
 
 /* Warns if the silence matches alerts that have none of its labels. A missing label counts as
  * empty, so != and !~ easily match unrelated alerts. This cannot happen with a matcher on
  * alertname, because every alert has that label. */
-static void warn_of_absence(const struct matchers *m)
+static void warn_about_missing_labels(const struct matchers *m)
 {
     struct labels none = {0};
 
@@ -40,11 +40,11 @@ void silences_warn(const struct matchers *m)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    warn_of_absence(m);
+    warn_about_missing_labels(m);
     for (size_t i = 0; i < m->n; i++) {
         buf_reset(&b);
         if (m->v[i].note != MATCHER_FINE)
-            warn_of_note(&m->v[i]);
+            warn_about_ambiguous_syntax(&m->v[i]);
         else if (matcher_add_doubt(&b, &m->v[i]))
             cli_warn("%s", b.p);
     }

@@ -11,17 +11,18 @@
 
 #define ALERTS_MAX 2e6 /* Default of --alerts.max on an edge. */
 #define EDGES_MAX 4096 /* Total over all sites. */
-#define CPU_BUSY 0.5   /* Fraction of one core above which a daemon's engine thread responds late. \
-                        */
+#define CPU_BUSY \
+    0.5 /* Fraction of one core above which a daemon's engine thread responds late. \
+         */
 /* Fill level of a global node's alert table above which resolved alerts are evicted early. */
-#define MEMBERS_MANY 0.75
+#define MEMBERS_EVICTION_SHARE 0.75
 
 /* ---- Parsing the load ---- */
 
 static const struct quantity {
     const char *name, *key; /* Option name and JSON key. */
     size_t offset;          /* Offset of the double in struct capacity_load. */
-    double least, most;
+    double min, max;
     int64_t unit_ms; /* Unit of a duration in milliseconds, or 0 for a plain number. */
 } quantities[] = {
 #define QUANTITY(name, field, ...) \
@@ -52,29 +53,29 @@ static double *field_of(struct capacity_load *l, const struct quantity *q)
 
 static int read_quantity(const struct quantity *q, const char *text, double *ret, struct err *err)
 {
-    struct buf most CLEARED = BUF_EMPTY;
+    struct buf max CLEARED = BUF_EMPTY;
     uint64_t number = 0;
     int64_t ms = 0;
 
     if (q->unit_ms == 0) {
-        if (!str_to_u64(str_from(text), &number) || (double)number < q->least ||
-            (double)number > q->most)
+        if (!str_to_u64(str_from(text), &number) || (double)number < q->min ||
+            (double)number > q->max)
             return err_set(err, -EINVAL, "--%s %s: is no number from %.0f to %.0f", q->name, text,
-                           q->least, q->most);
+                           q->min, q->max);
         *ret = (double)number;
         return 0;
     }
-    duration_add(&most, (int64_t)q->most * q->unit_ms);
-    if (duration_parse(str_from(text), &ms, NULL) < 0 ||
-        (double)ms < q->least * (double)q->unit_ms || (double)ms > q->most * (double)q->unit_ms)
+    duration_add(&max, (int64_t)q->max * q->unit_ms);
+    if (duration_parse(str_from(text), &ms, NULL) < 0 || (double)ms < q->min * (double)q->unit_ms ||
+        (double)ms > q->max * (double)q->unit_ms)
         return err_set(err, -EINVAL, "--%s %s: is no duration such as 6h, of at most %s", q->name,
-                       text, most.p);
+                       text, max.p);
     *ret = (double)ms / (double)q->unit_ms;
     return 0;
 }
 
 /* Derives defaults for the omitted options from the number of alerts. */
-static void fill_in(const struct cli_args *a, struct capacity_load *l)
+static void fill_defaults(const struct cli_args *a, struct capacity_load *l)
 {
     if (cli_get(a, "groups") == NULL)
         l->groups = ceil(l->alerts / 10);
@@ -98,7 +99,7 @@ int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct er
             read_quantity(&quantities[i], text, field_of(&l, &quantities[i]), err) < 0)
             return err->code;
     }
-    fill_in(a, &l);
+    fill_defaults(a, &l);
     if (l.groups > l.alerts)
         return err_set(err, -EINVAL, "--groups: there are more groups than alerts");
     if (l.critical > l.alerts)
@@ -165,7 +166,7 @@ static void print_table(const struct capacity_load *l, const struct capacity_nee
     table_clear(&t);
 }
 
-static void warn_of_history(const struct capacity_node *n, const char *who, double retention_h)
+static void warn_about_history(const struct capacity_node *n, const char *who, double retention_h)
 {
     double days = n->history / n->history_hour / 24;
 
@@ -175,7 +176,7 @@ static void warn_of_history(const struct capacity_node *n, const char *who, doub
 }
 
 /* Warns about each limit that the load reaches and suggests a remedy. */
-static void warn_of_limits(const struct capacity_load *l, const struct capacity_needs *n)
+static void warn_about_limits(const struct capacity_load *l, const struct capacity_needs *n)
 {
     struct buf spool CLEARED = BUF_EMPTY;
 
@@ -191,14 +192,14 @@ static void warn_of_limits(const struct capacity_load *l, const struct capacity_
                  "critical");
     if (n->members_max > CAPACITY_MEMBERS_MAX)
         cli_warn("so many alerts fire that global nodes need --alerts.max=%.0f", n->members_max);
-    else if (l->begun > 0 && n->members > MEMBERS_MANY * n->members_max)
+    else if (l->begun > 0 && n->members > MEMBERS_EVICTION_SHARE * n->members_max)
         cli_warn("global nodes forget early what is over: they keep %.0f alerts", n->members_max);
     if (n->retention_h < l->retention_h)
         cli_warn("global nodes keep at most %.0f incidents, so they delete resolved incidents "
                  "after %.1f days instead of %.1f",
                  CAPACITY_INCIDENTS_MAX, n->retention_h / 24, l->retention_h / 24);
-    warn_of_history(&n->edge, "an edge", l->retention_h);
-    warn_of_history(&n->global, "a global node", l->retention_h);
+    warn_about_history(&n->edge, "an edge", l->retention_h);
+    warn_about_history(&n->global, "a global node", l->retention_h);
 }
 
 static void put_bytes(struct json_writer *w, const char *key, double bytes)
@@ -265,7 +266,7 @@ static int run(const struct cli_args *a)
         return 0;
     }
     print_table(&load, &needs);
-    warn_of_limits(&load, &needs);
+    warn_about_limits(&load, &needs);
     return 0;
 }
 

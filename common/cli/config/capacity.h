@@ -33,12 +33,12 @@ struct capacity_load {
  * the cost of an incident opening or resolving, and `joined` is the cost of another site joining or
  * leaving an incident. */
 struct capacity_costs {
-    struct capacity_edge_kept {
+    struct capacity_edge_size_costs {
         double node, alert, text, group, silence;
         /* Cost per spool row, and per incident that the edge relays between global nodes. */
         double row, incident;
     } edge_memory, edge_store;
-    struct capacity_edge_done {
+    struct capacity_edge_work_costs {
         /* `report` is the cost of a change that is forwarded to the global tier. */
         double second, repeat, change, report;
         double commit, batch; /* Cost per commit of changes, and per batch of reports. */
@@ -46,14 +46,14 @@ struct capacity_costs {
         double message, told; /* Cost per notification, and per alert included in a notification. */
         double incident, joined; /* Cost of receiving an incident update from a global node. */
     } edge_cpu, edge_history;
-    struct capacity_global_kept {
+    struct capacity_global_size_costs {
         double node, edge, alert, text, incident;
     } global_memory, global_store;
-    struct capacity_global_done {
+    struct capacity_global_work_costs {
         /* `edge` is the cost per connected edge per second. */
         double second, edge, report, batch, incident;
     } global_cpu, global_history;
-    struct capacity_way { /* Network traffic between one edge and one global node. */
+    struct capacity_link_costs { /* Network traffic between one edge and one global node. */
         double second, report, batch, text; /* `batch` is the overhead per batch of reports. */
         double waited; /* Cost per backlog report sent after a network partition. */
         /* `carried` is the cost of relaying an update to each other global node. */

@@ -9,7 +9,7 @@
 #define FIRING_SHARE 0.8
 /* Hours for which an edge holds a resolved alert. Prometheus resends it for 15 minutes, and the
  * edge keeps it for another 5. */
-#define ENDED_H (20.0 / 60)
+#define RESOLVED_KEPT_H (20.0 / 60)
 
 /* Returns the notifications per hour. Changes arrive at random, so a group can have several in one
  * group interval, and these produce a single notification. */
@@ -24,7 +24,7 @@ static double messages_hour(const struct capacity_load *l)
 
 /* Returns the number of commits or requests needed for the given number of changes per hour. Alerts
  * that start in the same second share one, and so do alerts that resolve in the same second. */
-static double together(double changes)
+static double batches_per_hour(double changes)
 {
     return 2 * HOUR_S * (1 - exp(-changes / 2 / HOUR_S));
 }
@@ -35,25 +35,25 @@ static double together(double changes)
  * The number of alerts per possible incident is modeled as a Poisson distribution. Bisection finds
  * its mean, `all`, from `each`, the mean among open incidents. The probability that an alert's
  * incident is not open yet is then exp(-all). */
-static double incidents_begun(const struct capacity_load *l)
+static double incidents_per_alert(const struct capacity_load *l)
 {
-    double each, least = 0, most;
+    double each, low = 0, high;
 
     if (l->critical == 0)
         return 0;
-    each = most = l->critical / l->incidents;
+    each = high = l->critical / l->incidents;
     /* There are more incidents than one site has alerts, so some are specific to a site. */
     if (each <= 1)
         return 1 / each;
     for (int i = 0; i < 50; i++) {
-        double all = (least + most) / 2;
+        double all = (low + high) / 2;
 
         if (all < each * (1 - exp(-all)))
-            least = all;
+            low = all;
         else
-            most = all;
+            high = all;
     }
-    return exp(-most);
+    return exp(-high);
 }
 
 /* Returns an upper bound on the fraction of incidents that involve a given site. The site's edges
@@ -69,53 +69,53 @@ static double sites_joined(const struct capacity_load *l)
     return fmax(l->sites * share_of_site(l) - 1, 0);
 }
 
-static double edge_kept(const struct capacity_load *l, const struct capacity_edge_kept *c,
+static double edge_size(const struct capacity_load *l, const struct capacity_edge_size_costs *c,
                         double rows)
 {
-    double alerts = l->alerts + l->begun * fmin(ENDED_H, l->retention_h);
+    double alerts = l->alerts + l->begun * fmin(RESOLVED_KEPT_H, l->retention_h);
 
     return c->node + alerts * c->alert + l->groups * c->group + l->silences * c->silence +
            rows * c->row + (alerts + rows) * l->text_bytes * c->text +
            l->incidents * share_of_site(l) * l->globals * c->incident;
 }
 
-static double edge_done(const struct capacity_load *l, const struct capacity_edge_done *c,
+static double edge_work(const struct capacity_load *l, const struct capacity_edge_work_costs *c,
                         double messages, double reports, double incidents)
 {
     return HOUR_S * (c->second + l->alerts / l->resend_s * c->repeat +
                      (l->groups * c->flush + l->alerts * c->look) / l->interval_s) +
-           2 * l->begun * c->change + together(2 * l->begun) * c->commit +
+           2 * l->begun * c->change + batches_per_hour(2 * l->begun) * c->commit +
            messages * (c->message + l->alerts / l->groups * c->told) + reports * c->report +
-           together(reports) * c->batch +
+           batches_per_hour(reports) * c->batch +
            incidents * share_of_site(l) * l->globals * (c->incident + sites_joined(l) * c->joined);
 }
 
-static double global_kept(const struct capacity_load *l, const struct capacity_global_kept *c,
+static double global_size(const struct capacity_load *l, const struct capacity_global_size_costs *c,
                           double alerts, double incidents)
 {
     return c->node + l->sites * l->edges * c->edge + alerts * (c->alert + l->text_bytes * c->text) +
            incidents * c->incident;
 }
 
-static double global_done(const struct capacity_load *l, const struct capacity_global_done *c,
+static double global_work(const struct capacity_load *l, const struct capacity_global_work_costs *c,
                           double reports, double incidents)
 {
     return HOUR_S * c->second +
            l->sites * l->edges *
-               (HOUR_S * c->edge + reports * c->report + together(reports) * c->batch) +
+               (HOUR_S * c->edge + reports * c->report + batches_per_hour(reports) * c->batch) +
            incidents * c->incident;
 }
 
 /* Returns the bytes on one link for incident updates. An edge relays each global node's updates
  * about its site's incidents to the other global nodes. */
-static double way_done(const struct capacity_load *l, const struct capacity_way *c,
-                       double incidents)
+static double link_incident_bytes(const struct capacity_load *l,
+                                  const struct capacity_link_costs *c, double incidents)
 {
     return incidents * share_of_site(l) *
            (c->incident + (l->globals - 1) * c->carried + sites_joined(l) * c->joined);
 }
 
-static void keep_history(struct capacity_node *n, double retention_h)
+static void set_history_size(struct capacity_node *n, double retention_h)
 {
     n->history = fmin(n->history_hour * retention_h, CAPACITY_HISTORY_MAX);
 }
@@ -123,7 +123,7 @@ static void keep_history(struct capacity_node *n, double retention_h)
 void capacity_estimate(const struct capacity_load *l, const struct capacity_costs *c,
                        struct capacity_needs *ret)
 {
-    double each = incidents_begun(l);
+    double each = incidents_per_alert(l);
     /* Critical alerts that start per hour, and during the partition. */
     double begun = l->begun * l->critical / l->alerts, cut = begun * l->cut_h;
     double reports = 2 * begun, waited = cut + fmin(cut, l->critical);
@@ -132,11 +132,11 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
 
     n.spool_rows = l->critical + cut;
     n.spool = n.spool_rows * (c->edge_memory.row + l->text_bytes * c->edge_memory.text);
-    n.edge.memory = edge_kept(l, &c->edge_memory, n.spool_rows);
-    n.edge.store = edge_kept(l, &c->edge_store, n.spool_rows);
-    n.edge.cpu = edge_done(l, &c->edge_cpu, n.messages_hour, reports, reports * each) / HOUR_S / US;
-    n.edge.history_hour = edge_done(l, &c->edge_history, n.messages_hour, reports, reports * each);
-    keep_history(&n.edge, l->retention_h);
+    n.edge.memory = edge_size(l, &c->edge_memory, n.spool_rows);
+    n.edge.store = edge_size(l, &c->edge_store, n.spool_rows);
+    n.edge.cpu = edge_work(l, &c->edge_cpu, n.messages_hour, reports, reports * each) / HOUR_S / US;
+    n.edge.history_hour = edge_work(l, &c->edge_history, n.messages_hour, reports, reports * each);
+    set_history_size(&n.edge, l->retention_h);
 
     /* Every edge reports all critical alerts of its site. Resolved alerts are kept as long as their
      * incident. */
@@ -148,16 +148,16 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
     n.retention_h = l->retention_h;
     if (incidents == CAPACITY_INCIDENTS_MAX && begun * each > 0)
         n.retention_h = fmax(incidents - l->incidents, 0) / (begun * each);
-    n.global.memory = global_kept(l, &c->global_memory, kept, incidents);
-    n.global.store = global_kept(l, &c->global_store, kept, incidents);
-    n.global.cpu = global_done(l, &c->global_cpu, reports, reports * each) / HOUR_S / US;
-    n.global.history_hour = global_done(l, &c->global_history, reports, reports * each);
-    keep_history(&n.global, l->retention_h);
+    n.global.memory = global_size(l, &c->global_memory, kept, incidents);
+    n.global.store = global_size(l, &c->global_store, kept, incidents);
+    n.global.cpu = global_work(l, &c->global_cpu, reports, reports * each) / HOUR_S / US;
+    n.global.history_hour = global_work(l, &c->global_history, reports, reports * each);
+    set_history_size(&n.global, l->retention_h);
 
-    n.way_hour = HOUR_S * c->way.second + together(reports) * c->way.batch +
+    n.way_hour = HOUR_S * c->way.second + batches_per_hour(reports) * c->way.batch +
                  reports * (c->way.report + l->text_bytes * c->way.text) +
-                 way_done(l, &c->way, reports * each);
+                 link_incident_bytes(l, &c->way, reports * each);
     n.way_after = waited * (c->way.waited + l->text_bytes * c->way.text) +
-                  way_done(l, &c->way, waited * each);
+                  link_incident_bytes(l, &c->way, waited * each);
     *ret = n;
 }

@@ -60,8 +60,8 @@ static bool read_text(const char *path, struct buf *ret)
 
 /* Prints the result line and the report for one file. Returns false if its warnings fail the check
  * at this strictness. The caller must check for errors separately. */
-static bool print_verdict(const char *path, const struct config_report *r, struct str text,
-                          enum config_kind_of kind, enum strictness strict)
+static bool print_result(const char *path, const struct config_report *r, struct str text,
+                         enum config_kind_of kind, enum strictness strict)
 {
     const char *other = r->mistakes.n > 0 ? config_kind_other(text, kind) : NULL;
 
@@ -94,7 +94,7 @@ static struct template_set *print_templates(struct str_list patterns)
 
 /* Prints findings that are valid but probably unintended, and clears `found`. Returns false if they
  * fail the check at this strictness. */
-static bool print_doubts(const char *path, struct mistakes *found, enum strictness strict)
+static bool print_warnings(const char *path, struct mistakes *found, enum strictness strict)
 {
     bool good = passes(found, strict);
 
@@ -117,7 +117,7 @@ static bool print_lints(const char *path, const struct am_config *c, bool federa
 
     mistakes_init(&found);
     config_lint(c, options, &found);
-    return print_doubts(path, &found, strict);
+    return print_warnings(path, &found, strict);
 }
 
 /* Parses the template files and test-renders every templated field. The caller fills in `s` except
@@ -136,7 +136,7 @@ static bool check_templates(const char *path, struct str_list patterns, struct t
     s.now = clock_now();
     if (set != NULL)
         (void)template_faults_find(&s, &found);
-    good = print_doubts(path, &found, strict) && good;
+    good = print_warnings(path, &found, strict) && good;
     zoneinfo_free(zones);
     template_set_free(set);
     return good;
@@ -179,8 +179,8 @@ enum logins { LOGINS_UNKNOWN, LOGINS_NONE, LOGINS_SOME };
 
 /* Warns if standby is configured but no user can log in to acknowledge incidents at the edge.
  * Returns false if the warning fails the check. */
-static bool check_acts(const char *path, const struct federation_config *f, enum logins logins,
-                       enum strictness strict)
+static bool check_standby_logins(const char *path, const struct federation_config *f,
+                                 enum logins logins, enum strictness strict)
 {
     if (logins != LOGINS_NONE || f->standby.steps_n == 0)
         return true;
@@ -198,7 +198,7 @@ static bool print_receiver_lints(const char *path, const struct receivers *all,
     mistakes_init(&found);
     for (size_t i = 0; i < all->n; i++)
         lint_receiver(&all->v[i], &found);
-    return print_doubts(path, &found, strict);
+    return print_warnings(path, &found, strict);
 }
 
 /* Checks the receivers defined in the federation file. */
@@ -226,7 +226,7 @@ struct edge_check {
     enum strictness strict;
 };
 
-static void print_watch(const struct watch_config *w)
+static void print_heartbeats(const struct watch_config *w)
 {
     if (w->heartbeats.n > 0)
         (void)printf(" - %zu heartbeats\n", w->heartbeats.n);
@@ -235,25 +235,26 @@ static void print_watch(const struct watch_config *w)
 }
 
 /* Checks the --heartbeats.config file by loading it into the edge's configuration. */
-static bool check_watch(const char *path, struct edge_config *c, const struct edge_check *check)
+static bool check_heartbeats_file(const char *path, struct edge_config *c,
+                                  const struct edge_check *check)
 {
     struct config_report report;
     struct buf text;
-    bool good, praised;
+    bool good, warnings_ok;
 
     if (!read_text(path, &text))
         return false;
     config_report_init(&report, str_from(path));
     good = edge_config_add_watch(c, buf_str(&text), check->mode, &report) == 0;
-    praised = print_verdict(path, &report, buf_str(&text), CONFIG_OF_WATCH, check->strict);
+    warnings_ok = print_result(path, &report, buf_str(&text), CONFIG_OF_WATCH, check->strict);
     if (good) {
         (void)printf("Found:\n");
-        print_watch(&c->watch);
+        print_heartbeats(&c->watch);
     }
     (void)printf("\n");
     config_report_clear(&report);
     buf_clear(&text);
-    return good && praised;
+    return good && warnings_ok;
 }
 
 /* Checks a file in Alertmanager's format, together with the federation or heartbeats file if there
@@ -264,7 +265,7 @@ static bool check_edge(const char *path, const struct edge_check *check)
     struct config_report am, federation;
     struct edge_config *c = NULL;
     struct buf am_text, federation_text;
-    bool praised;
+    bool warnings_ok;
 
     if (!read_text(path, &am_text))
         return false;
@@ -280,20 +281,22 @@ static bool check_edge(const char *path, const struct edge_check *check)
                                   check->mode, &c, &am, &federation) == 0;
 
     good = good && check_locations(c, &am);
-    praised = print_verdict(path, &am, buf_str(&am_text), CONFIG_OF_EDGE, check->strict);
+    warnings_ok = print_result(path, &am, buf_str(&am_text), CONFIG_OF_EDGE, check->strict);
     if (good)
-        good = print_found(path, c->am, buf_str(&am_text), check->strict) && praised;
+        good = print_found(path, c->am, buf_str(&am_text), check->strict) && warnings_ok;
     if (c != NULL)
         good = print_lints(path, c->am, federation_path != NULL, check->strict) && good;
     (void)printf("\n");
     if (federation_path != NULL) {
-        good = print_verdict(federation_path, &federation, text, CONFIG_OF_FEDERATION,
-                             check->strict) &&
-               good;
+        good =
+            print_result(federation_path, &federation, text, CONFIG_OF_FEDERATION, check->strict) &&
+            good;
         if (federation.mistakes.n == 0 && c != NULL) {
             if (!print_peers(federation_path, c->federation, check->cluster_address))
                 good = good && !check->strict;
-            good = check_acts(federation_path, c->federation, check->logins, check->strict) && good;
+            good = check_standby_logins(federation_path, c->federation, check->logins,
+                                        check->strict) &&
+                   good;
             (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n",
                          STR_ARG(c->federation->site), c->federation->uplink.globals_n);
             if (c->federation->standby.steps_n > 0)
@@ -302,14 +305,14 @@ static bool check_edge(const char *path, const struct edge_check *check)
                                  ? ", acknowledged at an edge only by users of its "
                                    "--web.config.file"
                                  : "");
-            print_watch(&c->watch);
+            print_heartbeats(&c->watch);
             good = check_own_receivers(federation_path, c, text, check->strict) && good;
         }
         (void)printf("\n");
         buf_clear(&federation_text);
     }
     if (check->heartbeats != NULL && c != NULL)
-        good = check_watch(check->heartbeats, c, check) && good;
+        good = check_heartbeats_file(check->heartbeats, c, check) && good;
     edge_config_unref(c);
     config_report_clear(&am);
     config_report_clear(&federation);
@@ -325,16 +328,16 @@ static bool print_coverage(const char *path, const struct global_config *c, stru
     mistakes_init(&found);
     coverage_check(c, clock_wall_ms(),
                    (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones}, &found);
-    return print_doubts(path, &found, strict);
+    return print_warnings(path, &found, strict);
 }
 
 /* Adds a missing-contact finding with the template position removed from the message. The result
  * looks like 'receiver "mail": email[0]: to: user ann has no contact email'. */
-static void add_lacking(const struct person *p, const char *text, const char *lacking,
-                        struct mistakes *ret)
+static void add_missing_contact(const struct person *p, const char *text, const char *missing,
+                                struct mistakes *ret)
 {
     const char *where = strstr(text, ": template: ");
-    const char *user = lacking;
+    const char *user = missing;
 
     while (user > text && strncmp(user, ": user ", strlen(": user ")) != 0)
         user--;
@@ -346,7 +349,8 @@ static void add_lacking(const struct person *p, const char *text, const char *la
 
 /* Finds contacts that the user's receivers need but the user does not have. Other template errors
  * affect every user and have already been reported. */
-static void find_lacking(const struct person *p, struct template_subject s, struct mistakes *ret)
+static void find_missing_contacts(const struct person *p, struct template_subject s,
+                                  struct mistakes *ret)
 {
     struct receiver own[USER_RULES_MAX];
     struct receivers receivers = {.v = own, .n = p->rules_n};
@@ -359,10 +363,10 @@ static void find_lacking(const struct person *p, struct template_subject s, stru
     mistakes_init(&found);
     (void)template_faults_find(&s, &found);
     VEC_EACH (&found, struct mistake, it) {
-        const char *lacking = strstr(it->text, " has no contact ");
+        const char *missing = strstr(it->text, " has no contact ");
 
-        if (lacking != NULL)
-            add_lacking(p, it->text, lacking, ret);
+        if (missing != NULL)
+            add_missing_contact(p, it->text, missing, ret);
     }
     mistakes_clear(&found);
 }
@@ -372,35 +376,35 @@ static bool print_contacts(const char *path, const struct global_config *c, stru
 {
     struct template_subject s = {.zones = {.at = zoneinfo_at, .arg = zones}, .now = clock_now()};
     struct template_set *set = NULL;
-    struct mistakes lacking;
+    struct mistakes missing;
 
-    mistakes_init(&lacking);
-    if (template_files_load(c->template_files, &set, &lacking) == 0) {
+    mistakes_init(&missing);
+    if (template_files_load(c->template_files, &set, &missing) == 0) {
         s.templates = set;
         for (size_t i = 0; i < c->users_n; i++) {
-            find_lacking(&c->users[i], s, &lacking);
-            check_contacts(&c->users[i], &lacking);
+            find_missing_contacts(&c->users[i], s, &missing);
+            check_contacts(&c->users[i], &missing);
         }
     }
     template_set_free(set);
-    return print_doubts(path, &lacking, strict);
+    return print_warnings(path, &missing, strict);
 }
 
 static bool print_postgres(const char *path, const struct postgres_config *c,
                            enum strictness strict)
 {
-    struct mistakes doubts;
+    struct mistakes warnings;
     struct err err = {0};
     bool good;
 
     if (!postgres_wanted(c))
         return true;
     (void)printf(" - a history in PostgreSQL\n");
-    mistakes_init(&doubts);
-    good = check_postgres(c, path, &doubts, &err);
+    mistakes_init(&warnings);
+    good = check_postgres(c, path, &warnings, &err);
     if (!good)
         (void)printf("%s:%d: %s\n", path, c->line, err.text);
-    return print_doubts(path, &doubts, strict) && good;
+    return print_warnings(path, &warnings, strict) && good;
 }
 
 static bool check_global(const char *path, enum matcher_mode mode, enum strictness strict)
@@ -417,9 +421,9 @@ static bool check_global(const char *path, enum matcher_mode mode, enum strictne
 
     bool good = global_config_parse(buf_str(&text), mode, &c, &report) == 0 &&
                 global_config_check_zones(c, &report, zoneinfo_known, zones) == 0;
-    bool praised;
+    bool warnings_ok;
 
-    praised = print_verdict(path, &report, buf_str(&text), CONFIG_OF_GLOBAL, strict);
+    warnings_ok = print_result(path, &report, buf_str(&text), CONFIG_OF_GLOBAL, strict);
     if (good) {
         struct template_subject s = {.receivers = &c->receivers, .text = buf_str(&text)};
 
@@ -428,7 +432,7 @@ static bool check_global(const char *path, enum matcher_mode mode, enum strictne
                      c->teams_n, c->policies_n, c->rules_n - 1, c->receivers.n);
         if (c->users_n > 0)
             (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
-        good = check_templates(path, c->template_files, s, strict) && praised;
+        good = check_templates(path, c->template_files, s, strict) && warnings_ok;
         good = print_postgres(path, &c->history.postgres, strict) && good;
         good = print_receiver_lints(path, &c->receivers, strict) && good;
         good = print_contacts(path, c, zones, strict) && good;
@@ -469,7 +473,7 @@ static bool check_listener(const char *path, enum config_kind_of kind, struct ed
         check->logins = LOGINS_SOME;
     else if (report.mistakes.n == 0 && check->logins == LOGINS_UNKNOWN)
         check->logins = LOGINS_NONE;
-    good = print_verdict(path, &report, buf_str(&text), kind, check->strict);
+    good = print_result(path, &report, buf_str(&text), kind, check->strict);
     good = good && report.mistakes.n == 0;
     (void)printf("\n");
     config_report_clear(&report);
@@ -496,7 +500,7 @@ struct paths {
     size_t n, cap;
 };
 
-static void sort_files(const struct cli_args *a, struct paths ret[CONFIG_KINDS])
+static void classify_files(const struct cli_args *a, struct paths ret[CONFIG_KINDS])
 {
     static const char *const flags[CONFIG_KINDS] = {[CONFIG_OF_WATCH] = "heartbeats.config",
                                                     [CONFIG_OF_FEDERATION] = "federation.config",
@@ -579,7 +583,7 @@ static int run(const struct cli_args *a)
 
     if (am_features(cli_get(a, "enable-feature"), &check.mode, &err) < 0)
         return cli_fail("%s", err.text);
-    sort_files(a, files);
+    classify_files(a, files);
     if (a->args_n == 0 && files[CONFIG_OF_GLOBAL].n == 0 && files[CONFIG_OF_WATCH].n == 0 &&
         files[CONFIG_OF_FEDERATION].n == 0) {
         bool has_web = files[CONFIG_OF_WEB].n > 0;

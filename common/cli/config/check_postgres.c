@@ -3,7 +3,7 @@
 #include "global/io/postgres_dsn.h"
 
 bool check_postgres(const struct postgres_config *c, const char *config_file,
-                    struct mistakes *doubts, struct err *err)
+                    struct mistakes *warnings, struct err *err)
 {
     struct buf dsn CLEARED = BUF_EMPTY;
 
@@ -11,9 +11,9 @@ bool check_postgres(const struct postgres_config *c, const char *config_file,
         if (err->code == -EINVAL)
             return false;
         /* Only a warning, because the DSN file may exist only on the node. */
-        mistakes_add(doubts, c->line, "%s", err->text);
+        mistakes_add(warnings, c->line, "%s", err->text);
     } else if (postgres_dsn_is_public(c, buf_str(&dsn), config_file)) {
-        mistakes_add(doubts, c->line,
+        mistakes_add(warnings, c->line,
                      "the password for PostgreSQL stands in a file that everybody on this machine "
                      "can read%s",
                      c->dsn_file.n > 0 ? "" : ": put it into a dsn_file");

@@ -16,7 +16,7 @@ static int run_status(const struct cli_args *a,
                       int (*print)(const struct am *am, struct json_object *status,
                                    struct err *err))
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct err err;
     struct am am;
     int rc = am_open(a, &am, &err);
@@ -25,12 +25,12 @@ static int run_status(const struct cli_args *a,
         return cli_fail("%s", err.text);
     rc = am_connect(a, &am, false, &err);
     if (rc == 0)
-        rc = am_get(&am, "/status", json_type_object, &answer, &err);
+        rc = am_get(&am, "/status", json_type_object, &response, &err);
     if (rc == 0) {
-        am_check_version(a, answer.json);
-        rc = print(&am, answer.json, &err);
+        am_check_version(a, response.json);
+        rc = print(&am, response.json, &err);
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -74,7 +74,7 @@ static const struct object_column file_columns[] = {
     {"REASON", {"reason"}, "-"},
 };
 
-static bool all_in_force(struct json_object *files)
+static bool all_applied(struct json_object *files)
 {
     bool all = true;
 
@@ -89,7 +89,7 @@ static bool all_in_force(struct json_object *files)
 
 static int run_files(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct json_object *files = NULL;
     struct err err;
     struct am am;
@@ -97,20 +97,20 @@ static int run_files(const struct cli_args *a)
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&am.http, "/api/tocsin/v1/files", &answer, &err);
-    if (answer.status == 404)
+    rc = cli_http_get(&am.http, "/api/tocsin/v1/files", &response, &err);
+    if (response.status == 404)
         rc = err_set(&err, -ENOTSUP, "this server does not tell of its files");
     if (rc == 0)
-        rc = json_get_array(answer.json, "files", &files, &err);
+        rc = json_get_array(response.json, "files", &files, &err);
     if (rc == 0 && files == NULL)
         rc = err_set(&err, -EIO, "the answer has no files");
     if (rc == 0 && am.output == AM_JSON)
         list_print_json(files);
     else if (rc == 0)
         objects_print_table(files, file_columns, ARRAY_SIZE(file_columns), "no files");
-    if (rc == 0 && !all_in_force(files))
+    if (rc == 0 && !all_applied(files))
         rc = 1;
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }
@@ -215,11 +215,13 @@ static void add_global_nodes(struct tabbed *t, struct json_object *cluster)
         struct json_object *o = json_object_array_get_idx(nodes, i), *answers = NULL;
         struct str error = am_text_of(o, "error");
         struct buf text CLEARED = BUF_EMPTY;
-        bool well =
+        bool responding =
             json_object_object_get_ex(o, "answers", &answers) && json_object_get_boolean(answers);
 
         buf_add_str(&text, am_text_of(o, "name"));
-        buf_add_str(&text, well ? STR(" answers") : error.n > 0 ? STR(": ") : STR(" is not heard"));
+        buf_add_str(&text, responding    ? STR(" answers")
+                           : error.n > 0 ? STR(": ")
+                                         : STR(" is not heard"));
         buf_add_str(&text, error);
         tabbed_add(t, i == 0 ? STR("Global Nodes:") : STR_EMPTY, CLI_PLAIN);
         tabbed_end(t, buf_str(&text));
@@ -283,7 +285,7 @@ static const struct cli_command config_commands[] = {
         .name = "config show",
         .summary = "show the configuration in force",
         .text = "Extended adds the version, json is the whole status.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_config,
@@ -301,7 +303,7 @@ static const struct cli_command config_commands[] = {
         .name = "config routes show",
         .summary = "draw the routing tree",
         .text = "Of a file, or of the server.",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(show_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = routes_run_show,
@@ -324,7 +326,7 @@ static const struct cli_command cluster_commands[] = {
     {
         .name = "cluster show",
         .summary = "show the cluster's status and, extended, its peers",
-        .stands_for_group = true,
+        .is_group_default = true,
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_cluster,

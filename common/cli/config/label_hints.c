@@ -19,97 +19,97 @@ struct search {
 
 /* ---- Searching the configuration ---- */
 
-static void look_at_name(struct search *s, struct str name)
+static void compare_name(struct search *s, struct str name)
 {
     s->name_known = s->name_known || str_eq(name, s->l->name);
     if (s->name.n == 0 && word_is_near(name, s->l->name))
         s->name = name;
 }
 
-static void look_at_value(struct search *s, struct str value)
+static void compare_value(struct search *s, struct str value)
 {
     s->value_known = s->value_known || str_eq(value, s->l->value);
     if (s->value.n == 0 && word_is_near(value, s->l->value))
         s->value = value;
 }
 
-static void look_at_matchers(struct search *s, const struct matchers *all)
+static void search_matchers(struct search *s, const struct matchers *all)
 {
     for (size_t i = 0; i < all->n; i++) {
         const struct matcher *m = &all->v[i];
 
-        look_at_name(s, m->name);
+        compare_name(s, m->name);
         if (!str_eq(m->name, s->l->name))
             continue;
         if (m->op == MATCH_EQ || m->op == MATCH_NE) {
-            look_at_value(s, m->value);
+            compare_value(s, m->value);
             continue;
         }
         s->value_known = s->value_known || regex_match(m->regex, s->l->value);
         for (size_t k = 0, n = literals_of(m->value, s->arena, s->words); k < n; k++) {
             if (s->words[k].exact)
-                look_at_value(s, s->words[k].text);
+                compare_value(s, s->words[k].text);
         }
     }
 }
 
-static void look_at_names(struct search *s, const struct str *v, size_t n)
+static void search_names(struct search *s, const struct str *v, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        look_at_name(s, v[i]);
+        compare_name(s, v[i]);
 }
 
 /* The recursion depth is limited by ROUTE_DEPTH_MAX. */
-static void look_at_route(struct search *s, const struct route *r)
+static void search_route(struct search *s, const struct route *r)
 {
-    look_at_matchers(s, &r->matchers);
-    look_at_names(s, r->group_by, r->group_by_n);
+    search_matchers(s, &r->matchers);
+    search_names(s, r->group_by, r->group_by_n);
     for (size_t i = 0; i < r->children_n; i++)
-        look_at_route(s, r->children[i]);
+        search_route(s, r->children[i]);
 }
 
-static void look(struct search *s, const struct am_config *c)
+static void search_config(struct search *s, const struct am_config *c)
 {
-    look_at_name(s, STR("alertname"));
-    look_at_name(s, STR("severity"));
-    look_at_route(s, c->root);
+    compare_name(s, STR("alertname"));
+    compare_name(s, STR("severity"));
+    search_route(s, c->root);
     for (size_t i = 0; i < c->inhibit_rules_n; i++) {
-        look_at_matchers(s, &c->inhibit_rules[i].source);
-        look_at_matchers(s, &c->inhibit_rules[i].target);
-        look_at_names(s, c->inhibit_rules[i].equal, c->inhibit_rules[i].equal_n);
+        search_matchers(s, &c->inhibit_rules[i].source);
+        search_matchers(s, &c->inhibit_rules[i].target);
+        search_names(s, c->inhibit_rules[i].equal, c->inhibit_rules[i].equal_n);
     }
 }
 
 /* ---- Warnings ---- */
 
-static bool is_wrapped(struct str s)
+static bool has_spaces_or_quotes(struct str s)
 {
     return !str_eq(str_trim(s), s) ||
            (s.n >= 2 && s.p[0] == s.p[s.n - 1] && (s.p[0] == '"' || s.p[0] == '\''));
 }
 
-static void add_odd(struct buf *b, const struct label *l)
+static void add_suspicious_label(struct buf *b, const struct label *l)
 {
-    const char *odd =
+    const char *problem =
         odd_char_name(l->name) != NULL ? odd_char_name(l->name) : odd_char_name(l->value);
 
-    if (odd == NULL && label_name_is_odd(l->name))
-        odd = "white space or signs in its name";
-    else if (odd == NULL && is_wrapped(l->value))
-        odd = "white space or quotes around its value";
-    if (odd != NULL)
+    if (problem == NULL && label_name_is_odd(l->name))
+        problem = "white space or signs in its name";
+    else if (problem == NULL && has_spaces_or_quotes(l->value))
+        problem = "white space or quotes around its value";
+    if (problem != NULL)
         buf_add_fmt(
             b, "the label \"" STR_FMT "\"=\"" STR_FMT "\" has %s: hardly any route matches it\n",
-            STR_ARG(l->name), STR_ARG(l->value), odd);
+            STR_ARG(l->name), STR_ARG(l->value), problem);
 }
 
-static void add_near(struct buf *b, const struct am_config *c, struct labels all,
-                     const struct label *l)
+static void add_typo_hint(struct buf *b, const struct am_config *c, struct labels all,
+                          const struct label *l)
 {
     struct search s = {.l = l, .arena = arena_new(0)};
 
     s.words = ARENA_ARRAY(s.arena, struct literal, LITERALS_MAX);
-    look(&s, c);
+    search_config(&s, c);
     if (!s.name_known && s.name.n > 0 && labels_get(all, s.name).n == 0)
         buf_add_fmt(b, "no route has a label " STR_FMT ": is " STR_FMT " meant?\n",
                     STR_ARG(l->name), STR_ARG(s.name));
@@ -122,25 +122,25 @@ static void add_near(struct buf *b, const struct am_config *c, struct labels all
 void label_hints_odd(struct buf *b, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++)
-        add_odd(b, &l.v[i]);
+        add_suspicious_label(b, &l.v[i]);
 }
 
 void label_hints_near(struct buf *b, const struct am_config *c, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++)
-        add_near(b, c, l, &l.v[i]);
+        add_typo_hint(b, c, l, &l.v[i]);
 }
 
 /* Warns if the alertname looks like a mistyped matcher. Any first argument without an operator
  * becomes the alertname, even "severity: critical". */
-static void add_misnamed(struct buf *b, struct labels l)
+static void add_alertname_hint(struct buf *b, struct labels l)
 {
     struct str name = labels_get(l, STR("alertname"));
-    struct buf meant CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY;
 
-    if (matchers_add_meant(&meant, name))
+    if (matchers_add_meant(&suggestion, name))
         buf_add_fmt(b, "\"" STR_FMT "\" was taken for the alertname: is '%s' meant?\n",
-                    STR_ARG(name), meant.p);
+                    STR_ARG(name), suggestion.p);
 }
 
 void label_hints_warn(const struct buf *b)
@@ -153,14 +153,14 @@ void label_hints_warn(const struct buf *b)
 
 int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l, struct err *err)
 {
-    struct cli_answer status = {0};
+    struct cli_response status = {0};
     struct am_config *c = NULL;
     struct buf b CLEARED = BUF_EMPTY;
     int rc = am_connect(a, am, false, err);
 
     if (rc < 0)
         return rc;
-    add_misnamed(&b, l);
+    add_alertname_hint(&b, l);
     if (cli_on(a, "version-check") && am_get(am, "/status", json_type_object, &status, NULL) == 0) {
         am_check_version(a, status.json);
         c = routes_of_status(status.json, am->mode);
@@ -169,21 +169,21 @@ int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l
         label_hints_near(&b, c, l);
     label_hints_warn(&b);
     am_config_free(c);
-    cli_answer_clear(&status);
+    cli_response_clear(&status);
     return 0;
 }
 
 /* Appends a suggestion and returns true if the matcher was probably parsed differently than
  * intended. */
-static bool add_other(struct buf *b, const struct matcher *m)
+static bool add_syntax_hint(struct buf *b, const struct matcher *m)
 {
-    struct buf taken CLEARED = BUF_EMPTY, meant CLEARED = BUF_EMPTY;
+    struct buf parsed CLEARED = BUF_EMPTY, suggestion CLEARED = BUF_EMPTY;
     bool other;
 
-    matcher_add_text(&taken, m);
-    other = matcher_add_meant(&meant, m) && !str_eq(buf_str(&taken), buf_str(&meant));
+    matcher_add_text(&parsed, m);
+    other = matcher_add_meant(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion));
     if (other)
-        buf_add_fmt(b, "%s was asked for; is %s meant?", taken.p, meant.p);
+        buf_add_fmt(b, "%s was asked for; is %s meant?", parsed.p, suggestion.p);
     return other;
 }
 
@@ -197,7 +197,7 @@ void label_hints_filters(const struct am *am, const char *const *filters, size_t
         buf_reset(&b);
         if (matcher_parse(str_from(filters[i]), am->mode, am->arena, &m, NULL) < 0)
             continue;
-        if (m.note == MATCHER_FINE ? matcher_add_doubt(&b, &m) : add_other(&b, &m))
+        if (m.note == MATCHER_FINE ? matcher_add_doubt(&b, &m) : add_syntax_hint(&b, &m))
             cli_warn("%s", b.p);
         matcher_clear(&m);
     }

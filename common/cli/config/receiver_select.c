@@ -15,7 +15,7 @@ static int report_error(struct config_report *report, int rc, struct err *err)
     return rc;
 }
 
-static int load_edge(struct receiver_subject *s, const char *path, const char *federation_path,
+static int load_edge(struct receiver_selection *s, const char *path, const char *federation_path,
                      struct err *err)
 {
     struct buf text;
@@ -44,7 +44,7 @@ static int load_edge(struct receiver_subject *s, const char *path, const char *f
     return rc;
 }
 
-static int load_global(struct receiver_subject *s, const char *path, struct err *err)
+static int load_global(struct receiver_selection *s, const char *path, struct err *err)
 {
     struct config_report report;
     struct template_set *set;
@@ -61,15 +61,15 @@ static int load_global(struct receiver_subject *s, const char *path, struct err 
     return report_error(&report, rc, err);
 }
 
-bool receiver_subject_is_named(const struct cli_args *a)
+bool receiver_selection_is_named(const struct cli_args *a)
 {
     return a->args_n > 0 && strchr(a->args[0], '=') == NULL;
 }
 
-static int choose(const struct cli_args *a, struct receiver_subject *s, struct err *err)
+static int choose(const struct cli_args *a, struct receiver_selection *s, struct err *err)
 {
     const char *user = cli_get(a, "user");
-    struct str name = receiver_subject_is_named(a) ? str_from(a->args[0]) : STR_EMPTY;
+    struct str name = receiver_selection_is_named(a) ? str_from(a->args[0]) : STR_EMPTY;
 
     if (user != NULL && s->global == NULL)
         return err_set(err, -EINVAL, "--user needs --global.config FILE: users are in that file");
@@ -88,13 +88,13 @@ static int choose(const struct cli_args *a, struct receiver_subject *s, struct e
     return 0;
 }
 
-int receiver_subject_load(const struct cli_args *a, struct receiver_subject *s, struct err *err)
+int receiver_selection_load(const struct cli_args *a, struct receiver_selection *s, struct err *err)
 {
     const char *edge = cli_get(a, "config.file"), *global = cli_get(a, "global.config");
     const char *federation = cli_get(a, "federation.config");
     int rc;
 
-    *s = (struct receiver_subject){.pages = global != NULL || federation != NULL};
+    *s = (struct receiver_selection){.pages = global != NULL || federation != NULL};
     buf_init(&s->text, YAML_BYTES_MAX + 1);
     if ((edge != NULL) == (global != NULL) || (federation != NULL && edge == NULL))
         return err_set(err, -EINVAL,
@@ -107,7 +107,7 @@ int receiver_subject_load(const struct cli_args *a, struct receiver_subject *s, 
     return rc == 0 ? choose(a, s, err) : rc;
 }
 
-void receiver_subject_clear(struct receiver_subject *s)
+void receiver_selection_clear(struct receiver_selection *s)
 {
     edge_config_unref(s->edge);
     global_config_unref(s->global);

@@ -9,7 +9,7 @@
 
 struct edge_config;
 
-struct receiver_subject {
+struct receiver_selection {
     struct edge_config *edge; /* Exactly one of `edge` and `global` is set. */
     struct global_config *global;
     const struct template_set *templates;
@@ -23,9 +23,9 @@ struct receiver_subject {
 
 /* Returns whether the first argument is a receiver name rather than a label. Without a name, --user
  * selects the receivers. */
-bool receiver_subject_is_named(const struct cli_args *a);
-/* Loads the configuration and selects the receivers. Call receiver_subject_clear afterwards, even
+bool receiver_selection_is_named(const struct cli_args *a);
+/* Loads the configuration and selects the receivers. Call receiver_selection_clear afterwards, even
  * on failure. */
-MUST_CHECK int receiver_subject_load(const struct cli_args *a, struct receiver_subject *ret,
-                                     struct err *err);
-void receiver_subject_clear(struct receiver_subject *s);
+MUST_CHECK int receiver_selection_load(const struct cli_args *a, struct receiver_selection *ret,
+                                       struct err *err);
+void receiver_selection_clear(struct receiver_selection *s);

@@ -26,7 +26,7 @@
 
 /* Returns the base URL for links. An explicit --external.url takes precedence over web_url in the
  * global configuration, which takes precedence over the option's default. */
-static struct str link_of(const struct cli_args *a, const struct receiver_subject *s)
+static struct str link_base_url(const struct cli_args *a, const struct receiver_selection *s)
 {
     return s->global != NULL && s->global->web_url.n > 0 && cli_get_given(a, "external.url") == NULL
                ? s->global->web_url
@@ -35,8 +35,8 @@ static struct str link_of(const struct cli_args *a, const struct receiver_subjec
 
 /* Sets the page's time zone to that of the paged user, or else to the global configuration's time
  * zone. */
-static void set_clock(const struct receiver_subject *s, struct zoneinfo *zones,
-                      struct notice_page *p, struct arena *a)
+static void set_time_zone(const struct receiver_selection *s, struct zoneinfo *zones,
+                          struct notice_page *p, struct arena *a)
 {
     struct str zone = s->person != NULL ? s->person->user.time_zone : STR_EMPTY, name = STR_EMPTY;
 
@@ -91,12 +91,12 @@ static int labels_of(const struct cli_args *a, struct arena *arena, struct label
 
     v[n++] = "alertname=ReceiverTest";
     v[n++] = "severity=info";
-    for (size_t i = receiver_subject_is_named(a); i < a->args_n; i++)
+    for (size_t i = receiver_selection_is_named(a); i < a->args_n; i++)
         v[n++] = a->args[i];
     return args_labels(v, n, "labels", MATCHER_FALLBACK, arena, ret, err);
 }
 
-static int make_notice(const struct cli_args *a, const struct receiver_subject *s,
+static int make_notice(const struct cli_args *a, const struct receiver_selection *s,
                        const struct receiver *r, struct zoneinfo *zones, struct arena *arena,
                        struct notice *ret, struct err *err)
 {
@@ -123,12 +123,12 @@ static int make_notice(const struct cli_args *a, const struct receiver_subject *
                            .alerts = alert,
                            .alerts_n = 1,
                            .resolved = resolved,
-                           .external_url = link_of(a, s),
+                           .external_url = link_base_url(a, s),
                            .reason = STR("first notification")};
     if (s->pages) {
         struct notice_page *page = sample_page(arena, ret->receiver, ret->external_url);
 
-        set_clock(s, zones, page, arena);
+        set_time_zone(s, zones, page, arena);
         ret->page = page;
     }
     if (s->person != NULL)
@@ -209,10 +209,10 @@ static bool print_verdict(const struct judgement *j, const struct redact *r, str
     /* Sanitize the error because it quotes the service's response. */
     table_add_clean(&clean, error);
     if (j->verdict == VERDICT_SENT)
-        (void)printf("=> %ssent%s\n\n", cli_colour(CLI_GREEN), cli_colour(CLI_PLAIN));
+        (void)printf("=> %ssent%s\n\n", cli_color(CLI_GREEN), cli_color(CLI_PLAIN));
     else
-        (void)printf("=> %snot sent%s, %s: " STR_FMT "\n\n", cli_colour(CLI_RED),
-                     cli_colour(CLI_PLAIN),
+        (void)printf("=> %snot sent%s, %s: " STR_FMT "\n\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN),
                      j->verdict == VERDICT_RETRY ? "would be tried again" : "final",
                      STR_ARG(buf_str(&clean)));
     return j->verdict == VERDICT_SENT;
@@ -220,57 +220,57 @@ static bool print_verdict(const struct judgement *j, const struct redact *r, str
 
 /* Prints the error of a failed template, if any, and returns whether there was one. The message is
  * still sent, without that template's output. */
-static bool print_ignored(struct str ignored, const struct redact *r, struct arena *a)
+static bool print_template_error(struct str ignored, const struct redact *r, struct arena *a)
 {
     if (ignored.n > 0)
-        (void)printf("=> %sa template fails%s: " STR_FMT "\n", cli_colour(CLI_RED),
-                     cli_colour(CLI_PLAIN), STR_ARG(redact_text(r, ignored, a)));
+        (void)printf("=> %sa template fails%s: " STR_FMT "\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN), STR_ARG(redact_text(r, ignored, a)));
     return ignored.n > 0;
 }
 
 /* Tests one integration of the receiver. Returns false if a template fails, if the request cannot
  * be built, or if the service does not accept it with --send. */
-static bool try_entry(const struct receiver_integration *to, struct integration_call *call,
-                      const struct cli_args *a)
+static bool test_integration(const struct receiver_integration *to, struct integration_call *call,
+                             const struct cli_args *a)
 {
     struct redact *r = redact_new(to, call->env->files, call->arena);
     struct judgement j = {.verdict = VERDICT_NEXT};
     struct engine_send s;
     struct err err = {0};
     int rc = integration_build(to->integration, call, &s, &err);
-    bool whole;
+    bool templates_ok;
 
     (void)printf("# %s[%zu]\n", to->integration->name, to->index);
     if (rc < 0) {
         struct str error = redact_text(r, str_from(err.text), call->arena);
 
-        (void)printf("=> %scannot be built%s: " STR_FMT "\n\n", cli_colour(CLI_RED),
-                     cli_colour(CLI_PLAIN), STR_ARG(error));
+        (void)printf("=> %scannot be built%s: " STR_FMT "\n\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN), STR_ARG(error));
         return false;
     }
     if (rc > 0) {
         (void)printf("=> there is nothing to be sent\n\n");
         return true;
     }
-    whole = !print_ignored(call->ignored, r, call->arena);
+    templates_ok = !print_template_error(call->ignored, r, call->arena);
     for (int i = 0; j.verdict == VERDICT_NEXT && i < REQUESTS_MAX; i++) {
         struct engine_delivery d;
 
         print_request(&s, r, call->arena);
         if (!cli_on(a, "send")) {
             (void)printf("\n");
-            return whole;
+            return templates_ok;
         }
         receiver_send(&s, call->arena, &d);
         j = integration_judge(to->integration, call, &d, &s);
     }
-    return print_verdict(&j, r, call->arena) && whole;
+    return print_verdict(&j, r, call->arena) && templates_ok;
 }
 
 /* Prints the template warnings that check-config would give for the receiver. They cover problems
  * that only other alerts than the test alert would trigger. */
-static void print_faults(const struct receiver_subject *s, const struct receivers *only,
-                         struct zoneinfo *zones)
+static void print_template_warnings(const struct receiver_selection *s,
+                                    const struct receivers *only, struct zoneinfo *zones)
 {
     struct template_subject subject = {.receivers = only,
                                        .templates = s->templates,
@@ -286,9 +286,9 @@ static void print_faults(const struct receiver_subject *s, const struct receiver
     mistakes_clear(&found);
 }
 
-static bool try_all(const struct cli_args *a, const struct receiver_subject *s,
-                    const struct receiver *r, const struct notice *n, struct zoneinfo *zones,
-                    struct arena *arena)
+static bool test_integrations(const struct cli_args *a, const struct receiver_selection *s,
+                              const struct receiver *r, const struct notice *n,
+                              struct zoneinfo *zones, struct arena *arena)
 {
     const struct receivers only = {.v = r, .n = 1};
     struct aws_env *aws = aws_env_new();
@@ -307,7 +307,7 @@ static bool try_all(const struct cli_args *a, const struct receiver_subject *s,
     (void)gethostname(host, sizeof(host) - 1);
     env.host = str_from(host);
     aws_env_read(aws, &only);
-    print_faults(s, &only, zones);
+    print_template_warnings(s, &only, zones);
     for (size_t i = 0; i < r->n; i++) {
         struct integration_call call = {
             .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
@@ -316,7 +316,7 @@ static bool try_all(const struct cli_args *a, const struct receiver_subject *s,
             (void)printf("# %s[%zu]\n=> is told of no ends (send_resolved)\n\n",
                          r->v[i].integration->name, r->v[i].index);
         else
-            good = try_entry(&r->v[i], &call, a) && good;
+            good = test_integration(&r->v[i], &call, a) && good;
         free(memory.text);
         memory = (struct integration_memory){0};
     }
@@ -325,8 +325,8 @@ static bool try_all(const struct cli_args *a, const struct receiver_subject *s,
     return good;
 }
 
-static int try_receiver(const struct cli_args *a, const struct receiver_subject *s,
-                        const struct receiver *r, struct err *err)
+static int test_receiver(const struct cli_args *a, const struct receiver_selection *s,
+                         const struct receiver *r, struct err *err)
 {
     struct zoneinfo *zones = zoneinfo_new(NULL);
     struct arena *arena = arena_new(0);
@@ -334,7 +334,7 @@ static int try_receiver(const struct cli_args *a, const struct receiver_subject 
     int rc = make_notice(a, s, r, zones, arena, &n, err);
 
     if (rc == 0)
-        rc = try_all(a, s, r, &n, zones, arena) ? 0 : 1;
+        rc = test_integrations(a, s, r, &n, zones, arena) ? 0 : 1;
     arena_free(arena);
     zoneinfo_free(zones);
     return rc;
@@ -342,7 +342,8 @@ static int try_receiver(const struct cli_args *a, const struct receiver_subject 
 
 /* Tests the receiver of each of the user's notification rules, without waiting for the rules'
  * delays. */
-static int try_rules(const struct cli_args *a, const struct receiver_subject *s, struct err *err)
+static int test_user_rules(const struct cli_args *a, const struct receiver_selection *s,
+                           struct err *err)
 {
     const struct person *p = s->person;
     int ret = 0;
@@ -355,7 +356,7 @@ static int try_rules(const struct cli_args *a, const struct receiver_subject *s,
         if (p->rules[i].after_ms > 0)
             (void)printf(", after %lld s", (long long)(p->rules[i].after_ms / MS_PER_S));
         (void)printf("\n");
-        rc = try_receiver(a, s, p->rules[i].receiver, err);
+        rc = test_receiver(a, s, p->rules[i].receiver, err);
         ret = rc != 0 ? rc : ret;
     }
     return ret;
@@ -363,7 +364,7 @@ static int try_rules(const struct cli_args *a, const struct receiver_subject *s,
 
 /* Warns if the receiver pages users but --user is missing, because templates that use a user's
  * contacts would silently render as empty. */
-static void warn_of_nobody(const struct receiver_subject *s)
+static void warn_if_user_missing(const struct receiver_selection *s)
 {
     const struct global_config *c = s->person == NULL ? s->global : NULL;
 
@@ -383,17 +384,18 @@ static void warn_of_nobody(const struct receiver_subject *s)
 
 static int run(const struct cli_args *a)
 {
-    struct receiver_subject s;
+    struct receiver_selection s;
     struct err err = {0};
-    int rc = receiver_subject_load(a, &s, &err);
+    int rc = receiver_selection_load(a, &s, &err);
 
     if (rc == 0)
-        warn_of_nobody(&s);
+        warn_if_user_missing(&s);
     if (rc == 0)
-        rc = s.receiver != NULL ? try_receiver(a, &s, s.receiver, &err) : try_rules(a, &s, &err);
+        rc = s.receiver != NULL ? test_receiver(a, &s, s.receiver, &err)
+                                : test_user_rules(a, &s, &err);
     if (rc < 0)
         rc = cli_fail("%s", err.text);
-    receiver_subject_clear(&s);
+    receiver_selection_clear(&s);
     return rc;
 }
 

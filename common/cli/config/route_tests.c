@@ -129,8 +129,8 @@ static void note_muted(struct outcome *o, const struct route *r, const struct st
     buf_add_str(&o->muted, STR(")\n"));
 }
 
-static void try_case(const struct route_tests *t, const struct am_config *c,
-                     const struct route_case *k, struct arena *a, struct outcome *ret)
+static void match_routes(const struct route_tests *t, const struct am_config *c,
+                         const struct route_case *k, struct arena *a, struct outcome *ret)
 {
     struct route_list found = route_match(c->root, k->labels, a);
 
@@ -206,15 +206,15 @@ static void add_head(struct buf *b, const struct route_tests *t, const struct ro
 }
 
 /* Runs one case and returns whether it passed. If it failed, appends the diff to *out. */
-static bool judge(const struct route_tests *t, const struct am_config *c,
-                  const struct route_case *k, struct arena *a, struct buf *out)
+static bool run_case(const struct route_tests *t, const struct am_config *c,
+                     const struct route_case *k, struct arena *a, struct buf *out)
 {
     struct outcome o = {0};
     struct buf diff CLEARED = BUF_EMPTY;
     bool good;
 
     buf_init(&o.muted, 0);
-    try_case(t, c, k, a, &o);
+    match_routes(t, c, k, a, &o);
     if (receivers_differ(k, &o)) {
         add_receivers_diff(&diff, c, k, &o);
     } else {
@@ -254,7 +254,7 @@ static int run_all(const struct route_tests *t, const struct am_config *c,
     size_t failed = 0;
 
     for (size_t i = 0; i < n; i++) {
-        failed += !judge(t, c, &v[i], a, out);
+        failed += !run_case(t, c, &v[i], a, out);
         arena_reset(a);
     }
     arena_free(a);

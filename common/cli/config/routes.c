@@ -60,17 +60,17 @@ struct am_config *routes_of_status(struct json_object *status, enum matcher_mode
 static int load_remote(const struct cli_args *a, struct am *am, struct am_config **ret,
                        struct err *err)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     int rc = am_connect(a, am, false, err);
 
     if (rc < 0)
         return rc;
-    rc = am_get(am, "/status", json_type_object, &answer, err);
+    rc = am_get(am, "/status", json_type_object, &response, err);
     if (rc == 0) {
-        am_check_version(a, answer.json);
-        rc = load_status(answer.json, am->mode, ret, err);
+        am_check_version(a, response.json);
+        rc = load_status(response.json, am->mode, ret, err);
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return rc;
 }
 
@@ -107,7 +107,7 @@ static void add_route(struct buf *b, const struct route *r, bool show_continue, 
     buf_add_char(b, '\n');
 }
 
-static bool is_taken(const struct route *r, const struct labels *labels)
+static bool route_matches(const struct route *r, const struct labels *labels)
 {
     return labels == NULL || matchers_match(&r->matchers, *labels);
 }
@@ -116,11 +116,11 @@ static bool is_taken(const struct route *r, const struct labels *labels)
  * none. */
 static size_t next_child(const struct route *r, const struct labels *labels, size_t from)
 {
-    if (labels != NULL && from > 0 && is_taken(r->children[from - 1], labels) &&
+    if (labels != NULL && from > 0 && route_matches(r->children[from - 1], labels) &&
         !r->children[from - 1]->go_on)
         return r->children_n;
     for (size_t i = from; i < r->children_n; i++)
-        if (is_taken(r->children[i], labels))
+        if (route_matches(r->children[i], labels))
             return i;
     return r->children_n;
 }
@@ -184,12 +184,12 @@ int routes_run_show(const struct cli_args *a)
 
 /* --- Testing the tree --- */
 
-static int try_labels(const struct cli_args *a, const struct am *am, const struct am_config *c,
-                      struct err *err)
+static int test_labels(const struct cli_args *a, const struct am *am, const struct am_config *c,
+                       struct err *err)
 {
     const char *verify = cli_get(a, "verify.receivers");
     size_t n = a->args_n;
-    const char *const *args = args_single(a->args, &n, am->mode, am->arena);
+    const char *const *args = args_split_matchers(a->args, &n, am->mode, am->arena);
     struct label *v = ARENA_ARRAY(am->arena, struct label, n);
     struct route_list found;
     struct labels labels;
@@ -255,7 +255,7 @@ int routes_run_test(const struct cli_args *a)
         return cli_fail("%s", err.text);
     rc = routes_load(a, &am, &c, &err);
     if (rc == 0) {
-        rc = tests != NULL ? run_cases(tests, c, &err) : try_labels(a, &am, c, &err);
+        rc = tests != NULL ? run_cases(tests, c, &err) : test_labels(a, &am, c, &err);
         am_config_free(c);
     }
     am_close(&am);

@@ -53,7 +53,7 @@ static int render(const struct cli_args *a, enum template_mode mode, const struc
 
 /* Warns about suspicious template files. Patterns that match no file are not reported, because
  * --template.glob is required even if no files are needed. */
-static void warn_of_files(const struct template_set *s)
+static void warn_about_files(const struct template_set *s)
 {
     size_t n;
     const struct template_doubt *v = template_set_doubts(s, &n);
@@ -80,7 +80,7 @@ static int load(const struct cli_args *a, struct template_set **ret, struct err 
         err_set(err, rc, "%s", m.v[0].text);
     mistakes_clear(&m);
     if (rc == 0)
-        warn_of_files(*ret);
+        warn_about_files(*ret);
     return rc;
 }
 

@@ -16,7 +16,7 @@ struct alert_state {
     UT_hash_handle hh;
 };
 
-struct heard { /* The last notification that one integration received for one alert. */
+struct last_notification { /* The last notification that one integration received for one alert. */
     uint64_t key;
     unsigned episode;
     const struct history_event *last;
@@ -32,10 +32,10 @@ struct duplicate {
     uint64_t fp;     /* Fingerprint of one of the duplicated alerts. */
 };
 
-struct counting {
+struct duplicate_search {
     const struct history_events *events;
     struct alert_state *alerts;
-    struct heard *heard;
+    struct last_notification *last_notification;
     struct duplicate *v; /* Oldest first. */
     size_t n, cap;
     size_t notifications;
@@ -62,7 +62,7 @@ static struct str route_of(struct str group)
     return str_sub(group, 0, at != NULL ? (size_t)(at - group.p) : group.n);
 }
 
-static const char *why_paged(const struct history_event *now)
+static const char *page_reason(const struct history_event *now)
 {
     static const char *const words[][2] = {
         {"step", "nobody had acknowledged: the policy went on"},
@@ -71,7 +71,7 @@ static const char *why_paged(const struct history_event *now)
         {"severity", "it had got worse"},
         {"threshold", "it had spread to more sites"}};
 
-    if (now->twice.n > 0)
+    if (now->duplicate_cause.n > 0)
         return "another global node may have paged, or an answer was lost";
     for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (str_starts(now->cause, str_from(words[i][0])))
@@ -83,9 +83,9 @@ static const char *why_paged(const struct history_event *now)
 static const char *why(const struct history_event *now, const struct history_event *before)
 {
     if (now->page)
-        return why_paged(now);
-    if (now->twice.n > 0)
-        return history_twice_text(now->twice);
+        return page_reason(now);
+    if (now->duplicate_cause.n > 0)
+        return history_duplicate_reason(now->duplicate_cause);
     if (str_eq_c(now->cause, "repeat interval elapsed") || before == NULL)
         return "repeat_interval had passed";
     if (!str_eq(now->group, before->group))
@@ -101,7 +101,7 @@ static const char *why(const struct history_event *now, const struct history_eve
 
 /* ---- Finding duplicates ---- */
 
-static struct alert_state *state_of(struct counting *c, uint64_t fp)
+static struct alert_state *state_of(struct duplicate_search *c, uint64_t fp)
 {
     struct alert_state *s;
 
@@ -114,28 +114,29 @@ static struct alert_state *state_of(struct counting *c, uint64_t fp)
     return s;
 }
 
-static struct heard *heard_of(struct counting *c, uint64_t fp, struct str to)
+static struct last_notification *last_notification_of(struct duplicate_search *c, uint64_t fp,
+                                                      struct str to)
 {
     uint64_t key = hash_mix(fp, fnv1a_64(FNV1A_64_BASIS, to.p, to.n));
-    struct heard *h;
+    struct last_notification *h;
 
-    HASH_FIND(hh, c->heard, &key, sizeof(key), h);
+    HASH_FIND(hh, c->last_notification, &key, sizeof(key), h);
     if (h == NULL) {
-        h = ARENA_NEW(c->events->arena, struct heard);
+        h = ARENA_NEW(c->events->arena, struct last_notification);
         h->key = key;
-        HASH_ADD(hh, c->heard, key, sizeof(key), h);
+        HASH_ADD(hh, c->last_notification, key, sizeof(key), h);
     }
     return h;
 }
 
-static void take_notification(struct counting *c, const struct history_event *ev)
+static void check_notification(struct duplicate_search *c, const struct history_event *ev)
 {
     struct duplicate d = {.event = ev};
     bool again = false;
 
     c->notifications++;
     for (size_t i = 0; i < ev->alerts_n; i++) {
-        struct heard *h = heard_of(c, ev->alerts[i], ev->to);
+        struct last_notification *h = last_notification_of(c, ev->alerts[i], ev->to);
         unsigned episode = state_of(c, ev->alerts[i])->episode;
 
         if (h->last != NULL && h->episode == episode) {
@@ -150,7 +151,7 @@ static void take_notification(struct counting *c, const struct history_event *ev
     }
     c->again += again && d.alerts_n == 0;
     if (d.alerts_n == 0 && ev->alerts_n > 0 &&
-        (ev->twice.n > 0 || str_eq_c(ev->cause, "repeat interval elapsed"))) {
+        (ev->duplicate_cause.n > 0 || str_eq_c(ev->cause, "repeat interval elapsed"))) {
         d.alerts_n = ev->alerts_n;
         d.fp = ev->alerts[0];
     }
@@ -160,13 +161,13 @@ static void take_notification(struct counting *c, const struct history_event *ev
     *VEC_PUSH(c) = d;
 }
 
-static void count(struct counting *c)
+static void count(struct duplicate_search *c)
 {
     for (size_t i = 0; i < c->events->n; i++) {
         const struct history_event *ev = &c->events->v[i];
 
-        if (ev->kind == HISTORY_TOLD)
-            take_notification(c, ev);
+        if (ev->kind == HISTORY_NOTIFIED)
+            check_notification(c, ev);
         else if (ev->kind == HISTORY_ENDED && ev->alerts_n > 0)
             state_of(c, ev->alerts[0])->episode++;
     }
@@ -174,13 +175,13 @@ static void count(struct counting *c)
 
 /* ---- Output ---- */
 
-static struct str edge_name(const struct counting *c, const struct history_event *ev)
+static struct str edge_name(const struct duplicate_search *c, const struct history_event *ev)
 {
     return c->events->edges[ev->edge].name;
 }
 
 /* Prints the number of duplicates for each combination of receiver and reason. */
-static void print_sums(const struct counting *c)
+static void print_totals(const struct duplicate_search *c)
 {
     static const char *const columns[] = {"Times", "Receiver", "Why"};
     struct table t;
@@ -189,18 +190,18 @@ static void print_sums(const struct counting *c)
     for (size_t i = 0; i < c->n; i++) {
         const struct duplicate *d = &c->v[i];
         size_t n = 0;
-        bool told = false;
+        bool printed = false;
         char text[24];
 
         for (size_t k = 0; k < c->n; k++) {
             if (strcmp(c->v[k].why, d->why) != 0 || !str_eq(c->v[k].event->to, d->event->to))
                 continue;
-            told |= k < i;
+            printed |= k < i;
             n++;
-            if (told)
+            if (printed)
                 break;
         }
-        if (told)
+        if (printed)
             continue;
         (void)snprintf(text, sizeof(text), "%zu", n);
         table_add(&t, str_from(text));
@@ -211,12 +212,12 @@ static void print_sums(const struct counting *c)
     table_clear(&t);
 }
 
-static void print_one(const struct counting *c, const struct duplicate *d)
+static void print_one(const struct duplicate_search *c, const struct duplicate *d)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct str edge = edge_name(c, d->event);
 
-    history_add_clock(&b, d->event->at_ms);
+    history_add_local_time(&b, d->event->at_ms);
     buf_add_fmt(&b, "  " STR_FMT, STR_ARG(d->event->to));
     if (c->events->edges_n > 1)
         buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge));
@@ -227,14 +228,14 @@ static void print_one(const struct counting *c, const struct duplicate *d)
     buf_add_fmt(&b, ": %s", d->why);
     if (d->before != NULL) {
         buf_add_str(&b, STR("; before at "));
-        history_add_clock(&b, d->before->at_ms);
+        history_add_local_time(&b, d->before->at_ms);
         if (d->before->edge != d->event->edge)
             buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge_name(c, d->before)));
     }
     table_print_clean("", buf_str(&b));
 }
 
-static void print_json(const struct counting *c, size_t limit)
+static void print_json(const struct duplicate_search *c, size_t limit)
 {
     struct json_writer w;
     struct buf b;
@@ -262,7 +263,7 @@ static void print_json(const struct counting *c, size_t limit)
 
 /* Prints the number of notifications for alerts that fired again. They look like duplicates to a
  * recipient who does not get resolved notifications. */
-static void print_again(const struct counting *c)
+static void print_refired(const struct duplicate_search *c)
 {
     if (c->again > 0)
         printf(
@@ -271,25 +272,25 @@ static void print_again(const struct counting *c)
             c->again);
 }
 
-static void print_all(const struct counting *c, size_t limit)
+static void print_all(const struct duplicate_search *c, size_t limit)
 {
     if (c->n == 0) {
         printf("nobody was notified twice of the same, in %zu notifications\n", c->notifications);
-        print_again(c);
+        print_refired(c);
         return;
     }
-    print_sums(c);
+    print_totals(c);
     printf("\n");
     for (size_t i = c->n; i > 0 && c->n - i < limit; i--)
         print_one(c, &c->v[i - 1]);
     if (c->n > limit)
         printf("… %zu earlier: --limit\n", c->n - limit);
-    print_again(c);
+    print_refired(c);
 }
 
-static void tell(const struct history_events *events, bool json, size_t limit)
+static void print_duplicates(const struct history_events *events, bool json, size_t limit)
 {
-    struct counting c = {.events = events};
+    struct duplicate_search c = {.events = events};
 
     count(&c);
     if (json)
@@ -297,11 +298,11 @@ static void tell(const struct history_events *events, bool json, size_t limit)
     else
         print_all(&c, limit);
     HASH_CLEAR(hh, c.alerts);
-    HASH_CLEAR(hh, c.heard);
+    HASH_CLEAR(hh, c.last_notification);
     VEC_CLEAR(&c);
 }
 
 int duplicates_run(const struct cli_args *a)
 {
-    return history_events_run(a, tell);
+    return history_events_run(a, print_duplicates);
 }

@@ -17,7 +17,7 @@
 #define READ_MAX 1000
 #define SINCE_MS (7 * MS_PER_DAY)
 /* Identical lines from several nodes within this time are printed once. */
-#define SAME_MS (10 * MS_PER_S)
+#define DEDUP_WINDOW_MS (10 * MS_PER_S)
 
 static const struct cli_option options[] = {
     {.name = "at", .value = "TIME", .help = "as it was then; default: now"},
@@ -33,13 +33,13 @@ static void print_state(const struct firing *f)
     struct buf b CLEARED = BUF_EMPTY;
 
     history_add_labels(&b, f->labels);
-    if (f->over_ms != 0) {
+    if (f->resolved_ms != 0) {
         buf_add_str(&b, f->timed_out ? STR(" is over, as its source no longer repeated it, since ")
                                      : STR(" is over since "));
-        history_add_clock(&b, f->over_ms);
+        history_add_local_time(&b, f->resolved_ms);
     } else if (f->begun_ms != 0) {
         buf_add_str(&b, STR(" fires since "));
-        history_add_clock(&b, f->begun_ms);
+        history_add_local_time(&b, f->begun_ms);
     } else {
         buf_add_str(&b, firing_last(f, "refused") != NULL
                             ? STR(" was not taken in")
@@ -50,13 +50,13 @@ static void print_state(const struct firing *f)
 
 /* Prints the fallback when there is no explanation, either because the relevant nodes did not
  * respond or because the alert never reached the global tier. */
-static void print_unknown(const struct story *s)
+static void print_unknown(const struct explain_context *s)
 {
     struct buf b CLEARED = BUF_EMPTY;
     bool global = false;
 
-    VEC_EACH (&s->witnesses->all, const struct witness, w)
-        global |= w->global && w->silent.n == 0;
+    VEC_EACH (&s->history_sources->all, const struct history_source, w)
+        global |= w->global && w->unavailable_reason.n == 0;
     if (s->user == NULL)
         buf_add_str(&b, STR("who was notified is not known: no edge of its site has answered"));
     else if (global)
@@ -71,7 +71,7 @@ static void print_unknown(const struct story *s)
 
 /* Prints the explanations for pages and for edge notifications. Pages come first, unless only the
  * edge's explanation is about a missing notification. */
-static void print_reasons(const struct story *s, const struct firing *f)
+static void print_reasons(const struct explain_context *s, const struct firing *f)
 {
     struct buf paged CLEARED = BUF_EMPTY, notified CLEARED = BUF_EMPTY;
     struct buf paged_hint CLEARED = BUF_EMPTY, notified_hint CLEARED = BUF_EMPTY;
@@ -96,7 +96,8 @@ static void print_reasons(const struct story *s, const struct firing *f)
 
 /* Returns whether line `at` should be skipped because it repeats another line. Every node records
  * its own line for an event that all of them observe. */
-static bool is_said(const struct story *s, const struct firing *f, size_t at, struct str text)
+static bool is_repeated_line(const struct explain_context *s, const struct firing *f, size_t at,
+                             struct str text)
 {
     struct json_object *line = f->lines.v[at];
 
@@ -108,16 +109,17 @@ static bool is_said(const struct story *s, const struct firing *f, size_t at, st
         if (json_object_object_get_ex(line, "fp", NULL) &&
             str_eq(am_text_of(f->lines.v[i - 1], "what"), am_text_of(line, "what")))
             return true;
-        if (line_time(f->lines.v[i - 1], "at_ms") - line_time(f->lines.v[at], "at_ms") > SAME_MS)
+        if (line_time(f->lines.v[i - 1], "at_ms") - line_time(f->lines.v[at], "at_ms") >
+            DEDUP_WINDOW_MS)
             return false;
-        history_add_text(&b, f->lines.v[i - 1], s->told->alerts, s->arena);
+        history_add_text(&b, f->lines.v[i - 1], s->history->alerts, s->arena);
         if (str_eq(buf_str(&b), text))
             return true;
     }
     return false;
 }
 
-static void print_lines(const struct story *s, const struct firing *f, int max)
+static void print_lines(const struct explain_context *s, const struct firing *f, int max)
 {
     struct buf b CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
     int n = 0;
@@ -125,8 +127,8 @@ static void print_lines(const struct story *s, const struct firing *f, int max)
     for (size_t i = 0; i < f->lines.n; i++) {
         buf_reset(&b);
         buf_reset(&text);
-        history_add_text(&text, f->lines.v[i], s->told->alerts, s->arena);
-        if (line_time(f->lines.v[i], "at_ms") == 0 || is_said(s, f, i, buf_str(&text)) ||
+        history_add_text(&text, f->lines.v[i], s->history->alerts, s->arena);
+        if (line_time(f->lines.v[i], "at_ms") == 0 || is_repeated_line(s, f, i, buf_str(&text)) ||
             n++ >= max)
             continue;
         history_add_time(&b, f->lines.v[i]);
@@ -137,7 +139,7 @@ static void print_lines(const struct story *s, const struct firing *f, int max)
         printf("  … %d earlier: tocsinctl history\n", n - max);
 }
 
-static void print_firings(const struct story *s, const struct firings *all)
+static void print_firings(const struct explain_context *s, const struct firings *all)
 {
     int shown = all->n < ALERTS_MAX ? (int)all->n : ALERTS_MAX;
 
@@ -153,16 +155,16 @@ static void print_firings(const struct story *s, const struct firings *all)
         printf("\n… and %zu other alerts with these labels\n", all->n - ALERTS_MAX);
 }
 
-static void print_silent(const struct witnesses *w)
+static void print_unavailable_nodes(const struct history_sources *w)
 {
     const char *before = "\n";
 
-    VEC_EACH (&w->all, const struct witness, x) {
-        if (x->silent.n == 0)
+    VEC_EACH (&w->all, const struct history_source, x) {
+        if (x->unavailable_reason.n == 0)
             continue;
         printf("%s", before);
         table_print_line(stdout, "not asked: " STR_FMT " (" STR_FMT ")", STR_ARG(x->name),
-                         STR_ARG(x->silent));
+                         STR_ARG(x->unavailable_reason));
         before = "";
     }
 }
@@ -184,12 +186,13 @@ static void add_difference(struct buf *b, const struct matcher *m, struct labels
 
 /* Prints the newest alert that satisfies all matchers except the one at index `left_out`. Returns
  * false if there is none. */
-static bool print_near(const struct story *s, const struct history_wanted *q, size_t left_out)
+static bool print_near_match(const struct explain_context *s, const struct history_request *q,
+                             size_t left_out)
 {
     const char **others = ARENA_ARRAY(s->arena, const char *, q->filters_n);
-    struct history_wanted w = *q;
-    struct testimony told = {0};
-    struct story near = *s;
+    struct history_request w = *q;
+    struct merged_history history = {0};
+    struct explain_context near = *s;
     struct firings found;
     struct matcher m = {0};
     bool any;
@@ -201,13 +204,13 @@ static bool print_near(const struct story *s, const struct history_wanted *q, si
         if (i != left_out)
             others[w.filters_n++] = q->filters[i];
     }
-    if (witnesses_ask(s->witnesses, &w, &told, NULL) < 0) {
-        testimony_clear(&told);
+    if (history_sources_query(s->history_sources, &w, &history, NULL) < 0) {
+        merged_history_clear(&history);
         return false;
     }
-    near.told = &told;
-    story_read(&near, &found);
-    any = found.n > 0 && matcher_parse(str_from(q->filters[left_out]), s->witnesses->am->mode,
+    near.history = &history;
+    explain_read_firings(&near, &found);
+    any = found.n > 0 && matcher_parse(str_from(q->filters[left_out]), s->history_sources->am->mode,
                                        s->arena, &m, NULL) == 0;
     if (any) {
         struct buf b CLEARED = BUF_EMPTY;
@@ -219,23 +222,23 @@ static bool print_near(const struct story *s, const struct history_wanted *q, si
         matcher_clear(&m);
     }
     firings_clear(&found);
-    testimony_clear(&told);
+    merged_history_clear(&history);
     return any;
 }
 
-static void print_closest(const struct story *s, const struct history_wanted *q)
+static void print_closest(const struct explain_context *s, const struct history_request *q)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    bool any = false, all_answer = s->witnesses->am->http.url != NULL;
+    bool any = false, all_answer = s->history_sources->am->http.url != NULL;
 
-    VEC_EACH (&s->witnesses->all, const struct witness, w)
-        all_answer &= w->global || w->silent.n == 0;
+    VEC_EACH (&s->history_sources->all, const struct history_source, w)
+        all_answer &= w->global || w->unavailable_reason.n == 0;
     buf_add_str(&b, all_answer ? STR("no such alert has arrived since ")
                                : STR("those who answered know of no such alert since "));
-    history_add_clock(&b, q->since_wall_ms);
+    history_add_local_time(&b, q->since_wall_ms);
     table_print_clean("", buf_str(&b));
     for (size_t i = 0; q->filters_n > 1 && i < q->filters_n; i++)
-        any |= print_near(s, q, i);
+        any |= print_near_match(s, q, i);
     if (!any && !all_answer)
         printf("  nor of one that is like it\n");
     else if (!any)
@@ -244,12 +247,12 @@ static void print_closest(const struct story *s, const struct history_wanted *q)
 
 /* ---- The command ---- */
 
-static void print_json(const struct story *s)
+static void print_json(const struct explain_context *s)
 {
     struct json_object *o = json_object_new_object();
 
-    (void)json_object_object_add(o, "lines", json_object_get(s->told->lines));
-    (void)json_object_object_add(o, "alerts", json_object_get(s->told->alerts));
+    (void)json_object_object_add(o, "lines", json_object_get(s->history->lines));
+    (void)json_object_object_add(o, "alerts", json_object_get(s->history->alerts));
     printf("%s\n", json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN |
                                                          JSON_C_TO_STRING_NOSLASHESCAPE));
     json_object_put(o);
@@ -258,58 +261,58 @@ static void print_json(const struct story *s)
 /* Widens the search when the last SINCE_MS had no results. First queries the whole history, because
  * an alert that has not changed for longer has no recent lines. Then queries the firing alerts,
  * because an alert can outlive its history. */
-static void find_older(struct story *s, const struct history_wanted *q, struct testimony *told,
-                       struct firings *all)
+static void find_older(struct explain_context *s, const struct history_request *q,
+                       struct merged_history *history, struct firings *all)
 {
-    struct history_wanted ever = *q;
-    struct testimony older = {0};
+    struct history_request all_time = *q;
+    struct merged_history older = {0};
 
-    ever.since_wall_ms = 0;
-    if (witnesses_ask(s->witnesses, &ever, &older, NULL) == 0) {
-        testimony_clear(told);
-        *told = older;
-        story_read(s, all);
+    all_time.since_wall_ms = 0;
+    if (history_sources_query(s->history_sources, &all_time, &older, NULL) == 0) {
+        merged_history_clear(history);
+        *history = older;
+        explain_read_firings(s, all);
     } else {
-        testimony_clear(&older);
+        merged_history_clear(&older);
     }
-    if (all->n == 0 && story_add_present(s, q, told))
-        story_read(s, all);
+    if (all->n == 0 && explain_add_current_alerts(s, q, history))
+        explain_read_firings(s, all);
 }
 
-static int explain(struct story *s, const struct history_wanted *q, struct err *err)
+static int explain(struct explain_context *s, const struct history_request *q, struct err *err)
 {
-    struct testimony told = {0};
+    struct merged_history history = {0};
     struct firings all = {0};
-    int rc = witnesses_ask(s->witnesses, q, &told, err);
+    int rc = history_sources_query(s->history_sources, q, &history, err);
 
-    s->told = &told;
+    s->history = &history;
     s->at_ms = q->until_wall_ms;
-    if (rc == 0 && s->witnesses->am->output == AM_JSON) {
+    if (rc == 0 && s->history_sources->am->output == AM_JSON) {
         print_json(s);
     } else if (rc == 0) {
-        story_read(s, &all);
+        explain_read_firings(s, &all);
         if (all.n == 0)
-            find_older(s, q, &told, &all);
+            find_older(s, q, &history, &all);
         if (all.n > 0)
             print_firings(s, &all);
         else if (!explain_heartbeats(s, q))
             print_closest(s, q);
-        print_silent(s->witnesses);
+        print_unavailable_nodes(s->history_sources);
     }
     firings_clear(&all);
-    testimony_clear(&told);
+    merged_history_clear(&history);
     return rc;
 }
 
 static int run(const struct cli_args *a)
 {
-    struct history_wanted q = {.limit = READ_MAX, .until_wall_ms = clock_wall_ms()};
-    struct witnesses witnesses;
+    struct history_request q = {.limit = READ_MAX, .until_wall_ms = clock_wall_ms()};
+    struct history_sources history_sources;
     struct err err = {0};
-    struct story s = {.witnesses = &witnesses,
-                      .receiver = cli_get(a, "receiver"),
-                      .user = cli_get(a, "user"),
-                      .now = cli_get(a, "at") == NULL};
+    struct explain_context s = {.history_sources = &history_sources,
+                                .receiver = cli_get(a, "receiver"),
+                                .user = cli_get(a, "user"),
+                                .now = cli_get(a, "at") == NULL};
     struct am am;
     int rc = am_open(a, &am, &err);
 
@@ -321,10 +324,10 @@ static int run(const struct cli_args *a)
     rc = history_time("at", cli_get(a, "at"), &q.until_wall_ms, &err);
     q.since_wall_ms = q.until_wall_ms - SINCE_MS;
     if (rc == 0)
-        rc = witnesses_find(a, &am, &witnesses, &err);
+        rc = history_sources_find(a, &am, &history_sources, &err);
     if (rc == 0) {
         rc = explain(&s, &q, &err);
-        witnesses_clear(&witnesses);
+        history_sources_clear(&history_sources);
     }
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;

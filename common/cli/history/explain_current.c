@@ -5,30 +5,31 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/history/explain_facts.h"
 
-#define TAKEN_MAX 100 /* Maximum number of alerts to convert. This is more than explain prints. */
+#define CURRENT_ALERTS_MAX \
+    100 /* Maximum number of alerts to convert. This is more than explain prints. */
 
 static void put(struct json_object *line, const char *key, struct str text)
 {
     (void)json_object_object_add(line, key, json_object_new_string_len(text.p, (int)text.n));
 }
 
-static struct json_object *add_line(const struct story *s, struct testimony *told, const char *what,
-                                    struct str fp, int64_t at_ms)
+static struct json_object *add_line(const struct explain_context *s, struct merged_history *history,
+                                    const char *what, struct str fp, int64_t at_ms)
 {
     struct json_object *line = json_object_new_object();
 
     put(line, "what", str_from(what));
     put(line, "fp", fp);
-    put(line, "node", s->witnesses->all.v[0].name);
+    put(line, "node", s->history_sources->all.v[0].name);
     (void)json_object_object_add(line, "at_ms", json_object_new_int64(at_ms));
-    (void)json_object_array_add(told->lines, line);
+    (void)json_object_array_add(history->lines, line);
     return line;
 }
 
 /* Adds a "muted" line if the alert is suppressed. The line has no time, because the API does not
  * report when the suppression began. */
-static void add_mutes(const struct story *s, struct json_object *status, struct str fp,
-                      struct testimony *told)
+static void add_mutes(const struct explain_context *s, struct json_object *status, struct str fp,
+                      struct merged_history *history)
 {
     static const struct {
         const char *key, *by, *cause;
@@ -42,7 +43,7 @@ static void add_mutes(const struct story *s, struct json_object *status, struct 
         if (json_get_array(status, mutes[i].key, &list, NULL) < 0 || list == NULL ||
             json_object_array_length(list) == 0)
             continue;
-        line = add_line(s, told, "muted", fp, 0);
+        line = add_line(s, history, "muted", fp, 0);
         put(line, "by", str_from(mutes[i].by));
         put(line, "cause",
             arena_fmt(s->arena, "%s:" STR_FMT, mutes[i].cause,
@@ -51,7 +52,8 @@ static void add_mutes(const struct story *s, struct json_object *status, struct 
     }
 }
 
-static void add_alert(const struct story *s, struct json_object *alert, struct testimony *told)
+static void add_alert(const struct explain_context *s, struct json_object *alert,
+                      struct merged_history *history)
 {
     struct json_object *labels = NULL, *status = NULL;
     struct str fp = am_text_of(alert, "fingerprint");
@@ -60,16 +62,17 @@ static void add_alert(const struct story *s, struct json_object *alert, struct t
     if (fp.n == 0 || json_get_object(alert, "labels", &labels, NULL) < 0 || labels == NULL ||
         time_parse(am_text_of(alert, "startsAt"), &starts_ms, NULL) < 0)
         return;
-    (void)json_object_object_add(told->alerts, arena_str(s->arena, fp).p, json_object_get(labels));
+    (void)json_object_object_add(history->alerts, arena_str(s->arena, fp).p,
+                                 json_object_get(labels));
     if (json_get_object(alert, "status", &status, NULL) == 0 && status != NULL)
-        add_mutes(s, status, fp, told);
-    (void)add_line(s, told, "fires", fp, starts_ms);
+        add_mutes(s, status, fp, history);
+    (void)add_line(s, history, "fires", fp, starts_ms);
 }
 
 /* Fetches the matching alerts from /alerts/groups, because only that endpoint reports which time
  * intervals mute an alert. */
-static int get_groups(const struct story *s, const char *const *filters, size_t n,
-                      struct cli_answer *ret)
+static int get_groups(const struct explain_context *s, const char *const *filters, size_t n,
+                      struct cli_response *ret)
 {
     struct buf path CLEARED = BUF_EMPTY;
 
@@ -78,7 +81,7 @@ static int get_groups(const struct story *s, const char *const *filters, size_t 
         buf_add_str(&path, STR("&filter="));
         url_escape(&path, str_from(filters[i]), "");
     }
-    return am_get(s->witnesses->am, path.p, json_type_array, ret, NULL);
+    return am_get(s->history_sources->am, path.p, json_type_array, ret, NULL);
 }
 
 static struct json_object *alerts_of(struct json_object *group)
@@ -88,42 +91,42 @@ static struct json_object *alerts_of(struct json_object *group)
     return json_get_array(group, "alerts", &alerts, NULL) == 0 ? alerts : NULL;
 }
 
-bool story_add_present(const struct story *s, const struct history_wanted *q,
-                       struct testimony *told)
+bool explain_add_current_alerts(const struct explain_context *s, const struct history_request *q,
+                                struct merged_history *history)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     size_t n = 0;
 
-    if (!s->now || s->witnesses->am->http.url == NULL)
+    if (!s->now || s->history_sources->am->http.url == NULL)
         return false;
-    if (get_groups(s, q->filters, q->filters_n, &answer) == 0) {
-        JSON_EACH (answer.json, group) {
+    if (get_groups(s, q->filters, q->filters_n, &response) == 0) {
+        JSON_EACH (response.json, group) {
             JSON_EACH (alerts_of(group.o), it) {
-                if (n++ < TAKEN_MAX)
-                    add_alert(s, it.o, told);
+                if (n++ < CURRENT_ALERTS_MAX)
+                    add_alert(s, it.o, history);
             }
         }
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return n > 0;
 }
 
-bool story_is_muted(const struct story *s, const struct firing *f)
+bool explain_is_muted(const struct explain_context *s, const struct firing *f)
 {
     struct label *v = ARENA_ARRAY(s->arena, struct label, f->labels.n + 1);
     struct labels own = {.v = v};
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     bool known = false, muted = false;
 
-    if (!s->now || f->over_ms != 0 || s->witnesses->am->http.url == NULL)
+    if (!s->now || f->resolved_ms != 0 || s->history_sources->am->http.url == NULL)
         return true;
     LABELS_EACH (&f->labels, it) {
         /* Skip the site label, because the global tier may have added it. */
         if (!str_eq_c(it->name, "site"))
             v[own.n++] = *it;
     }
-    if (get_groups(s, filters_of(own, s->arena), own.n, &answer) == 0) {
-        JSON_EACH (answer.json, group) {
+    if (get_groups(s, filters_of(own, s->arena), own.n, &response) == 0) {
+        JSON_EACH (response.json, group) {
             JSON_EACH (alerts_of(group.o), it) {
                 struct json_object *status = NULL;
 
@@ -135,6 +138,6 @@ bool story_is_muted(const struct story *s, const struct firing *f)
             }
         }
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return muted || !known;
 }

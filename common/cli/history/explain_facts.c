@@ -6,7 +6,7 @@
 #include "common/core/model/labels_json.h"
 
 /* Time within which all edges of a site are expected to receive an alert. */
-#define TOGETHER_MS MS_PER_MIN
+#define SITE_SPREAD_MS MS_PER_MIN
 
 bool line_is(struct json_object *line, const char *what)
 {
@@ -28,17 +28,18 @@ static bool is_state(struct json_object *line)
     return line_is(line, "fires") || line_is(line, "ended") || line_is(line, "timed_out");
 }
 
-static bool labels_of(const struct story *s, struct str fp, struct labels *ret)
+static bool labels_of(const struct explain_context *s, struct str fp, struct labels *ret)
 {
     struct json_object *o = NULL;
 
-    return fp.n > 0 && json_object_object_get_ex(s->told->alerts, arena_str(s->arena, fp).p, &o) &&
+    return fp.n > 0 &&
+           json_object_object_get_ex(s->history->alerts, arena_str(s->arena, fp).p, &o) &&
            labels_read_json(o, s->arena, ret, NULL) == 0;
 }
 
 /* Compares two label sets, ignoring the site label if only one of them has it. The global tier
  * always knows the site's name, but an edge may not. */
-static bool is_same(struct labels a, struct labels b)
+static bool is_same_alert(struct labels a, struct labels b)
 {
     size_t i = 0, k = 0;
 
@@ -72,13 +73,13 @@ bool firing_has(const struct firing *f, struct str fp)
 static struct firing *firing_of(struct firings *all, struct labels l)
 {
     VEC_EACH (all, struct firing, f) {
-        if (is_same(f->labels, l))
+        if (is_same_alert(f->labels, l))
             return f;
     }
     return NULL;
 }
 
-static void find_alert(const struct story *s, struct firings *all, struct str fp)
+static void register_alert(const struct explain_context *s, struct firings *all, struct str fp)
 {
     struct labels l = {0};
     struct firing *f;
@@ -101,7 +102,7 @@ static void find_alert(const struct story *s, struct firings *all, struct str fp
 
 /* ---- Collecting the lines of one firing ---- */
 
-bool line_names(const struct firing *f, struct json_object *line, const char *key)
+bool line_lists_alert(const struct firing *f, struct json_object *line, const char *key)
 {
     struct json_object *list = NULL;
 
@@ -116,18 +117,18 @@ bool line_names(const struct firing *f, struct json_object *line, const char *ke
 
 static bool is_about(const struct firing *f, struct json_object *line)
 {
-    return firing_has(f, am_text_of(line, "fp")) || line_names(f, line, "alerts") ||
-           line_names(f, line, "ended");
+    return firing_has(f, am_text_of(line, "fp")) || line_lists_alert(f, line, "alerts") ||
+           line_lists_alert(f, line, "ended");
 }
 
 /* Updates the firing's start or end from a state-change line. Lines are processed newest first.
  * Returns false if the line belongs to an earlier firing. */
-static bool take_state(struct firing *f, struct json_object *line)
+static bool apply_state_change(struct firing *f, struct json_object *line)
 {
     int64_t at_ms = line_time(line, "at_ms"), starts_ms = line_time(line, "starts_at_ms");
 
     if (line_is(line, "fires")) {
-        if (f->begun_ms != 0 && at_ms < f->begun_ms - TOGETHER_MS && starts_ms != f->starts_ms)
+        if (f->begun_ms != 0 && at_ms < f->begun_ms - SITE_SPREAD_MS && starts_ms != f->starts_ms)
             return false;
         f->begun_ms = at_ms;
         f->starts_ms = starts_ms;
@@ -136,30 +137,31 @@ static bool take_state(struct firing *f, struct json_object *line)
     if (f->begun_ms != 0)
         return at_ms >= f->begun_ms;
     /* This is the end of an earlier firing, and the start of the current one is unknown. */
-    if (f->over_ms != 0 && at_ms < f->over_ms - TOGETHER_MS)
+    if (f->resolved_ms != 0 && at_ms < f->resolved_ms - SITE_SPREAD_MS)
         return false;
-    f->over_ms = at_ms;
+    f->resolved_ms = at_ms;
     f->ends_ms = line_time(line, "ends_at_ms");
     f->starts_ms = starts_ms;
     f->timed_out = line_is(line, "timed_out");
     return true;
 }
 
-static void read_firing(const struct story *s, struct firing *f)
+static void read_firing(const struct explain_context *s, struct firing *f)
 {
     bool earlier = false;
 
-    JSON_EACH (s->told->lines, it) {
+    JSON_EACH (s->history->lines, it) {
         if (f->incident.n == 0 && is_about(f, it.o))
             f->incident = am_text_of(it.o, "incident");
     }
-    JSON_EACH (s->told->lines, it) {
+    JSON_EACH (s->history->lines, it) {
         struct str incident = am_text_of(it.o, "incident");
         bool about = is_about(f, it.o);
 
         if (about && !earlier && is_state(it.o))
-            earlier = !take_state(f, it.o);
-        else if (about && f->begun_ms != 0 && line_time(it.o, "at_ms") < f->begun_ms - TOGETHER_MS)
+            earlier = !apply_state_change(f, it.o);
+        else if (about && f->begun_ms != 0 &&
+                 line_time(it.o, "at_ms") < f->begun_ms - SITE_SPREAD_MS)
             continue; /* The line belongs to the previous firing. */
         /* Include all lines of the incident, even from before the alert joined it, because they are
          * part of the explanation. */
@@ -168,17 +170,17 @@ static void read_firing(const struct story *s, struct firing *f)
     }
 }
 
-void story_read(const struct story *s, struct firings *ret)
+void explain_read_firings(const struct explain_context *s, struct firings *ret)
 {
     *ret = (struct firings){0};
-    JSON_EACH (s->told->lines, it) {
-        struct json_object *refused = NULL;
+    JSON_EACH (s->history->lines, it) {
+        struct json_object *rejected = NULL;
 
-        if (line_is(it.o, "refused") && json_get_array(it.o, "alerts", &refused, NULL) == 0 &&
-            refused != NULL && json_object_array_length(refused) > 0)
-            find_alert(s, ret, json_str(json_object_array_get_idx(refused, 0)));
+        if (line_is(it.o, "refused") && json_get_array(it.o, "alerts", &rejected, NULL) == 0 &&
+            rejected != NULL && json_object_array_length(rejected) > 0)
+            register_alert(s, ret, json_str(json_object_array_get_idx(rejected, 0)));
         else
-            find_alert(s, ret, am_text_of(it.o, "fp"));
+            register_alert(s, ret, am_text_of(it.o, "fp"));
     }
     VEC_EACH (ret, struct firing, f)
         read_firing(s, f);
@@ -202,7 +204,7 @@ struct json_object *firing_last(const struct firing *f, const char *what)
     return NULL;
 }
 
-bool firing_edge_knows(const struct firing *f)
+bool firing_has_edge_line(const struct firing *f)
 {
     VEC_EACH (&f->lines, struct json_object *const, line) {
         if (str_starts(am_text_of(*line, "node"), STR("edge ")))
@@ -211,9 +213,9 @@ bool firing_edge_knows(const struct firing *f)
     return false;
 }
 
-bool story_edge_has(const struct story *s, const char *receiver)
+bool explain_edge_has_receiver(const struct explain_context *s, const char *receiver)
 {
-    const struct am_config *c = s->witnesses->config;
+    const struct am_config *c = s->history_sources->config;
     bool found = false;
 
     for (size_t i = 0; c != NULL && i < c->receivers.n; i++)

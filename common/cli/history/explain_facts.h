@@ -6,9 +6,9 @@
 #include "common/cli/history/history_sources.h"
 #include "common/core/model/labels.h"
 
-struct story {
-    struct witnesses *witnesses;
-    const struct testimony *told;
+struct explain_context {
+    struct history_sources *history_sources;
+    const struct merged_history *history;
     struct arena *arena;
     /* Values of --receiver and --user, which restrict the explanation. NULL if not given. */
     const char *receiver, *user;
@@ -32,7 +32,8 @@ struct firing {
     /* Time when the first node received the alert, or 0 if no node recorded the start. */
     int64_t begun_ms;
     int64_t starts_ms; /* startsAt as reported by the sender. */
-    int64_t over_ms; /* Time when the alert was recorded as resolved, or 0 if it is still firing. */
+    int64_t
+        resolved_ms; /* Time when the alert was recorded as resolved, or 0 if it is still firing. */
     int64_t ends_ms; /* endsAt as reported by the sender. */
     bool timed_out;
 };
@@ -44,7 +45,7 @@ struct firings {
 
 /* Groups the history lines into one firing per alert, with the most recently changed alert
  * first. */
-void story_read(const struct story *s, struct firings *ret);
+void explain_read_firings(const struct explain_context *s, struct firings *ret);
 void firings_clear(struct firings *f);
 
 bool line_is(struct json_object *line, const char *what);
@@ -52,28 +53,28 @@ bool line_is(struct json_object *line, const char *what);
 int64_t line_time(struct json_object *line, const char *key);
 /* Returns whether the notification line lists this alert under `key`, which is "alerts" for firing
  * alerts or "ended" for resolved ones. */
-bool line_names(const struct firing *f, struct json_object *line, const char *key);
+bool line_lists_alert(const struct firing *f, struct json_object *line, const char *key);
 /* Returns the firing's newest line of type `what`, or NULL. */
 struct json_object *firing_last(const struct firing *f, const char *what);
 
 bool firing_has(const struct firing *f, struct str fp);
 /* Returns whether any line of the firing came from an edge. There is none if the alert belongs to
  * another site or no edge responded. */
-bool firing_edge_knows(const struct firing *f);
+bool firing_has_edge_line(const struct firing *f);
 
-/* Adds history lines to *told for the matching alerts that are firing at the edge. This finds
+/* Adds history lines to *history for the matching alerts that are firing at the edge. This finds
  * alerts that are in no node's history because they started too long ago or the history was lost.
  * Lines with an unknown time get the time 0. Returns false if there are no such alerts. */
-bool story_add_present(const struct story *s, const struct history_wanted *q,
-                       struct testimony *told);
+bool explain_add_current_alerts(const struct explain_context *s, const struct history_request *q,
+                                struct merged_history *history);
 
 /* Returns whether the edge currently mutes the alert. Returns true if that cannot be determined, so
  * that the last "muted" line in the history still applies. */
-bool story_is_muted(const struct story *s, const struct firing *f);
+bool explain_is_muted(const struct explain_context *s, const struct firing *f);
 
 /* Returns whether the edge's configuration has a receiver with this name. Global nodes have
  * separate receivers. */
-bool story_edge_has(const struct story *s, const char *receiver);
+bool explain_edge_has_receiver(const struct explain_context *s, const char *receiver);
 
 /* Returns one equality matcher per label, such as instance="db1". */
 const char *const *filters_of(struct labels l, struct arena *a);
@@ -89,27 +90,28 @@ enum verdict { VERDICT_NONE, VERDICT_NO, VERDICT_YES };
 
 /* Explains which receivers the site's edges notified, or why they did not (explain_notified.c). May
  * append advice on how to change the outcome to `hint`. */
-enum verdict explain_notified(const struct story *s, const struct firing *f, struct buf *b,
-                              struct buf *hint);
+enum verdict explain_notified(const struct explain_context *s, const struct firing *f,
+                              struct buf *b, struct buf *hint);
 /* Explains a "muted" history line, for example: silence 3e5d… of bob ("new disks") silences it,
  * since 03:01. */
-void explain_mute(const struct story *s, const struct firing *f, struct json_object *line,
+void explain_mute(const struct explain_context *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint);
 /* Explains who was paged by the global tier, or why no page was sent (explain_paged.c). */
-enum verdict explain_paged(const struct story *s, const struct firing *f, struct buf *b,
+enum verdict explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
                            struct buf *hint);
 
 /* ---- Current state of the global tier (explain_global.c) ---- */
 
 /* Fetches `path` from the first global node that responds with 200 and JSON. Returns false if none
  * does. The caller must zero *ret beforehand and clear it afterwards. */
-bool story_ask_global(const struct story *s, const char *path, struct cli_answer *ret);
+bool explain_get_from_global(const struct explain_context *s, const char *path,
+                             struct cli_response *ret);
 /* Appends the global silences that suppress the incident to `b`, and the command that expires them
  * to `hint`. Returns false if there are none or `incident` is NULL. */
 bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint);
 /* Appends advice on how to expire an edge's silence. If it is a copy of a global silence, the
  * advice refers to the original. */
-void explain_silence_end(const struct story *s, struct str id, struct buf *hint);
+void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint);
 /* Prints the state of the global heartbeat monitors that the query names. Returns false if it names
  * none. */
-bool explain_heartbeats(const struct story *s, const struct history_wanted *q);
+bool explain_heartbeats(const struct explain_context *s, const struct history_request *q);

@@ -11,15 +11,16 @@
 
 #define END_COMMAND "to end the global silence, run: tocsinctl maintenance end"
 
-bool story_ask_global(const struct story *s, const char *path, struct cli_answer *ret)
+bool explain_get_from_global(const struct explain_context *s, const char *path,
+                             struct cli_response *ret)
 {
-    VEC_EACH (&s->witnesses->all, const struct witness, w) {
-        if (!w->global || w->silent.n > 0)
+    VEC_EACH (&s->history_sources->all, const struct history_source, w) {
+        if (!w->global || w->unavailable_reason.n > 0)
             continue;
         if (cli_http_call(&w->http, "GET", path, NULL, ret, NULL) == 0 && ret->status == 200 &&
             ret->json != NULL)
             return true;
-        cli_answer_clear(ret);
+        cli_response_clear(ret);
     }
     return false;
 }
@@ -59,16 +60,16 @@ static bool is_copy_of(struct json_object *copy, struct json_object *original)
     return true;
 }
 
-static bool add_original(const struct story *s, struct str copy_id, struct buf *hint)
+static bool add_original(const struct explain_context *s, struct str copy_id, struct buf *hint)
 {
-    struct cli_answer copy = {0}, all = {0};
+    struct cli_response copy = {0}, all = {0};
     struct str id = STR_EMPTY;
     size_t n = 0;
 
-    if (s->witnesses->am->http.url != NULL &&
-        am_get(s->witnesses->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(copy_id)).p,
+    if (s->history_sources->am->http.url != NULL &&
+        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(copy_id)).p,
                json_type_object, &copy, NULL) == 0 &&
-        story_ask_global(s, "/api/v2/silences", &all) &&
+        explain_get_from_global(s, "/api/v2/silences", &all) &&
         json_object_is_type(all.json, json_type_array)) {
         JSON_EACH (all.json, it) {
             if (is_copy_of(copy.json, it.o) && n++ == 0)
@@ -77,12 +78,12 @@ static bool add_original(const struct story *s, struct str copy_id, struct buf *
     }
     if (n == 1)
         buf_add_fmt(hint, END_COMMAND " " STR_FMT, STR_ARG(id));
-    cli_answer_clear(&copy);
-    cli_answer_clear(&all);
+    cli_response_clear(&copy);
+    cli_response_clear(&all);
     return n == 1;
 }
 
-void explain_silence_end(const struct story *s, struct str id, struct buf *hint)
+void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint)
 {
     if (!silence_is_plain_id(id))
         buf_add_fmt(hint, "tocsinctl silence expire " STR_FMT " ends that", STR_ARG(id));
@@ -93,14 +94,16 @@ void explain_silence_end(const struct story *s, struct str id, struct buf *hint)
 
 /* ---- Heartbeats ---- */
 
-static bool is_named(const struct story *s, const struct history_wanted *q, struct str name)
+static bool is_named(const struct explain_context *s, const struct history_request *q,
+                     struct str name)
 {
     bool named = false;
 
     for (size_t i = 0; i < q->filters_n && !named; i++) {
         struct matcher m;
 
-        if (matcher_parse(str_from(q->filters[i]), s->witnesses->am->mode, s->arena, &m, NULL) < 0)
+        if (matcher_parse(str_from(q->filters[i]), s->history_sources->am->mode, s->arena, &m,
+                          NULL) < 0)
             continue;
         named = m.op == MATCH_EQ && str_eq(m.value, name) &&
                 (str_eq_c(m.name, "name") || str_eq_c(m.name, "alertname"));
@@ -120,7 +123,7 @@ static void print_heartbeat(struct json_object *heartbeat)
                 STR_ARG(am_text_of(heartbeat, "every")));
     if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0) {
         buf_add_str(&b, STR("was last received at "));
-        history_add_clock(&b, last_ms);
+        history_add_local_time(&b, last_ms);
     } else {
         buf_add_str(&b, STR("has never been received"));
     }
@@ -134,20 +137,20 @@ static void print_heartbeat(struct json_object *heartbeat)
     table_print_clean("  ", buf_str(&b));
 }
 
-bool explain_heartbeats(const struct story *s, const struct history_wanted *q)
+bool explain_heartbeats(const struct explain_context *s, const struct history_request *q)
 {
     struct json_object *heartbeats = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     bool any = false;
 
-    if (s->now && story_ask_global(s, "/api/v1/heartbeats", &answer))
-        (void)!json_get_array(answer.json, "heartbeats", &heartbeats, NULL);
+    if (s->now && explain_get_from_global(s, "/api/v1/heartbeats", &response))
+        (void)!json_get_array(response.json, "heartbeats", &heartbeats, NULL);
     JSON_EACH (heartbeats, it) {
         if (!is_named(s, q, am_text_of(it.o, "name")))
             continue;
         print_heartbeat(it.o);
         any = true;
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return any;
 }

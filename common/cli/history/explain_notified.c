@@ -17,11 +17,11 @@
 
 /* ---- Looking up the edge's configuration ---- */
 
-static const struct route *route_of(const struct story *s, const struct firing *f)
+static const struct route *route_of(const struct explain_context *s, const struct firing *f)
 {
-    if (s->witnesses->config == NULL)
+    if (s->history_sources->config == NULL)
         return NULL;
-    return route_match(s->witnesses->config->root, f->labels, s->arena).v[0];
+    return route_match(s->history_sources->config->root, f->labels, s->arena).v[0];
 }
 
 static void add_setting(struct buf *b, const char *name, int64_t ms)
@@ -41,13 +41,14 @@ static bool is_for(struct json_object *line, const char *receiver)
     return receiver == NULL || (str_starts(to, name) && (to.n == name.n || to.p[name.n] == '/'));
 }
 
-static struct json_object *find(const struct story *s, const struct firing *f, const char *what,
-                                bool first)
+static struct json_object *find(const struct explain_context *s, const struct firing *f,
+                                const char *what, bool first)
 {
     struct json_object *found = NULL;
 
     VEC_EACH (&f->lines, struct json_object *const, line) {
-        if (!line_is(*line, what) || !is_for(*line, s->receiver) || !line_names(f, *line, "alerts"))
+        if (!line_is(*line, what) || !is_for(*line, s->receiver) ||
+            !line_lists_alert(f, *line, "alerts"))
             continue;
         found = *line;
         if (!first)
@@ -56,11 +57,11 @@ static struct json_object *find(const struct story *s, const struct firing *f, c
     return found;
 }
 
-static void add_node(const struct story *s, struct json_object *line, struct buf *b)
+static void add_node(const struct explain_context *s, struct json_object *line, struct buf *b)
 {
     size_t edges = 0;
 
-    VEC_EACH (&s->witnesses->all, const struct witness, w)
+    VEC_EACH (&s->history_sources->all, const struct history_source, w)
         edges += !w->global;
     if (edges > 1)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(am_text_of(line, "node")));
@@ -68,26 +69,26 @@ static void add_node(const struct story *s, struct json_object *line, struct buf
 
 /* ---- Muted alerts ---- */
 
-/* Looks up the silence in the history, or else fetches it from the edge into *answer. Returns NULL
- * if it is not found. */
-static struct json_object *find_silence(const struct story *s, struct str id,
-                                        struct cli_answer *answer)
+/* Looks up the silence in the history, or else fetches it from the edge into *response. Returns
+ * NULL if it is not found. */
+static struct json_object *find_silence(const struct explain_context *s, struct str id,
+                                        struct cli_response *response)
 {
-    JSON_EACH (s->told->lines, it) {
+    JSON_EACH (s->history->lines, it) {
         if (line_is(it.o, "silence") && str_eq(am_text_of(it.o, "id"), id))
             return it.o;
     }
-    if (s->witnesses->am->http.url == NULL ||
-        am_get(s->witnesses->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
-               json_type_object, answer, NULL) < 0)
+    if (s->history_sources->am->http.url == NULL ||
+        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
+               json_type_object, response, NULL) < 0)
         return NULL;
-    return answer->json;
+    return response->json;
 }
 
-static void add_silence(const struct story *s, struct str id, struct buf *b)
+static void add_silence(const struct explain_context *s, struct str id, struct buf *b)
 {
-    struct cli_answer answer = {0};
-    struct json_object *silence = find_silence(s, id, &answer);
+    struct cli_response response = {0};
+    struct json_object *silence = find_silence(s, id, &response);
     struct str by = am_text_of(silence, "created_by"), comment = am_text_of(silence, "comment");
 
     if (by.n == 0)
@@ -95,44 +96,45 @@ static void add_silence(const struct story *s, struct str id, struct buf *b)
     buf_add_fmt(b, "silence " STR_FMT, STR_ARG(id));
     if (by.n > 0)
         buf_add_fmt(b, " of " STR_FMT " (\"" STR_FMT "\")", STR_ARG(by), STR_ARG(comment));
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
 }
 
 /* Returns the time when the inhibiting alert resolved, or 0 if it is still firing or the time is
  * unknown. */
-static int64_t end_of(const struct story *s, struct str fp, int64_t since_ms)
+static int64_t resolved_time_of(const struct explain_context *s, struct str fp, int64_t since_ms)
 {
-    struct history_wanted q = {.limit = 50, .since_wall_ms = since_ms};
+    struct history_request q = {.limit = 50, .since_wall_ms = since_ms};
     struct json_object *labels = NULL;
-    struct testimony told = {0};
+    struct merged_history history = {0};
     struct labels l = {0};
-    int64_t over_ms = 0;
+    int64_t resolved_ms = 0;
 
-    if (!json_object_object_get_ex(s->told->alerts, arena_str(s->arena, fp).p, &labels) ||
+    if (!json_object_object_get_ex(s->history->alerts, arena_str(s->arena, fp).p, &labels) ||
         labels_read_json(labels, s->arena, &l, NULL) < 0)
         return 0;
     q.filters = filters_of(l, s->arena);
     q.filters_n = l.n;
-    if (witnesses_ask(s->witnesses, &q, &told, NULL) == 0) {
-        JSON_EACH (told.lines, it) {
+    if (history_sources_query(s->history_sources, &q, &history, NULL) == 0) {
+        JSON_EACH (history.lines, it) {
             if (line_is(it.o, "fires"))
                 break;
             if (line_is(it.o, "ended") || line_is(it.o, "timed_out"))
-                over_ms = line_time(it.o, "at_ms");
+                resolved_ms = line_time(it.o, "at_ms");
         }
     }
-    testimony_clear(&told);
-    return over_ms;
+    merged_history_clear(&history);
+    return resolved_ms;
 }
 
 /* Appends a hint about when the next notification is due, based on the route's intervals. */
-static void add_next(const struct story *s, const struct firing *f, struct buf *hint)
+static void add_next_notification(const struct explain_context *s, const struct firing *f,
+                                  struct buf *hint)
 {
     const struct route *r = route_of(s, f);
     bool again =
         find(s, f, "notified", false) != NULL || find(s, f, "notified_by_another", false) != NULL;
 
-    if (f->over_ms != 0 || r == NULL)
+    if (f->resolved_ms != 0 || r == NULL)
         return;
     buf_add_str(hint, again ? STR("it is sent again in its time: ")
                             : STR("it is sent when its group is due next: "));
@@ -142,69 +144,69 @@ static void add_next(const struct story *s, const struct firing *f, struct buf *
 
 /* Appends the verb phrase and start time of a suppression. The result is like " silences it, since
  * 03:01" while it is active, and " silenced it, from 03:01 on; that is over" afterwards. */
-static void add_span(struct json_object *line, const char *now, const char *then, bool over,
+static void add_span(struct json_object *line, const char *now, const char *then, bool ended,
                      struct buf *b)
 {
-    buf_add_str(b, str_from(over ? then : now));
+    buf_add_str(b, str_from(ended ? then : now));
     if (line_time(line, "at_ms") != 0) {
-        buf_add_str(b, over ? STR(", from ") : STR(", since "));
-        history_add_clock(b, line_time(line, "at_ms"));
-        buf_add_str(b, over ? STR(" on") : STR_EMPTY);
+        buf_add_str(b, ended ? STR(", from ") : STR(", since "));
+        history_add_local_time(b, line_time(line, "at_ms"));
+        buf_add_str(b, ended ? STR(" on") : STR_EMPTY);
     }
-    buf_add_str(b, over ? STR("; that is over") : STR_EMPTY);
+    buf_add_str(b, ended ? STR("; that is over") : STR_EMPTY);
 }
 
-static void add_inhibition(const struct story *s, struct json_object *line, struct str fp,
-                           bool *over, struct buf *b)
+static void add_inhibition(const struct explain_context *s, struct json_object *line, struct str fp,
+                           bool *ended, struct buf *b)
 {
-    int64_t over_ms = end_of(s, fp, line_time(line, "at_ms"));
+    int64_t resolved_ms = resolved_time_of(s, fp, line_time(line, "at_ms"));
 
-    history_add_alert(b, fp, s->told->alerts, s->arena);
-    if (over_ms == 0) {
-        add_span(line, " inhibits it", " inhibited it", *over, b);
+    history_add_alert(b, fp, s->history->alerts, s->arena);
+    if (resolved_ms == 0) {
+        add_span(line, " inhibits it", " inhibited it", *ended, b);
         return;
     }
-    *over = true;
+    *ended = true;
     buf_add_str(b, STR(" inhibited it from "));
-    history_add_clock(b, line_time(line, "at_ms"));
+    history_add_local_time(b, line_time(line, "at_ms"));
     buf_add_str(b, STR(" until its own end at "));
-    history_add_clock(b, over_ms);
+    history_add_local_time(b, resolved_ms);
 }
 
 /* The history records when a suppression starts but not when it ends, so this function asks the
  * edge whether it is still active. */
-void explain_mute(const struct story *s, const struct firing *f, struct json_object *line,
+void explain_mute(const struct explain_context *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint)
 {
     struct str cause = am_text_of(line, "cause"), by = am_text_of(line, "by");
     struct str what = str_sub(cause, str_find_char(cause, ':') + 1, cause.n);
-    bool over = str_starts(am_text_of(line, "node"), STR("edge ")) && !story_is_muted(s, f);
+    bool ended = str_starts(am_text_of(line, "node"), STR("edge ")) && !explain_is_muted(s, f);
 
     if (str_eq_c(by, "silence")) {
         add_silence(s, what, b);
-        add_span(line, " silences it", " silenced it", over, b);
-        if (f->over_ms == 0 && !over)
+        add_span(line, " silences it", " silenced it", ended, b);
+        if (f->resolved_ms == 0 && !ended)
             explain_silence_end(s, what, hint);
     } else if (str_eq_c(by, "inhibition")) {
-        add_inhibition(s, line, what, &over, b);
+        add_inhibition(s, line, what, &ended, b);
     } else if (str_eq_c(by, "active_time_interval")) {
         add_span(line, "its route notifies within its active_time_intervals only",
-                 "it was not one of its route's active_time_intervals", over, b);
+                 "it was not one of its route's active_time_intervals", ended, b);
     } else {
-        buf_add_fmt(b, "its route %s muted by the time interval " STR_FMT, over ? "was" : "is",
+        buf_add_fmt(b, "its route %s muted by the time interval " STR_FMT, ended ? "was" : "is",
                     STR_ARG(what));
-        add_span(line, "", "", over, b);
+        add_span(line, "", "", ended, b);
     }
-    if (over)
-        add_next(s, f, hint);
+    if (ended)
+        add_next_notification(s, f, hint);
 }
 
 /* ---- Alerts that were notified ---- */
 
 /* Mentions the other alerts in the same notification, because this alert's name may not have
  * appeared in the first line of the message. */
-static void add_others(const struct story *s, const struct firing *f, struct json_object *line,
-                       struct buf *b)
+static void add_others(const struct explain_context *s, const struct firing *f,
+                       struct json_object *line, struct buf *b)
 {
     int64_t n = line_time(line, "alerts_n");
     struct json_object *list = NULL;
@@ -220,7 +222,7 @@ static void add_others(const struct story *s, const struct firing *f, struct jso
         if (own)
             continue;
         buf_add_str(b, STR(", in one message with "));
-        history_add_alert(b, fp, s->told->alerts, s->arena);
+        history_add_alert(b, fp, s->history->alerts, s->arena);
         if (n > 2)
             buf_add_fmt(b, " and %lld more", (long long)n - 2);
         return;
@@ -229,8 +231,8 @@ static void add_others(const struct story *s, const struct firing *f, struct jso
 
 /* Appends the reason for the notification, its delay after the alert fired, and the setting that
  * caused the delay. */
-static void add_reckoning(const struct story *s, const struct firing *f, struct json_object *line,
-                          struct buf *b)
+static void add_timing(const struct explain_context *s, const struct firing *f,
+                       struct json_object *line, struct buf *b)
 {
     struct str cause = am_text_of(line, "cause");
     const struct route *r = route_of(s, f);
@@ -258,12 +260,12 @@ static void add_reckoning(const struct story *s, const struct firing *f, struct 
     }
 }
 
-static void add_twice(struct json_object *line, struct buf *b)
+static void add_duplicate_note(struct json_object *line, struct buf *b)
 {
-    struct str twice = am_text_of(line, "maybe_twice");
+    struct str duplicate_cause = am_text_of(line, "maybe_twice");
 
-    if (twice.n > 0)
-        buf_add_fmt(b, "; perhaps a second time, as %s", history_twice_text(twice));
+    if (duplicate_cause.n > 0)
+        buf_add_fmt(b, "; perhaps a second time, as %s", history_duplicate_reason(duplicate_cause));
 }
 
 /* Appends the receiver that rejected the notification and its error. */
@@ -273,33 +275,33 @@ static void add_failure(struct json_object *line, struct buf *b)
                 STR_ARG(am_text_of(line, "cause")));
 }
 
-static void add_notified(const struct story *s, const struct firing *f, struct json_object *line,
-                         struct json_object *failed, struct buf *b)
+static void add_notified(const struct explain_context *s, const struct firing *f,
+                         struct json_object *line, struct json_object *failed, struct buf *b)
 {
     if (failed != NULL && !str_eq(am_text_of(failed, "to"), am_text_of(line, "to"))) {
         add_failure(failed, b);
         buf_add_str(b, STR(", and "));
     }
     buf_add_fmt(b, STR_FMT " was notified at ", STR_ARG(am_text_of(line, "to")));
-    history_add_clock(b, line_time(line, "at_ms"));
+    history_add_local_time(b, line_time(line, "at_ms"));
     add_node(s, line, b);
-    add_reckoning(s, f, line, b);
+    add_timing(s, f, line, b);
     add_others(s, f, line, b);
-    add_twice(line, b);
+    add_duplicate_note(line, b);
 }
 
 /* Suggests a likely typo if a label of the alert differs by one letter from a label in the
  * routes. */
-static void add_near(const struct story *s, const struct firing *f, struct buf *b)
+static void add_typo_hint(const struct explain_context *s, const struct firing *f, struct buf *b)
 {
-    struct buf near CLEARED = BUF_EMPTY;
+    struct buf hints CLEARED = BUF_EMPTY;
 
-    if (s->witnesses->config == NULL)
+    if (s->history_sources->config == NULL)
         return;
-    label_hints_near(&near, s->witnesses->config, f->labels);
-    if (near.n > 0)
+    label_hints_near(&hints, s->history_sources->config, f->labels);
+    if (hints.n > 0)
         buf_add_fmt(b, "; " STR_FMT,
-                    STR_ARG(str_sub(buf_str(&near), 0, str_find_char(buf_str(&near), '\n'))));
+                    STR_ARG(str_sub(buf_str(&hints), 0, str_find_char(buf_str(&hints), '\n'))));
 }
 
 /* ---- Alerts that were not notified ---- */
@@ -337,9 +339,9 @@ static size_t find_mismatch(const struct route *r, const char *receiver, struct 
 
 /* Returns true and appends the reason if the alert is not routed to the receiver given by
  * --receiver. */
-static bool is_not_routed(const struct story *s, const struct firing *f, struct buf *b)
+static bool is_not_routed(const struct explain_context *s, const struct firing *f, struct buf *b)
 {
-    const struct am_config *c = s->witnesses->config;
+    const struct am_config *c = s->history_sources->config;
     struct buf why CLEARED = BUF_EMPTY;
     struct route_list routes;
 
@@ -359,7 +361,7 @@ static bool is_not_routed(const struct story *s, const struct firing *f, struct 
     return true;
 }
 
-static void add_nobody(const struct story *s, struct buf *b)
+static void add_not_notified_prefix(const struct explain_context *s, struct buf *b)
 {
     buf_add_fmt(b, "%s was notified: ", s->receiver != NULL ? s->receiver : "nobody");
     if (s->receiver != NULL) {
@@ -368,9 +370,9 @@ static void add_nobody(const struct story *s, struct buf *b)
     }
 }
 
-static void add_too_late(const struct firing *f, struct buf *b)
+static void add_resolved_on_arrival(const struct firing *f, struct buf *b)
 {
-    int64_t late_ms = f->over_ms - f->ends_ms;
+    int64_t late_ms = f->resolved_ms - f->ends_ms;
 
     buf_add_str(b, STR("it was over when it arrived: its endsAt was "));
     duration_add(b, late_ms - late_ms % MS_PER_S);
@@ -382,12 +384,13 @@ static void add_too_late(const struct firing *f, struct buf *b)
 /* Looks for the last notification that the alert's group sent within one group_interval before the
  * alert fired. Returns its time and appends its integration to `to`, or returns 0 if there is
  * none. */
-static int64_t find_joined(const struct story *s, const struct firing *f, const struct route *r,
-                           struct buf *to)
+static int64_t find_earlier_group_notification(const struct explain_context *s,
+                                               const struct firing *f, const struct route *r,
+                                               struct buf *to)
 {
-    struct history_wanted q = {.limit = 1000, .until_wall_ms = f->begun_ms};
+    struct history_request q = {.limit = 1000, .until_wall_ms = f->begun_ms};
     struct labels of = route_group_labels(r, f->labels, s->arena);
-    struct testimony told = {0};
+    struct merged_history history = {0};
     struct buf key CLEARED = BUF_EMPTY;
     int64_t at_ms = 0;
 
@@ -395,8 +398,8 @@ static int64_t find_joined(const struct story *s, const struct firing *f, const 
     q.filters = filters_of(of, s->arena);
     q.filters_n = of.n;
     q.since_wall_ms = f->begun_ms - r->group_interval_ms;
-    if (witnesses_ask(s->witnesses, &q, &told, NULL) == 0) {
-        JSON_EACH (told.lines, it) {
+    if (history_sources_query(s->history_sources, &q, &history, NULL) == 0) {
+        JSON_EACH (history.lines, it) {
             if (at_ms != 0 || !line_is(it.o, "notified") ||
                 !str_eq(am_text_of(it.o, "group"), buf_str(&key)))
                 continue;
@@ -404,43 +407,45 @@ static int64_t find_joined(const struct story *s, const struct firing *f, const 
             buf_add_str(to, am_text_of(it.o, "to"));
         }
     }
-    testimony_clear(&told);
+    merged_history_clear(&history);
     return at_ms;
 }
 
 /* Reports that the group was due but no result is recorded. This does not prove that no
  * notification was sent. */
-static void add_overdue(const struct story *s, const struct route *r, int64_t due_ms, struct buf *b)
+static void add_overdue(const struct explain_context *s, const struct route *r, int64_t due_ms,
+                        struct buf *b)
 {
     buf_reset(b);
     buf_add_str(b, STR("no notification is remembered, though its group was due at "));
-    history_add_clock(b, due_ms);
+    history_add_local_time(b, due_ms);
     buf_add_fmt(b, ": " STR_FMT " has not accepted it yet, or the history has a gap",
                 STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
 }
 
 /* Explains an alert that resolved before its group was due, or that is still waiting for it. */
-static void add_waiting(const struct story *s, const struct firing *f, struct buf *b,
+static void add_waiting(const struct explain_context *s, const struct firing *f, struct buf *b,
                         struct buf *hint)
 {
     const struct route *r = route_of(s, f);
-    int64_t until_ms = f->over_ms != 0 ? f->over_ms : s->at_ms, joined_ms = 0, due_ms = INT64_MAX;
+    int64_t until_ms = f->resolved_ms != 0 ? f->resolved_ms : s->at_ms, joined_ms = 0,
+            due_ms = INT64_MAX;
     struct buf to CLEARED = BUF_EMPTY;
 
-    if (f->over_ms != 0 && f->begun_ms == 0) {
-        add_too_late(f, b);
+    if (f->resolved_ms != 0 && f->begun_ms == 0) {
+        add_resolved_on_arrival(f, b);
         return;
     }
     if (r != NULL) {
-        joined_ms = find_joined(s, f, r, &to);
+        joined_ms = find_earlier_group_notification(s, f, r, &to);
         due_ms = joined_ms != 0 ? joined_ms + r->group_interval_ms : f->begun_ms + r->group_wait_ms;
     }
     if (until_ms > due_ms && until_ms - due_ms > DUE_MS) {
         add_overdue(s, r, due_ms, b);
         return;
     }
-    if (f->over_ms != 0) {
-        int64_t ms = f->over_ms - f->begun_ms;
+    if (f->resolved_ms != 0) {
+        int64_t ms = f->resolved_ms - f->begun_ms;
 
         buf_add_str(b, STR("it was over after "));
         duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
@@ -451,7 +456,7 @@ static void add_waiting(const struct story *s, const struct firing *f, struct bu
     } else if (joined_ms != 0) {
         buf_add_fmt(b, "it joined a group of which " STR_FMT " had been notified at ",
                     STR_ARG(buf_str(&to)));
-        history_add_clock(b, joined_ms);
+        history_add_local_time(b, joined_ms);
         buf_add_str(b, STR("; what is new in it waits"));
     } else {
         buf_add_str(b, STR("its group is not due yet"));
@@ -465,9 +470,10 @@ static void add_waiting(const struct story *s, const struct firing *f, struct bu
 
 /* Returns true and appends the reason if the alert only goes to receivers without integrations,
  * such as the common "null" receiver. */
-static bool is_for_nobody(const struct story *s, const struct firing *f, struct buf *b)
+static bool has_no_integrations(const struct explain_context *s, const struct firing *f,
+                                struct buf *b)
 {
-    const struct am_config *c = s->witnesses->config;
+    const struct am_config *c = s->history_sources->config;
     struct route_list routes = {0};
 
     if (c != NULL)
@@ -486,22 +492,23 @@ static bool is_for_nobody(const struct story *s, const struct firing *f, struct 
 
 /* Returns whether the history has the end of the firing but has lost its start. The alert must have
  * fired here if it timed out or a resolved notification was sent. */
-static bool is_forgotten(const struct firing *f)
+static bool is_start_lost(const struct firing *f)
 {
-    bool told = f->timed_out;
+    bool had_fired = f->timed_out;
 
     VEC_EACH (&f->lines, struct json_object *const, line)
-        told |= line_is(*line, "notified") && line_names(f, *line, "ended");
-    return told && f->over_ms != 0 && f->begun_ms == 0;
+        had_fired |= line_is(*line, "notified") && line_lists_alert(f, *line, "ended");
+    return had_fired && f->resolved_ms != 0 && f->begun_ms == 0;
 }
 
-static void add_left(const struct story *s, struct json_object *line, struct buf *b)
+static void add_notified_by_peer(const struct explain_context *s, struct json_object *line,
+                                 struct buf *b)
 {
     buf_add_fmt(b, STR_FMT " was notified by another edge of the cluster at ",
                 STR_ARG(am_text_of(line, "to")));
-    history_add_clock(b, line_time(line, "at_ms"));
-    VEC_EACH (&s->witnesses->all, const struct witness, w) {
-        if (!w->global && w->silent.n > 0) {
+    history_add_local_time(b, line_time(line, "at_ms"));
+    VEC_EACH (&s->history_sources->all, const struct history_source, w) {
+        if (!w->global && w->unavailable_reason.n > 0) {
             buf_add_fmt(b, "; " STR_FMT ", which could tell why, does not answer",
                         STR_ARG(w->name));
             break;
@@ -509,37 +516,39 @@ static void add_left(const struct story *s, struct json_object *line, struct buf
     }
 }
 
-enum verdict explain_notified(const struct story *s, const struct firing *f, struct buf *b,
-                              struct buf *hint)
+enum verdict explain_notified(const struct explain_context *s, const struct firing *f,
+                              struct buf *b, struct buf *hint)
 {
-    struct json_object *told = find(s, f, "notified", false), *muted = firing_last(f, "muted");
+    struct json_object *notified = find(s, f, "notified", false), *muted = firing_last(f, "muted");
     struct json_object *failed = find(s, f, "not_notified", false);
-    struct json_object *left = find(s, f, "notified_by_another", false);
+    struct json_object *by_peer = find(s, f, "notified_by_another", false);
     struct json_object *known = find(s, f, "no_notification", false);
-    struct json_object *refused = firing_last(f, "refused");
+    struct json_object *rejected = firing_last(f, "refused");
 
-    if (told == NULL && s->receiver != NULL && f->incident.n > 0 && !story_edge_has(s, s->receiver))
+    if (notified == NULL && s->receiver != NULL && f->incident.n > 0 &&
+        !explain_edge_has_receiver(s, s->receiver))
         return VERDICT_NONE; /* The receiver belongs to the global tier. */
-    if (!firing_edge_knows(f))
+    if (!firing_has_edge_line(f))
         return VERDICT_NONE;
-    if (told == NULL && is_not_routed(s, f, b))
+    if (notified == NULL && is_not_routed(s, f, b))
         return VERDICT_NO;
-    if (muted != NULL && (told == NULL || line_time(muted, "at_ms") > line_time(told, "at_ms")) &&
-        (left == NULL || line_time(muted, "at_ms") > line_time(left, "at_ms"))) {
-        if (told != NULL || left != NULL)
+    if (muted != NULL &&
+        (notified == NULL || line_time(muted, "at_ms") > line_time(notified, "at_ms")) &&
+        (by_peer == NULL || line_time(muted, "at_ms") > line_time(by_peer, "at_ms"))) {
+        if (notified != NULL || by_peer != NULL)
             buf_add_str(b, STR("not notified again: "));
         else
-            add_nobody(s, b);
+            add_not_notified_prefix(s, b);
         explain_mute(s, f, muted, b, hint);
         return VERDICT_NO;
     }
-    if (told != NULL) {
-        add_notified(s, f, told, failed, b);
-        add_near(s, f, b);
+    if (notified != NULL) {
+        add_notified(s, f, notified, failed, b);
+        add_typo_hint(s, f, b);
         return VERDICT_YES;
     }
-    if (left != NULL) {
-        add_left(s, left, b);
+    if (by_peer != NULL) {
+        add_notified_by_peer(s, by_peer, b);
         return VERDICT_YES;
     }
     if (known != NULL && str_eq_c(am_text_of(known, "cause"), "known")) {
@@ -549,16 +558,16 @@ enum verdict explain_notified(const struct story *s, const struct firing *f, str
                     STR_ARG(am_text_of(known, "to")));
         return VERDICT_NO;
     }
-    if (failed == NULL && is_forgotten(f)) {
+    if (failed == NULL && is_start_lost(f)) {
         buf_add_str(b, STR("who was notified of it is no longer remembered: only its end is"));
         return VERDICT_YES;
     }
-    add_nobody(s, b);
+    add_not_notified_prefix(s, b);
     if (failed != NULL)
         add_failure(failed, b);
-    else if (refused != NULL && f->begun_ms == 0 && f->over_ms == 0)
-        buf_add_str(b, am_text_of(refused, "cause"));
-    else if (!is_for_nobody(s, f, b))
+    else if (rejected != NULL && f->begun_ms == 0 && f->resolved_ms == 0)
+        buf_add_str(b, am_text_of(rejected, "cause"));
+    else if (!has_no_integrations(s, f, b))
         add_waiting(s, f, b, hint);
     return VERDICT_NO;
 }

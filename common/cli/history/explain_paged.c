@@ -23,7 +23,7 @@ static struct str target_of(struct json_object *line)
     return n > 1 && str_ends(to, STR("]")) ? str_sub(to, 0, n - 1) : to;
 }
 
-static bool is_for(const struct story *s, struct json_object *line)
+static bool is_for(const struct explain_context *s, struct json_object *line)
 {
     struct str target = target_of(line), user = am_text_of(line, "user");
 
@@ -34,8 +34,8 @@ static bool is_for(const struct story *s, struct json_object *line)
     return s->receiver == NULL || str_eq_c(target, s->receiver);
 }
 
-static struct json_object *find(const struct story *s, const struct firing *f, const char *what,
-                                size_t *ret_n)
+static struct json_object *find(const struct explain_context *s, const struct firing *f,
+                                const char *what, size_t *ret_n)
 {
     struct json_object *newest = NULL;
 
@@ -51,8 +51,8 @@ static struct json_object *find(const struct story *s, const struct firing *f, c
 }
 
 /* Returns the newest line of type `what` that is not newer than `line`, or NULL. */
-static struct json_object *before(const struct firing *f, struct json_object *line,
-                                  const char *what)
+static struct json_object *find_earlier_line(const struct firing *f, struct json_object *line,
+                                             const char *what)
 {
     bool passed = false;
 
@@ -68,22 +68,23 @@ static struct json_object *before(const struct firing *f, struct json_object *li
  * was one. */
 static void add_step(const struct firing *f, struct json_object *line, struct buf *b)
 {
-    struct json_object *step = before(f, line, "step"), *deed = before(f, line, "escalated");
+    struct json_object *step = find_earlier_line(f, line, "step"),
+                       *action = find_earlier_line(f, line, "escalated");
 
     if (step == NULL)
         return;
     buf_add_fmt(b, ", by " STR_FMT, STR_ARG(am_text_of(step, "cause")));
-    if (deed != NULL && line_time(deed, "at_ms") >= line_time(step, "at_ms") - MS_PER_S)
-        buf_add_fmt(b, ", which " STR_FMT " did not wait for", STR_ARG(am_text_of(deed, "user")));
+    if (action != NULL && line_time(action, "at_ms") >= line_time(step, "at_ms") - MS_PER_S)
+        buf_add_fmt(b, ", which " STR_FMT " did not wait for", STR_ARG(am_text_of(action, "user")));
 }
 
-static void add_deed(const struct firing *f, struct json_object *line, const char *what,
-                     struct buf *b)
+static void add_requester(const struct firing *f, struct json_object *line, const char *what,
+                          struct buf *b)
 {
-    struct json_object *deed = before(f, line, what);
+    struct json_object *action = find_earlier_line(f, line, what);
 
-    if (deed != NULL)
-        buf_add_fmt(b, ", as " STR_FMT " wanted", STR_ARG(am_text_of(deed, "user")));
+    if (action != NULL)
+        buf_add_fmt(b, ", as " STR_FMT " wanted", STR_ARG(am_text_of(action, "user")));
 }
 
 static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
@@ -91,9 +92,9 @@ static void add_cause(const struct firing *f, struct json_object *line, struct b
     struct str cause = am_text_of(line, "cause");
 
     if (str_starts(cause, STR("responder:")))
-        add_deed(f, line, "responder", b);
+        add_requester(f, line, "responder", b);
     else if (str_eq_c(cause, "owner"))
-        add_deed(f, line, "reassigned", b);
+        add_requester(f, line, "reassigned", b);
     else if (str_starts(cause, STR("new_alerts:")))
         buf_add_str(b, STR(", for alerts that no acknowledgement covers"));
     else if (str_eq_c(cause, "ack_ended"))
@@ -134,14 +135,14 @@ static void add_late(const struct firing *f, struct buf *b)
 static void add_page(const struct firing *f, struct json_object *line, size_t n, struct buf *b)
 {
     int64_t at_ms = line_time(line, "happened_at_ms");
-    struct str twice = am_text_of(line, "maybe_twice");
+    struct str duplicate_cause = am_text_of(line, "maybe_twice");
 
     buf_add_fmt(b, STR_FMT " was paged at ", STR_ARG(target_of(line)));
-    history_add_clock(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
+    history_add_local_time(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
     add_cause(f, line, b);
     add_late(f, b);
-    if (twice.n > 0)
-        buf_add_fmt(b, ", perhaps a second time (" STR_FMT ")", STR_ARG(twice));
+    if (duplicate_cause.n > 0)
+        buf_add_fmt(b, ", perhaps a second time (" STR_FMT ")", STR_ARG(duplicate_cause));
     if (n > 1)
         buf_add_fmt(b, ", after %zu other page%s", n - 1, n > 2 ? "s" : "");
 }
@@ -164,7 +165,7 @@ static void add_ack(struct json_object *line, struct buf *b)
     struct str comment = am_text_of(line, "cause");
 
     buf_add_fmt(b, STR_FMT " acknowledged it at ", STR_ARG(am_text_of(line, "user")));
-    history_add_clock(b, line_time(line, "at_ms"));
+    history_add_local_time(b, line_time(line, "at_ms"));
     if (comment.n > 0 && !str_eq_c(comment, "told by another node"))
         buf_add_fmt(b, " (\"" STR_FMT "\")", STR_ARG(comment));
 }
@@ -187,21 +188,21 @@ static void add_incident(const struct firing *f, struct buf *b)
 
 /* Appends the reason why no page was sent. Returns false if the explanation for the site's edges
  * already gives the same reason. */
-static bool add_reason(const struct story *s, const struct firing *f, struct json_object *ack,
-                       struct buf *b, struct buf *hint)
+static bool add_reason(const struct explain_context *s, const struct firing *f,
+                       struct json_object *ack, struct buf *b, struct buf *hint)
 {
     size_t n;
-    struct json_object *refused = find(s, f, "page_refused", &n);
+    struct json_object *rejected = find(s, f, "page_refused", &n);
     struct json_object *nobody = firing_last(f, "nobody"), *muted = firing_last(f, "muted");
     struct json_object *unmuted = firing_last(f, "unmuted");
-    struct story all = *s;
+    struct explain_context all = *s;
     struct json_object *other;
 
     all.user = all.receiver = NULL;
     other = find(&all, f, "paged", &n);
-    if (refused != NULL) {
-        buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(target_of(refused)),
-                    STR_ARG(am_text_of(refused, "cause")));
+    if (rejected != NULL) {
+        buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(target_of(rejected)),
+                    STR_ARG(am_text_of(rejected, "cause")));
     } else if (ack != NULL) {
         add_ack(ack, b);
     } else if (other != NULL) {
@@ -212,7 +213,7 @@ static bool add_reason(const struct story *s, const struct firing *f, struct jso
                (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
         explain_mute(s, f, muted, b, hint);
         return s->user != NULL;
-    } else if (f->over_ms != 0) {
+    } else if (f->resolved_ms != 0) {
         buf_add_str(b, STR("it was over before the first step of its policy was due"));
     } else {
         buf_add_str(b, STR("the first step of its policy is not due yet"));
@@ -222,15 +223,16 @@ static bool add_reason(const struct story *s, const struct firing *f, struct jso
 
 /* Explains a missing incident by a network partition between the site and the global tier. This
  * assumes the default configuration, in which only critical alerts are forwarded. */
-static enum verdict explain_cut(const struct story *s, const struct firing *f, struct buf *b)
+static enum verdict explain_partition(const struct explain_context *s, const struct firing *f,
+                                      struct buf *b)
 {
-    if (s->witnesses->cut.n == 0 || f->over_ms != 0 ||
+    if (s->history_sources->partition_reason.n == 0 || f->resolved_ms != 0 ||
         !str_eq_c(labels_get(f->labels, STR("severity")), "critical"))
         return VERDICT_NONE;
     buf_add_fmt(b,
                 "the global tier has paged nobody, as it has not heard of it: the site is cut off "
                 "from it (" STR_FMT ")",
-                STR_ARG(s->witnesses->cut));
+                STR_ARG(s->history_sources->partition_reason));
     return VERDICT_NO;
 }
 
@@ -248,7 +250,7 @@ static void add_next(struct json_object *incident, struct buf *hint)
     buf_add_str(hint, STR("unless somebody acknowledges it, "));
     cli_add_json(hint, next);
     buf_add_str(hint, STR(" is next, at "));
-    history_add_clock(hint, at_ms);
+    history_add_local_time(hint, at_ms);
 }
 
 /* Explains why the incident is suppressed. Adds nothing if it is not suppressed. */
@@ -262,17 +264,17 @@ static void add_suppression(struct json_object *incident, struct buf *b, struct 
 
 /* Explains the pages of the firing's incident. `incident` is its current state from the API, or
  * NULL if unavailable. */
-static enum verdict explain_incident(const struct story *s, const struct firing *f,
+static enum verdict explain_incident(const struct explain_context *s, const struct firing *f,
                                      struct json_object *incident, struct buf *b, struct buf *hint)
 {
     const char *who = s->user != NULL ? s->user : s->receiver;
     struct json_object *ack = find_ack(f), *page;
     struct buf suppression CLEARED = BUF_EMPTY;
-    bool stands = true;
+    bool is_new_reason = true;
     size_t n;
 
     page = find(s, f, "paged", &n);
-    if (page == NULL && s->receiver != NULL && story_edge_has(s, s->receiver))
+    if (page == NULL && s->receiver != NULL && explain_edge_has_receiver(s, s->receiver))
         return VERDICT_NONE;
     add_suppression(incident, &suppression, hint);
     if (page == NULL) {
@@ -281,7 +283,7 @@ static enum verdict explain_incident(const struct story *s, const struct firing 
         if (hint->n > 0)
             buf_add_str(b, buf_str(&suppression));
         else
-            stands = add_reason(s, f, ack, b, hint);
+            is_new_reason = add_reason(s, f, ack, b, hint);
     } else {
         add_page(f, page, n, b);
         if (ack != NULL && line_time(ack, "at_ms") >= line_time(page, "at_ms")) {
@@ -293,26 +295,27 @@ static enum verdict explain_incident(const struct story *s, const struct firing 
                         STR_ARG(buf_str(&suppression)));
     }
     add_incident(f, b);
-    if (suppression.n == 0 && f->over_ms == 0 && ack != NULL)
+    if (suppression.n == 0 && f->resolved_ms == 0 && ack != NULL)
         buf_add_fmt(hint, "tocsinctl incidents unack " STR_FMT " has it paged again",
                     STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
     else if (suppression.n == 0 && incident != NULL && hint->n == 0)
         add_next(incident, hint);
-    return stands && (page == NULL || ack != NULL) ? VERDICT_NO : VERDICT_YES;
+    return is_new_reason && (page == NULL || ack != NULL) ? VERDICT_NO : VERDICT_YES;
 }
 
-enum verdict explain_paged(const struct story *s, const struct firing *f, struct buf *b,
+enum verdict explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
                            struct buf *hint)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     enum verdict verdict;
 
     if (f->incident.n == 0)
-        return explain_cut(s, f, b);
-    if (s->now && f->over_ms == 0)
-        (void)story_ask_global(
-            s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p, &answer);
-    verdict = explain_incident(s, f, answer.json, b, hint);
-    cli_answer_clear(&answer);
+        return explain_partition(s, f, b);
+    if (s->now && f->resolved_ms == 0)
+        (void)explain_get_from_global(
+            s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p,
+            &response);
+    verdict = explain_incident(s, f, response.json, b, hint);
+    cli_response_clear(&response);
     return verdict;
 }

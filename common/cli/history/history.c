@@ -16,10 +16,11 @@
 #include <time.h>
 
 #define PATH "/api/tocsin/v1/history"
-#define PLACE_CHARS 48
+#define CURSOR_CHARS 48
 #define FOLLOW_MS MS_PER_S
-#define FOLLOW_REST 4 /* With --follow, wait at least this multiple of the last query's duration. \
-                       */
+#define FOLLOW_BACKOFF_FACTOR \
+    4 /* With --follow, wait at least this multiple of the last query's duration. \
+       */
 
 static const struct cli_option options[] = {
     {.name = "since",
@@ -32,7 +33,7 @@ static const struct cli_option options[] = {
 };
 
 /* Options of the duplicates and latency commands. */
-static const struct cli_option counting_options[] = {
+static const struct cli_option analysis_options[] = {
     {.name = "since",
      .value = "TIME",
      .help = "how far back (24h), or from when on",
@@ -57,7 +58,7 @@ int history_time(const char *name, const char *text, int64_t *ret_wall_ms, struc
     return 0;
 }
 
-int history_get(const struct am *am, const struct history_wanted *q, struct cli_answer *ret,
+int history_get(const struct am *am, const struct history_request *q, struct cli_response *ret,
                 struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
@@ -80,8 +81,8 @@ int history_get(const struct am *am, const struct history_wanted *q, struct cli_
     return cli_http_get(&am->http, path.p, ret, err);
 }
 
-static int read_wanted(const struct cli_args *a, const struct am *am, struct history_wanted *q,
-                       struct err *err)
+static int parse_request(const struct cli_args *a, const struct am *am, struct history_request *q,
+                         struct err *err)
 {
     uint64_t limit = 0;
 
@@ -95,33 +96,33 @@ static int read_wanted(const struct cli_args *a, const struct am *am, struct his
     return history_time("until", cli_get(a, "until"), &q->until_wall_ms, err);
 }
 
-struct told {
-    struct cli_answer answer;
+struct history_response {
+    struct cli_response response;
     struct json_object *lines, *alerts;
     struct str newest, next;
     bool more;
 };
 
-static int get(const struct am *am, const struct history_wanted *q, struct told *ret,
+static int get(const struct am *am, const struct history_request *q, struct history_response *ret,
                struct err *err)
 {
     int rc;
 
-    *ret = (struct told){0};
-    rc = history_get(am, q, &ret->answer, err);
+    *ret = (struct history_response){0};
+    rc = history_get(am, q, &ret->response, err);
     if (rc < 0)
         return rc;
-    return JSON_GET(ret->answer.json, err, INTO_ARRAY("lines", &ret->lines),
+    return JSON_GET(ret->response.json, err, INTO_ARRAY("lines", &ret->lines),
                     INTO_OBJECT("alerts", &ret->alerts), INTO("newest", &ret->newest),
                     INTO("next", &ret->next), INTO("more", &ret->more));
 }
 
-static size_t count(const struct told *t)
+static size_t count(const struct history_response *t)
 {
     return t->lines != NULL ? json_object_array_length(t->lines) : 0;
 }
 
-static void print_lines(const struct am *am, const struct told *t, bool newest_last)
+static void print_lines(const struct am *am, const struct history_response *t, bool newest_last)
 {
     struct buf b CLEARED = BUF_EMPTY;
     size_t n = count(t);
@@ -136,10 +137,10 @@ static void print_lines(const struct am *am, const struct told *t, bool newest_l
     }
 }
 
-static void print(const struct am *am, const struct told *t, bool newest_last)
+static void print(const struct am *am, const struct history_response *t, bool newest_last)
 {
     if (am->output == AM_JSON)
-        printf(STR_FMT "\n", STR_ARG(buf_str(&t->answer.body)));
+        printf(STR_FMT "\n", STR_ARG(buf_str(&t->response.body)));
     else
         print_lines(am, t, newest_last);
 }
@@ -148,38 +149,38 @@ static void print(const struct am *am, const struct told *t, bool newest_last)
 
 /* Prints the lines of a query, oldest first. A response holds only the newest lines, so if `older`
  * is set, the earlier ones are fetched recursively and printed first. */
-static int print_since(const struct am *am, const struct history_wanted *q, bool older,
-                       struct told *ret, struct err *err)
+static int print_since(const struct am *am, const struct history_request *q, bool older,
+                       struct history_response *ret, struct err *err)
 {
-    struct history_wanted before = *q;
-    struct told t;
+    struct history_request before = *q;
+    struct history_response t;
     int rc = get(am, q, ret, err);
 
     if (rc == 0 && older && ret->more) {
         before.before = arena_str(am->arena, ret->next).p;
         rc = print_since(am, &before, true, &t, err);
-        cli_answer_clear(&t.answer);
+        cli_response_clear(&t.response);
     }
     if (rc == 0 && count(ret) > 0)
         print(am, ret, true);
     return rc;
 }
 
-/* Prints the new lines and updates the cursor `place`. Each call uses a fresh arena and
+/* Prints the new lines and updates the cursor `cursor`. Each call uses a fresh arena and
  * deadline. */
-static int print_news(const struct am *am, const struct history_wanted *q, bool first,
-                      char place[PLACE_CHARS], struct err *err)
+static int print_new_lines(const struct am *am, const struct history_request *q, bool first,
+                           char cursor[CURSOR_CHARS], struct err *err)
 {
     struct am once = *am;
-    struct told t;
+    struct history_response t;
     int rc;
 
     once.arena = arena_new(0);
     once.http.deadline_mono_ms = clock_mono_ms() + am->http.timeout_ms;
     rc = print_since(&once, q, !first, &t, err);
     if (rc == 0)
-        (void)snprintf(place, PLACE_CHARS, STR_FMT, STR_ARG(t.newest));
-    cli_answer_clear(&t.answer);
+        (void)snprintf(cursor, CURSOR_CHARS, STR_FMT, STR_ARG(t.newest));
+    cli_response_clear(&t.response);
     arena_free(once.arena);
     return rc;
 }
@@ -193,11 +194,11 @@ static void wait_ms(int64_t ms)
 
 /* Polls for new lines until the process is interrupted. The polling slows down if the edge's
  * queries take long. */
-static int follow(const struct am *am, struct history_wanted *q, struct err *err)
+static int follow(const struct am *am, struct history_request *q, struct err *err)
 {
-    char place[PLACE_CHARS] = "";
-    int rc = print_news(am, q, true, place, err);
-    bool answers = true;
+    char cursor[CURSOR_CHARS] = "";
+    int rc = print_new_lines(am, q, true, cursor, err);
+    bool reachable = true;
 
     if (rc < 0)
         return rc;
@@ -207,19 +208,19 @@ static int follow(const struct am *am, struct history_wanted *q, struct err *err
         struct err why = {0};
 
         /* The cursor "0.0" means that the edge has started a new history. */
-        q->after = strcmp(place, "0.0") != 0 ? place : NULL;
-        rc = print_news(am, q, false, place, &why);
-        if (rc < 0 && answers)
+        q->after = strcmp(cursor, "0.0") != 0 ? cursor : NULL;
+        rc = print_new_lines(am, q, false, cursor, &why);
+        if (rc < 0 && reachable)
             cli_warn("%s; trying again", why.text);
-        answers = rc == 0;
-        wait_ms(max_i64(FOLLOW_MS, FOLLOW_REST * (clock_mono_ms() - began_ms)));
+        reachable = rc == 0;
+        wait_ms(max_i64(FOLLOW_MS, FOLLOW_BACKOFF_FACTOR * (clock_mono_ms() - began_ms)));
     }
     return err_set(err, -EIO, "stdout: %s", strerror(errno));
 }
 
-static int print_once(const struct am *am, const struct history_wanted *q, struct err *err)
+static int print_once(const struct am *am, const struct history_request *q, struct err *err)
 {
-    struct told t;
+    struct history_response t;
     int rc = get(am, q, &t, err);
 
     if (rc == 0) {
@@ -229,24 +230,24 @@ static int print_once(const struct am *am, const struct history_wanted *q, struc
         if (t.more && am->output != AM_JSON)
             cli_warn("there is more: --limit, --until, or matchers");
     }
-    cli_answer_clear(&t.answer);
+    cli_response_clear(&t.response);
     return rc;
 }
 
 static int run(const struct cli_args *a)
 {
-    struct history_wanted wanted = {0};
+    struct history_request request = {0};
     struct err err = {0};
     struct am am;
     int rc = am_start(a, &am, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = read_wanted(a, &am, &wanted, &err);
-    if (rc == 0 && cli_on(a, "follow") && wanted.until_wall_ms != 0)
+    rc = parse_request(a, &am, &request, &err);
+    if (rc == 0 && cli_on(a, "follow") && request.until_wall_ms != 0)
         rc = err_set(&err, -EINVAL, "--follow has no --until");
     if (rc == 0)
-        rc = cli_on(a, "follow") ? follow(&am, &wanted, &err) : print_once(&am, &wanted, &err);
+        rc = cli_on(a, "follow") ? follow(&am, &request, &err) : print_once(&am, &request, &err);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -269,7 +270,7 @@ static const struct cli_command commands[] = {
         .args_max = CLI_ARGS_ANY,
         .summary = "tell who was notified twice of the same, and why",
         .text = "Asks the edge, its peers and the global nodes for what they remember.",
-        .sets = {CLI_SET(counting_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = duplicates_run,
     },
@@ -282,7 +283,7 @@ static const struct cli_command commands[] = {
             "From startsAt, which the source of the alert has set, to the receiver's answer. Each "
             "firing counts once\nfor each receiver. Asks the edge, its peers and the global nodes "
             "for what they remember.",
-        .sets = {CLI_SET(counting_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = latency_run,
     },

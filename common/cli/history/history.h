@@ -3,7 +3,7 @@
 
 #include "common/cli/lib/am_client.h"
 
-struct history_wanted {
+struct history_request {
     const char *const *filters; /* Matchers that the alerts must satisfy. */
     size_t filters_n;
     int64_t since_wall_ms, until_wall_ms; /* An until_wall_ms of 0 means the current time. */
@@ -13,9 +13,9 @@ struct history_wanted {
     unsigned names;
 };
 
-/* Sends one history query. Call cli_answer_clear afterwards, even on failure. */
-MUST_CHECK int history_get(const struct am *am, const struct history_wanted *q,
-                           struct cli_answer *ret, struct err *err);
+/* Sends one history query. Call cli_response_clear afterwards, even on failure. */
+MUST_CHECK int history_get(const struct am *am, const struct history_request *q,
+                           struct cli_response *ret, struct err *err);
 /* Parses the value of the time option `name`. A duration such as "3h" means that long ago. If
  * `text` is NULL, *ret_wall_ms is left unchanged. */
 MUST_CHECK int history_time(const char *name, const char *text, int64_t *ret_wall_ms,

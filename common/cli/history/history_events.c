@@ -11,9 +11,9 @@
 
 #include <errno.h>
 
-#define PAGES_MAX 200 /* Maximum number of responses read from one node. */
+#define BATCHES_MAX 200 /* Maximum number of responses read from one node. */
 
-struct range_wanted {
+struct event_filter {
     const char *const *filters; /* Matchers that the alerts must satisfy. */
     size_t filters_n;
     int64_t since_wall_ms;
@@ -45,10 +45,10 @@ static void add_alerts(struct history_events *e, struct history_event *ev, struc
     size_t n = 1;
 
     (void)!JSON_GET(line, NULL, INTO("fp", &fp), INTO_ARRAY("alerts", &list));
-    if (ev->kind == HISTORY_TOLD)
+    if (ev->kind == HISTORY_NOTIFIED)
         n = list != NULL ? json_object_array_length(list) : 0;
     ev->alerts = ARENA_ARRAY(e->arena, uint64_t, n);
-    if (ev->kind != HISTORY_TOLD) {
+    if (ev->kind != HISTORY_NOTIFIED) {
         ev->alerts_n = str_to_hex_u64(fp, &ev->alerts[0]) ? 1 : 0;
         return;
     }
@@ -66,9 +66,9 @@ static bool kind_of(struct str what, enum history_event_kind *ret)
         enum history_event_kind kind;
     } kinds[] = {{"fires", HISTORY_FIRES},           {"ended", HISTORY_ENDED},
                  {"timed_out", HISTORY_ENDED},       {"muted", HISTORY_MUTED},
-                 {"configuration", HISTORY_STARTED}, {"notified", HISTORY_TOLD},
+                 {"configuration", HISTORY_STARTED}, {"notified", HISTORY_NOTIFIED},
                  {"opened", HISTORY_FIRES},          {"reopened", HISTORY_FIRES},
-                 {"resolved", HISTORY_ENDED},        {"paged", HISTORY_TOLD}};
+                 {"resolved", HISTORY_ENDED},        {"paged", HISTORY_NOTIFIED}};
 
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         if (str_eq_c(what, kinds[i].what)) {
@@ -79,15 +79,15 @@ static bool kind_of(struct str what, enum history_event_kind *ret)
     return false;
 }
 
-static void take_line(struct history_events *e, unsigned edge, struct json_object *line)
+static void add_event(struct history_events *e, unsigned edge, struct json_object *line)
 {
     struct history_event ev = {.edge = edge, .order = SIZE_MAX - e->n};
-    struct str *const texts[] = {&ev.to, &ev.group, &ev.cause, &ev.twice};
+    struct str *const texts[] = {&ev.to, &ev.group, &ev.cause, &ev.duplicate_cause};
     struct str what = STR_EMPTY, incident = STR_EMPTY, title = STR_EMPTY;
 
     if (JSON_GET(line, NULL, INTO("what", &what), INTO("at_ms", &ev.at_ms), INTO("to", &ev.to),
                  INTO("incident", &incident), INTO("title", &title), INTO("group", &ev.group),
-                 INTO("cause", &ev.cause), INTO("maybe_twice", &ev.twice),
+                 INTO("cause", &ev.cause), INTO("maybe_twice", &ev.duplicate_cause),
                  INTO("starts_at_ms", &ev.starts_at_ms), INTO("flushed_at_ms", &ev.flushed_at_ms),
                  INTO("begun_at_ms", &ev.begun_at_ms), INTO("tries", &ev.tries)) < 0 ||
         !kind_of(what, &ev.kind) || (ev.kind == HISTORY_STARTED && !str_eq_c(ev.cause, "start")))
@@ -104,7 +104,7 @@ static void take_line(struct history_events *e, unsigned edge, struct json_objec
     *VEC_PUSH(e) = ev;
 }
 
-static void take_labels(struct history_events *e, struct json_object *alerts)
+static void merge_labels(struct history_events *e, struct json_object *alerts)
 {
     json_object_object_foreach(alerts, fp, labels)
     {
@@ -115,54 +115,54 @@ static void take_labels(struct history_events *e, struct json_object *alerts)
 
 /* ---- Querying the nodes ---- */
 
-static int take_page(struct history_events *e, unsigned edge, const struct am *am,
-                     struct history_wanted *q, bool *ret_more, struct err *err)
+static int fetch_batch(struct history_events *e, unsigned edge, const struct am *am,
+                       struct history_request *q, bool *ret_more, struct err *err)
 {
     struct json_object *lines = NULL, *alerts = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct str next = STR_EMPTY;
-    int rc = history_get(am, q, &answer, err);
+    int rc = history_get(am, q, &response, err);
 
     *ret_more = false;
     if (rc == 0)
-        rc = JSON_GET(answer.json, err, INTO_ARRAY("lines", &lines), INTO_OBJECT("alerts", &alerts),
-                      INTO("next", &next));
+        rc = JSON_GET(response.json, err, INTO_ARRAY("lines", &lines),
+                      INTO_OBJECT("alerts", &alerts), INTO("next", &next));
     if (rc == 0) {
         JSON_EACH (lines, it)
-            take_line(e, edge, it.o);
+            add_event(e, edge, it.o);
         if (alerts != NULL)
-            take_labels(e, alerts);
+            merge_labels(e, alerts);
         q->before = arena_str(e->arena, next).p;
         *ret_more = next.n > 0;
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return rc;
 }
 
-static int ask_edge(struct history_events *e, unsigned edge, const struct am *am,
-                    const struct range_wanted *wanted, struct err *err)
+static int query_node(struct history_events *e, unsigned edge, const struct am *am,
+                      const struct event_filter *filter, struct err *err)
 {
-    struct history_wanted q = {.filters = wanted->filters,
-                               .filters_n = wanted->filters_n,
-                               .since_wall_ms = wanted->since_wall_ms,
-                               .limit = 1000,
-                               .names = 10000};
+    struct history_request q = {.filters = filter->filters,
+                                .filters_n = filter->filters_n,
+                                .since_wall_ms = filter->since_wall_ms,
+                                .limit = 1000,
+                                .names = 10000};
     bool more = true;
     int rc = 0;
 
     for (unsigned i = 0; more && rc == 0; i++) {
-        if (i == PAGES_MAX) {
+        if (i == BATCHES_MAX) {
             e->edges[edge].from_ms = e->n > 0 ? e->v[e->n - 1].at_ms : 0;
             break;
         }
-        rc = take_page(e, edge, am, &q, &more, err);
+        rc = fetch_batch(e, edge, am, &q, &more, err);
     }
     return rc;
 }
 
 /* Returns the node's display name. An edge with an auto-generated name (a ULID) is shown by its
  * address, because users would not recognize the name. */
-static struct str name_of(struct history_events *e, const struct witness *w)
+static struct str name_of(struct history_events *e, const struct history_source *w)
 {
     size_t ulid = str_find_char(w->name, ' ') + 1;
     struct str url = str_from(w->http.url);
@@ -182,23 +182,23 @@ static int by_time(const void *a, const void *b)
     return (x->order > y->order) - (x->order < y->order);
 }
 
-static int ask_all(struct history_events *e, const struct witnesses *w,
-                   const struct range_wanted *wanted, struct err *err)
+static int query_all_nodes(struct history_events *e, const struct history_sources *w,
+                           const struct event_filter *filter, struct err *err)
 {
     size_t failed = 0;
 
-    e->edges_n = wanted->cluster ? w->all.n : 1;
+    e->edges_n = filter->cluster ? w->all.n : 1;
     e->edges = ARENA_ARRAY(e->arena, struct history_edge, e->edges_n);
     for (unsigned i = 0; i < e->edges_n; i++) {
-        const struct witness *x = &w->all.v[i];
-        struct am there = *w->am;
+        const struct history_source *x = &w->all.v[i];
+        struct am node_client = *w->am;
         struct err why = {0};
 
-        there.http = x->http;
+        node_client.http = x->http;
         /* Apply --timeout to each request, because there may be many. */
-        there.http.deadline_mono_ms = 0;
-        e->edges[i] = (struct history_edge){.name = name_of(e, x), .error = x->silent};
-        if (x->silent.n == 0 && ask_edge(e, i, &there, wanted, &why) < 0)
+        node_client.http.deadline_mono_ms = 0;
+        e->edges[i] = (struct history_edge){.name = name_of(e, x), .error = x->unavailable_reason};
+        if (x->unavailable_reason.n == 0 && query_node(e, i, &node_client, filter, &why) < 0)
             e->edges[i].error = arena_str(e->arena, str_from(why.text));
         failed += e->edges[i].error.n > 0;
     }
@@ -210,21 +210,22 @@ static int ask_all(struct history_events *e, const struct witnesses *w,
     return 0;
 }
 
-static int ask(const struct cli_args *a, struct am *am, struct history_events *ret, struct err *err)
+static int collect_events(const struct cli_args *a, struct am *am, struct history_events *ret,
+                          struct err *err)
 {
-    struct range_wanted wanted = {.cluster = cli_on(a, "cluster"), .filters_n = a->args_n};
-    struct witnesses w;
+    struct event_filter filter = {.cluster = cli_on(a, "cluster"), .filters_n = a->args_n};
+    struct history_sources w;
     int rc;
 
     *ret = (struct history_events){.arena = am->arena, .labels = json_object_new_object()};
-    wanted.filters = args_plain(a->args, &wanted.filters_n, am->mode, am->arena);
-    if (history_time("since", cli_get(a, "since"), &wanted.since_wall_ms, err) < 0)
+    filter.filters = args_plain(a->args, &filter.filters_n, am->mode, am->arena);
+    if (history_time("since", cli_get(a, "since"), &filter.since_wall_ms, err) < 0)
         return err->code;
-    rc = witnesses_find(a, am, &w, err);
+    rc = history_sources_find(a, am, &w, err);
     if (rc < 0)
         return rc;
-    rc = ask_all(ret, &w, &wanted, err);
-    witnesses_clear(&w);
+    rc = query_all_nodes(ret, &w, &filter, err);
+    history_sources_clear(&w);
     return rc;
 }
 
@@ -242,14 +243,15 @@ static void warn(const struct history_events *e)
         if (edge->from_ms == 0)
             continue;
         buf_reset(&b);
-        history_add_clock(&b, edge->from_ms);
+        history_add_local_time(&b, edge->from_ms);
         cli_warn(STR_FMT " remembers too much: it was read back to %s only", STR_ARG(edge->name),
                  b.p);
     }
 }
 
 int history_events_run(const struct cli_args *a,
-                       void (*tell)(const struct history_events *e, bool json, size_t limit))
+                       void (*print_report)(const struct history_events *e, bool json,
+                                            size_t limit))
 {
     struct history_events events = {0};
     uint64_t limit = 0;
@@ -262,9 +264,9 @@ int history_events_run(const struct cli_args *a,
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit))
         rc = err_set(&err, -EINVAL, "--limit is a number");
     if (rc == 0)
-        rc = ask(a, &am, &events, &err);
+        rc = collect_events(a, &am, &events, &err);
     if (rc == 0) {
-        tell(&events, am.output == AM_JSON, limit);
+        print_report(&events, am.output == AM_JSON, limit);
         warn(&events);
     }
     json_object_put(events.labels);

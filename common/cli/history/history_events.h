@@ -14,20 +14,20 @@ struct history_event {
         HISTORY_FIRES,
         HISTORY_ENDED,
         HISTORY_MUTED,
-        HISTORY_TOLD
+        HISTORY_NOTIFIED
     } kind;
     int64_t at_ms;
     unsigned edge; /* Index of the reporting node in history_events.edges. */
     size_t order;  /* Tie-breaker for events with the same time. */
     struct str to, group, cause;
-    /* For HISTORY_TOLD, the reason why the notification may be a duplicate, or "". */
-    struct str twice;
+    /* For HISTORY_NOTIFIED, the reason why the notification may be a duplicate, or "". */
+    struct str duplicate_cause;
     int64_t starts_at_ms; /* For HISTORY_FIRES, the alert's startsAt. */
-    /* For HISTORY_TOLD, when the group was flushed and when sending began. Both are 0 for older
+    /* For HISTORY_NOTIFIED, when the group was flushed and when sending began. Both are 0 for older
      * edges, which do not record them. */
     int64_t flushed_at_ms, begun_at_ms;
     int64_t tries;
-    /* Fingerprints of the firing alerts for HISTORY_TOLD, and otherwise of the event's single
+    /* Fingerprints of the firing alerts for HISTORY_NOTIFIED, and otherwise of the event's single
      * alert. */
     uint64_t *alerts;
     size_t alerts_n;
@@ -49,10 +49,11 @@ struct history_events {
 };
 
 /* Runs a command that analyzes the history. Collects the events selected by --since, --cluster and
- * the matchers, and passes them to `tell`, which lists at most --limit items individually. Fails if
- * no node responds, and warns about nodes that failed or were only partly read. */
+ * the matchers, and passes them to `print_report`, which lists at most --limit items individually.
+ * Fails if no node responds, and warns about nodes that failed or were only partly read. */
 int history_events_run(const struct cli_args *a,
-                       void (*tell)(const struct history_events *e, bool json, size_t limit));
+                       void (*print_report)(const struct history_events *e, bool json,
+                                            size_t limit));
 /* Adds the alert labels to a JSON object that was started with json_begin, then closes and prints
  * it. */
 void history_events_end_json(const struct history_events *e, struct json_writer *w, struct buf *b);

@@ -9,7 +9,7 @@
 static const struct {
     const char *what, *sentence;
     /* If true, the line's text follows after a colon. Otherwise it is shown in parentheses. */
-    bool goes_on;
+    bool text_continues;
 } kinds[] = {
     {"opened", "an incident begins"},
     {"reopened", "the incident goes on, as it fires again"},
@@ -49,7 +49,7 @@ bool history_add_incident(struct buf *b, struct json_object *line)
 {
     struct str what = STR_EMPTY, to = STR_EMPTY, user = STR_EMPTY, site = STR_EMPTY;
     struct str text = STR_EMPTY, id = STR_EMPTY, title = STR_EMPTY, team = STR_EMPTY, who;
-    bool told = false;
+    bool known = false;
 
     if (JSON_GET(line, NULL, INTO("what", &what), INTO("to", &to), INTO("user", &user),
                  INTO("site", &site), INTO("cause", &text), INTO("incident", &id),
@@ -64,17 +64,17 @@ bool history_add_incident(struct buf *b, struct json_object *line)
     if (id.n == 0)
         return false;
     who = to.n > 0 ? to : site.n > 0 ? site : str_eq_c(what, "owner") ? team : user;
-    for (size_t i = 0; i < ARRAY_SIZE(kinds) && !told; i++) {
-        told = str_eq_c(what, kinds[i].what);
-        if (!told)
+    for (size_t i = 0; i < ARRAY_SIZE(kinds) && !known; i++) {
+        known = str_eq_c(what, kinds[i].what);
+        if (!known)
             continue;
         add_sentence(b, kinds[i].sentence, who);
-        if (text.n > 0 && kinds[i].goes_on)
+        if (text.n > 0 && kinds[i].text_continues)
             buf_add_fmt(b, ": " STR_FMT, STR_ARG(text));
         else if (text.n > 0 && !str_eq(text, title))
             buf_add_fmt(b, " (" STR_FMT ")", STR_ARG(text));
     }
-    if (!told) /* Unknown line type from a newer version. */
+    if (!known) /* Unknown line type from a newer version. */
         buf_add_fmt(b, STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(what), STR_ARG(who), STR_ARG(text));
     buf_add_fmt(b, " [" STR_FMT " " STR_FMT "]", STR_ARG(str_sub(id, 0, SHORT_ID_N)),
                 STR_ARG(title));

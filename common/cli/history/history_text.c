@@ -9,7 +9,7 @@
 #define NAMED_MAX 3         /* Maximum number of alerts listed for one notification. */
 #define VALUE_BYTES_MAX 200 /* Longer label values are truncated to keep the line readable. */
 
-void history_add_clock(struct buf *b, int64_t wall_ms)
+void history_add_local_time(struct buf *b, int64_t wall_ms)
 {
     time_t t = (time_t)(wall_ms / MS_PER_S);
     struct tm tm;
@@ -25,7 +25,7 @@ void history_add_time(struct buf *b, struct json_object *line)
     int64_t at_ms = 0;
 
     (void)!json_get_i64(line, "at_ms", &at_ms, NULL);
-    history_add_clock(b, at_ms);
+    history_add_local_time(b, at_ms);
     buf_add_str(b, STR("  "));
 }
 
@@ -35,12 +35,12 @@ void history_add_labels(struct buf *b, struct labels l)
 
     buf_add_str(b, labels_get(l, STR("alertname")));
     LABELS_EACH (&l, it) {
-        bool cut = it->value.n > VALUE_BYTES_MAX;
+        bool truncated = it->value.n > VALUE_BYTES_MAX;
 
         if (str_eq_c(it->name, "alertname"))
             continue;
         buf_add_fmt(b, "%s" STR_FMT "=\"" STR_FMT "%s\"", n++ == 0 ? "{" : ",", STR_ARG(it->name),
-                    STR_ARG(str_sub(it->value, 0, VALUE_BYTES_MAX)), cut ? "…" : "");
+                    STR_ARG(str_sub(it->value, 0, VALUE_BYTES_MAX)), truncated ? "…" : "");
     }
     if (n > 0)
         buf_add_char(b, '}');
@@ -94,7 +94,7 @@ static const char *muted_by(struct str by)
     return "muted";
 }
 
-const char *history_twice_text(struct str cause)
+const char *history_duplicate_reason(struct str cause)
 {
     static const char *const words[][2] = {
         {"lost_answer", "the receiver's answer was lost"},
@@ -117,7 +117,8 @@ const char *history_twice_text(struct str cause)
 /* ---- Lines that are not about a single alert ---- */
 
 struct line {
-    struct str what, fp, to, cause, by, from, id, hash, created_by, comment, matchers, twice;
+    struct str what, fp, to, cause, by, from, id, hash, created_by, comment, matchers,
+        duplicate_cause;
     struct json_object *firing, *ended;
     int64_t firing_n, ended_n, tries, ends_at_ms;
 };
@@ -133,11 +134,11 @@ static void add_sent(struct buf *b, const struct line *l)
                 STR_ARG(l->cause));
     if (l->tries > 1)
         buf_add_fmt(b, ", attempt %lld", (long long)l->tries);
-    if (l->twice.n > 0)
-        buf_add_fmt(b, ", perhaps a second time: %s", history_twice_text(l->twice));
+    if (l->duplicate_cause.n > 0)
+        buf_add_fmt(b, ", perhaps a second time: %s", history_duplicate_reason(l->duplicate_cause));
 }
 
-static void add_unsaid(struct buf *b, const struct line *l)
+static void add_skipped_notification(struct buf *b, const struct line *l)
 {
     buf_add_fmt(b, STR_FMT " is not notified: %s", STR_ARG(l->to),
                 str_eq_c(l->cause, "known") ? "it knows, and has heard of no end since"
@@ -153,7 +154,7 @@ static void add_forwarded(struct buf *b, const struct line *l)
                     STR_ARG(l->cause));
 }
 
-static void add_refused(struct buf *b, const struct line *l)
+static void add_rejected(struct buf *b, const struct line *l)
 {
     buf_add_fmt(b, "REFUSED from " STR_FMT ": " STR_FMT, STR_ARG(l->from), STR_ARG(l->cause));
 }
@@ -167,7 +168,7 @@ static void add_silence(struct buf *b, const struct line *l)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(l->by));
     if (!str_eq_c(l->cause, "expired")) {
         buf_add_str(b, STR(", until "));
-        history_add_clock(b, l->ends_at_ms);
+        history_add_local_time(b, l->ends_at_ms);
     }
 }
 
@@ -194,10 +195,10 @@ static const struct {
     {"notified", add_sent},
     {"not_notified", add_sent},
     {"notified_by_another", add_sent},
-    {"no_notification", add_unsaid},
+    {"no_notification", add_skipped_notification},
     {"forwarded", add_forwarded},
     {"not_forwarded", add_forwarded},
-    {"refused", add_refused},
+    {"refused", add_rejected},
     {"silence", add_silence},
     {"configuration", add_configuration},
     {"duty", add_duty},
@@ -230,7 +231,7 @@ void history_add_text(struct buf *b, struct json_object *line, struct json_objec
                     INTO("cause", &l.cause), INTO("by", &l.by), INTO("from", &l.from),
                     INTO("id", &l.id), INTO("hash", &l.hash), INTO("created_by", &l.created_by),
                     INTO("comment", &l.comment), INTO("matchers", &l.matchers),
-                    INTO("maybe_twice", &l.twice), INTO_ARRAY("alerts", &l.firing),
+                    INTO("maybe_twice", &l.duplicate_cause), INTO_ARRAY("alerts", &l.firing),
                     INTO_ARRAY("ended", &l.ended), INTO("alerts_n", &l.firing_n),
                     INTO("ended_n", &l.ended_n), INTO("tries", &l.tries),
                     INTO("ends_at_ms", &l.ends_at_ms));

@@ -8,7 +8,7 @@
 struct json_object;
 
 /* Appends the local time, such as "2026-01-02 03:04:05". */
-void history_add_clock(struct buf *b, int64_t wall_ms);
+void history_add_local_time(struct buf *b, int64_t wall_ms);
 /* Appends the line's local time followed by two spaces. */
 void history_add_time(struct buf *b, struct json_object *line);
 /* Appends the labels in the form DiskFull{instance="db1"}. Very long values are truncated. */
@@ -21,4 +21,4 @@ void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts,
 void history_add_text(struct buf *b, struct json_object *line, struct json_object *alerts,
                       struct arena *a);
 /* Returns a readable explanation of why a notification may be a duplicate. */
-const char *history_twice_text(struct str cause);
+const char *history_duplicate_reason(struct str cause);

@@ -11,7 +11,7 @@
 
 #include <errno.h>
 
-#define STARTS_MS MS_PER_MIN
+#define STARTUP_MS MS_PER_MIN
 
 enum stage { STAGE_RECEIVED, STAGE_WAITED, STAGE_ANSWERED, STAGE_ALL, STAGES };
 
@@ -24,32 +24,32 @@ struct firing { /* State of one alert from when it fires until it resolves. */
     uint64_t fp;
     bool fires;
     int64_t starts_at_ms, received_ms;
-    struct str muted_by; /* Cause of the suppression, or "" if the alert was not muted. */
-    struct str told[8];  /* Integrations that have been notified of this firing. */
-    size_t told_n;
+    struct str muted_by;    /* Cause of the suppression, or "" if the alert was not muted. */
+    struct str notified[8]; /* Integrations that have been notified of this firing. */
+    size_t notified_n;
     UT_hash_handle hh;
 };
 
-struct way { /* The latency of one alert's first notification to one integration. */
+struct sample { /* The latency of one alert's first notification to one integration. */
     uint64_t fp;
-    const struct history_event *told;
+    const struct history_event *notified;
     int64_t ms[STAGES];
     struct str muted_by;
     /* Whether the edge had just started, in which case it waits for its cluster to settle. */
-    bool edge_began;
+    bool edge_just_started;
 };
 
-struct measuring {
+struct measurement {
     const struct history_events *events;
     int64_t *started_ms; /* Most recent start time of each node. */
     struct firing *firing;
-    struct way *v;
+    struct sample *v;
     size_t n, cap;
 };
 
 /* ---- Measuring ---- */
 
-static struct firing *firing_of(struct measuring *m, uint64_t fp)
+static struct firing *firing_of(struct measurement *m, uint64_t fp)
 {
     struct firing *f;
 
@@ -64,24 +64,24 @@ static struct firing *firing_of(struct measuring *m, uint64_t fp)
 
 /* Returns true, and records the integration, if this is its first notification in the current
  * firing. */
-static bool is_news(struct firing *f, struct str to)
+static bool is_first_notification(struct firing *f, struct str to)
 {
-    for (size_t i = 0; i < f->told_n; i++) {
-        if (str_eq(f->told[i], to))
+    for (size_t i = 0; i < f->notified_n; i++) {
+        if (str_eq(f->notified[i], to))
             return false;
     }
-    if (!f->fires || f->told_n == ARRAY_SIZE(f->told))
+    if (!f->fires || f->notified_n == ARRAY_SIZE(f->notified))
         return false;
-    f->told[f->told_n++] = to;
+    f->notified[f->notified_n++] = to;
     return true;
 }
 
-static void measure_one(struct measuring *m, const struct history_event *ev, struct firing *f)
+static void measure_one(struct measurement *m, const struct history_event *ev, struct firing *f)
 {
-    struct way w = {.fp = f->fp, .told = ev, .muted_by = f->muted_by};
+    struct sample w = {.fp = f->fp, .notified = ev, .muted_by = f->muted_by};
     int64_t begun_ms = ev->begun_at_ms != 0 ? ev->begun_at_ms : ev->at_ms;
 
-    w.edge_began = begun_ms - m->started_ms[ev->edge] < STARTS_MS;
+    w.edge_just_started = begun_ms - m->started_ms[ev->edge] < STARTUP_MS;
     w.ms[STAGE_RECEIVED] = max_i64(f->received_ms - f->starts_at_ms, 0);
     w.ms[STAGE_WAITED] = max_i64(begun_ms - f->received_ms, 0);
     w.ms[STAGE_ANSWERED] = max_i64(ev->at_ms - begun_ms, 0);
@@ -89,7 +89,7 @@ static void measure_one(struct measuring *m, const struct history_event *ev, str
     *VEC_PUSH(m) = w;
 }
 
-static void take(struct measuring *m, const struct history_event *ev)
+static void process_event(struct measurement *m, const struct history_event *ev)
 {
     struct firing *f;
 
@@ -115,8 +115,8 @@ static void take(struct measuring *m, const struct history_event *ev)
         case HISTORY_MUTED:
             f->muted_by = ev->cause;
             break;
-        case HISTORY_TOLD:
-            if (is_news(f, ev->to))
+        case HISTORY_NOTIFIED:
+            if (is_first_notification(f, ev->to))
                 measure_one(m, ev, f);
             break;
         }
@@ -125,7 +125,7 @@ static void take(struct measuring *m, const struct history_event *ev)
 
 /* ---- Explaining the delay ---- */
 
-static void add_span(struct buf *b, int64_t ms)
+static void add_duration(struct buf *b, int64_t ms)
 {
     if (ms < 10 * MS_PER_S)
         buf_add_fmt(b, "%lld.%03llds", (long long)(ms / MS_PER_S), (long long)(ms % MS_PER_S));
@@ -133,25 +133,25 @@ static void add_span(struct buf *b, int64_t ms)
         duration_add(b, (ms + MS_PER_S / 2) / MS_PER_S * MS_PER_S);
 }
 
-static void add_wait(const struct way *w, struct buf *b)
+static void add_wait(const struct sample *w, struct buf *b)
 {
-    int64_t peers_ms = w->told->begun_at_ms - w->told->flushed_at_ms;
+    int64_t peers_ms = w->notified->begun_at_ms - w->notified->flushed_at_ms;
 
     if (w->muted_by.n > 0)
         buf_add_fmt(b, "it was muted (" STR_FMT ")", STR_ARG(w->muted_by));
-    else if (w->told->flushed_at_ms != 0 && peers_ms > w->ms[STAGE_WAITED] / 2)
+    else if (w->notified->flushed_at_ms != 0 && peers_ms > w->ms[STAGE_WAITED] / 2)
         buf_add_str(b, STR("the edge waited for another one, whose turn it was"));
-    else if (w->told->page)
+    else if (w->notified->page)
         buf_add_str(b, STR("the delay of the policy's step"));
-    else if (w->edge_began)
+    else if (w->edge_just_started)
         buf_add_str(b, STR("the edge had just started"));
-    else if (str_eq_c(w->told->cause, "first notification"))
+    else if (str_eq_c(w->notified->cause, "first notification"))
         buf_add_str(b, STR("group_wait"));
     else
         buf_add_str(b, STR("its group had been notified before: group_interval"));
 }
 
-static void add_why(const struct way *w, struct buf *b)
+static void add_delay_reason(const struct sample *w, struct buf *b)
 {
     enum stage longest = STAGE_RECEIVED;
 
@@ -159,14 +159,15 @@ static void add_why(const struct way *w, struct buf *b)
         if (w->ms[s] > w->ms[longest])
             longest = s;
     }
-    add_span(b, w->ms[longest]);
+    add_duration(b, w->ms[longest]);
     buf_add_char(b, ' ');
     if (longest == STAGE_RECEIVED)
         buf_add_str(b, STR("until its source had sent it"));
     else if (longest == STAGE_WAITED)
         add_wait(w, b);
-    else if (w->told->tries > 1)
-        buf_add_fmt(b, "until the receiver took it, at attempt %lld", (long long)w->told->tries);
+    else if (w->notified->tries > 1)
+        buf_add_fmt(b, "until the receiver took it, at attempt %lld",
+                    (long long)w->notified->tries);
     else
         buf_add_str(b, STR("until the receiver answered"));
 }
@@ -182,7 +183,7 @@ static int by_number(const void *a, const void *b)
 
 static int slowest_first(const void *a, const void *b)
 {
-    const struct way *x = a, *y = b;
+    const struct sample *x = a, *y = b;
 
     return (x->ms[STAGE_ALL] < y->ms[STAGE_ALL]) - (x->ms[STAGE_ALL] > y->ms[STAGE_ALL]);
 }
@@ -190,7 +191,7 @@ static int slowest_first(const void *a, const void *b)
 static const unsigned percents[] = {50, 90, 99, 100};
 
 /* Computes the stage's percentiles with the nearest-rank method. */
-static void percentiles(const struct measuring *m, enum stage s, int64_t *ret)
+static void percentiles(const struct measurement *m, enum stage s, int64_t *ret)
 {
     int64_t *v = ARENA_ARRAY(m->events->arena, int64_t, m->n);
 
@@ -201,7 +202,7 @@ static void percentiles(const struct measuring *m, enum stage s, int64_t *ret)
         ret[i] = v[(m->n * percents[i] + 99) / 100 - 1];
 }
 
-static void print_stages(const struct measuring *m)
+static void print_stages(const struct measurement *m)
 {
     static const char *const columns[] = {"Stage", "Half", "90 %", "99 %", "Slowest"};
     int64_t ms[ARRAY_SIZE(percents)];
@@ -214,7 +215,7 @@ static void print_stages(const struct measuring *m)
         table_add(&t, str_from(stage_texts[s]));
         for (size_t i = 0; i < ARRAY_SIZE(ms); i++) {
             buf_reset(&b);
-            add_span(&b, ms[i]);
+            add_duration(&b, ms[i]);
             table_add(&t, buf_str(&b));
         }
     }
@@ -222,21 +223,21 @@ static void print_stages(const struct measuring *m)
     table_clear(&t);
 }
 
-static void print_one(const struct measuring *m, const struct way *w)
+static void print_one(const struct measurement *m, const struct sample *w)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    add_span(&b, w->ms[STAGE_ALL]);
+    add_duration(&b, w->ms[STAGE_ALL]);
     buf_add_str(&b, STR("  "));
     history_events_add_alert(m->events, w->fp, &b);
-    buf_add_fmt(&b, " to " STR_FMT " at ", STR_ARG(w->told->to));
-    history_add_clock(&b, w->told->at_ms);
+    buf_add_fmt(&b, " to " STR_FMT " at ", STR_ARG(w->notified->to));
+    history_add_local_time(&b, w->notified->at_ms);
     buf_add_str(&b, STR(": "));
-    add_why(w, &b);
+    add_delay_reason(w, &b);
     table_print_clean("", buf_str(&b));
 }
 
-static void print_json(const struct measuring *m, size_t limit)
+static void print_json(const struct measurement *m, size_t limit)
 {
     int64_t ms[ARRAY_SIZE(percents)];
     struct json_writer w;
@@ -254,16 +255,16 @@ static void print_json(const struct measuring *m, size_t limit)
     json_close_object(&w);
     json_key_array(&w, "slowest");
     for (size_t i = 0; i < m->n && i < limit; i++) {
-        const struct way *way = &m->v[i];
+        const struct sample *sample = &m->v[i];
         struct buf why CLEARED = BUF_EMPTY;
 
-        add_why(way, &why);
+        add_delay_reason(sample, &why);
         json_open_object(&w);
-        JSON_PUT(&w, KV_HEX("alert", way->fp), KV("to", way->told->to),
-                 KV("at_ms", way->told->at_ms), KV("why", buf_str(&why)));
+        JSON_PUT(&w, KV_HEX("alert", sample->fp), KV("to", sample->notified->to),
+                 KV("at_ms", sample->notified->at_ms), KV("why", buf_str(&why)));
         for (enum stage s = 0; s < STAGES; s++) {
             json_key(&w, arena_fmt(m->events->arena, "%s_ms", stage_keys[s]).p);
-            json_add_i64(&w, way->ms[s]);
+            json_add_i64(&w, sample->ms[s]);
         }
         json_close_object(&w);
     }
@@ -271,7 +272,7 @@ static void print_json(const struct measuring *m, size_t limit)
     history_events_end_json(m->events, &w, &b);
 }
 
-static void print_all(const struct measuring *m, size_t limit)
+static void print_all(const struct measurement *m, size_t limit)
 {
     if (m->n == 0) {
         printf("nobody was notified of a new alert\n");
@@ -283,13 +284,13 @@ static void print_all(const struct measuring *m, size_t limit)
         print_one(m, &m->v[i]);
 }
 
-static void tell(const struct history_events *events, bool json, size_t limit)
+static void print_latency(const struct history_events *events, bool json, size_t limit)
 {
-    struct measuring m = {.events = events};
+    struct measurement m = {.events = events};
 
     m.started_ms = ARENA_ARRAY(events->arena, int64_t, events->edges_n);
     for (size_t i = 0; i < events->n; i++)
-        take(&m, &events->v[i]);
+        process_event(&m, &events->v[i]);
     if (m.n > 0)
         qsort(m.v, m.n, sizeof(*m.v), slowest_first);
     if (json)
@@ -302,5 +303,5 @@ static void tell(const struct history_events *events, bool json, size_t limit)
 
 int latency_run(const struct cli_args *a)
 {
-    return history_events_run(a, tell);
+    return history_events_run(a, print_latency);
 }

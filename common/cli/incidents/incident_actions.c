@@ -12,7 +12,7 @@
 #define API "/api/v1/incidents"
 #define ID_MIN 6 /* Minimum number of hex digits that the server needs to find an incident. */
 
-struct verb {
+struct action {
     const char *name; /* Last path segment of the API endpoint. */
     const char *done, *question;
 };
@@ -41,50 +41,51 @@ static void put_options(struct json_writer *w, const struct cli_args *a)
 
 /* Appends the unreachable sites that the action has not been delivered to, such as "ams1, fra1".
  * Appends nothing if there are none. */
-static void add_cut_off(struct buf *b, struct json_object *answer)
+static void add_unreachable_sites(struct buf *b, struct json_object *response)
 {
     struct json_object *sites = NULL;
 
-    if (answer == NULL || json_get_array(answer, "cut_off", &sites, NULL) < 0)
+    if (response == NULL || json_get_array(response, "cut_off", &sites, NULL) < 0)
         return;
     JSON_EACH (sites, it)
         buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", json_object_get_string(it.o));
 }
 
 /* Prints the result of an action on one incident and returns the exit status. */
-static int tell(const char *id, const struct verb *v, const struct cli_answer *answer)
+static int print_result(const char *id, const struct action *v, const struct cli_response *response)
 {
-    struct buf cut_off CLEARED = BUF_EMPTY;
+    struct buf unreachable CLEARED = BUF_EMPTY;
 
-    if (answer->status == 200) {
+    if (response->status == 200) {
         printf("incident %s: %s\n", id, v->done);
         return 0;
     }
-    add_cut_off(&cut_off, answer->json);
-    if (answer->status == 202 && cut_off.n > 0 &&
+    add_unreachable_sites(&unreachable, response->json);
+    if (response->status == 202 && unreachable.n > 0 &&
         (strcmp(v->name, "ack") == 0 || strcmp(v->name, "resolve") == 0)) {
         printf("incident %s: %s, but not at %s, which is cut off: if its edges page, they go on; "
                "acknowledge there, too\n",
-               id, v->done, cut_off.p);
+               id, v->done, unreachable.p);
         return 0;
     }
-    if (answer->status == 202) {
+    if (response->status == 202) {
         printf("incident %s: %s, but the node that pages does not know yet%s\n", id, v->done,
                strcmp(v->name, "ack") == 0 ? "; a step may still be sent" : "");
         return 0;
     }
     /* Suggest --force only if the server's error mentions it. It would not help if the incident is
      * already resolved. */
-    if (answer->status == 409 && strcmp(v->name, "resolve") == 0 &&
-        strstr(cli_answer_error(answer), "force") != NULL)
-        return cli_fail("incident %s: %s (give --force)", id, cli_answer_error(answer));
-    return cli_fail("incident %s: %s (status %ld)", id, cli_answer_error(answer), answer->status);
+    if (response->status == 409 && strcmp(v->name, "resolve") == 0 &&
+        strstr(cli_response_error(response), "force") != NULL)
+        return cli_fail("incident %s: %s (give --force)", id, cli_response_error(response));
+    return cli_fail("incident %s: %s (status %ld)", id, cli_response_error(response),
+                    response->status);
 }
 
-static int change_one(const struct cli_http *http, const char *id, const struct verb *v,
+static int change_one(const struct cli_http *http, const char *id, const struct action *v,
                       const char *body)
 {
-    struct cli_answer answer;
+    struct cli_response response;
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
     int rc;
@@ -92,15 +93,15 @@ static int change_one(const struct cli_http *http, const char *id, const struct 
     buf_add_fmt(&path, API "/");
     url_escape(&path, str_from(id), "");
     buf_add_fmt(&path, "/%s", v->name);
-    if (cli_http_call(http, "POST", path.p, body, &answer, &err) < 0) {
+    if (cli_http_call(http, "POST", path.p, body, &response, &err) < 0) {
         rc = cli_fail("incident %s: %s", id, err.text);
-    } else if (http->json && answer.json != NULL) {
-        objects_print_json(&answer);
-        rc = answer.status == 200 || answer.status == 202 ? 0 : 1;
+    } else if (http->json && response.json != NULL) {
+        objects_print_json(&response);
+        rc = response.status == 200 || response.status == 202 ? 0 : 1;
     } else {
-        rc = tell(id, v, &answer);
+        rc = print_result(id, v, &response);
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     return rc;
 }
 
@@ -123,12 +124,12 @@ static bool wants_matching(const struct cli_args *a, size_t args_n)
 /* Builds the body of a bulk request. `only` restricts the request to the incidents that the user
  * confirmed. It is NULL for the dry run and with --yes. */
 static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
-                         const struct verb *v, const char *with, struct json_object *only,
+                         const struct action *v, const char *action_body, struct json_object *only,
                          bool dry_run)
 {
     static const char *const filters[] = {"team", "site"};
     struct json_writer w = {.out = b};
-    uint64_t most;
+    uint64_t max_matches;
 
     json_open_object(&w);
     json_put_str(&w, "act", str_from(v->name));
@@ -140,10 +141,10 @@ static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
         if (cli_get(a, filters[i]) != NULL)
             json_put_str(&w, filters[i], str_from(cli_get(a, filters[i])));
     }
-    if (str_to_u64(str_from(cli_get(a, "most")), &most))
-        json_put_u64(&w, "most", most);
+    if (str_to_u64(str_from(cli_get(a, "most")), &max_matches))
+        json_put_u64(&w, "most", max_matches);
     json_key(&w, "with");
-    json_add_raw(&w, str_from(with));
+    json_add_raw(&w, str_from(action_body));
     if (only != NULL) {
         json_key_array(&w, "only");
         JSON_EACH (only, it) {
@@ -158,7 +159,7 @@ static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
     json_close_object(&w);
 }
 
-static int post(const struct cli_http *http, const char *body, struct cli_answer *ret,
+static int post(const struct cli_http *http, const char *body, struct cli_response *ret,
                 struct json_object **ret_list, struct err *err)
 {
     int rc = cli_http_call(http, "POST", API "/acts", body, ret, err);
@@ -167,11 +168,11 @@ static int post(const struct cli_http *http, const char *body, struct cli_answer
         return rc;
     if (ret->json == NULL || json_get_array(ret->json, "incidents", ret_list, err) < 0 ||
         *ret_list == NULL)
-        return err_set(err, -EIO, "%s (status %ld)", cli_answer_error(ret), ret->status);
+        return err_set(err, -EIO, "%s (status %ld)", cli_response_error(ret), ret->status);
     return 0;
 }
 
-static bool confirm(const struct verb *v, size_t n)
+static bool confirm(const struct action *v, size_t n)
 {
     char line[16] = "";
 
@@ -184,26 +185,26 @@ static bool confirm(const struct verb *v, size_t n)
 /* Prints the result for each incident of a bulk response. Some actions can only be decided by the
  * node that pages for the incident. Those are sent again individually, which follows the redirect
  * to that node. */
-static int tell_all(const struct cli_http *http, const struct verb *v, struct json_object *list,
-                    const char *with)
+static int print_results(const struct cli_http *http, const struct action *v,
+                         struct json_object *list, const char *action_body)
 {
     int rc = 0;
 
     JSON_EACH (list, it) {
-        struct cli_answer answer = {.status = 0};
+        struct cli_response response = {.status = 0};
         struct str id = STR_EMPTY, url = STR_EMPTY;
         int64_t status = 0;
 
         if (JSON_GET(it.o, NULL, INTO("id", &id), INTO("status", &status),
-                     INTO_OBJECT("answer", &answer.json)) < 0)
+                     INTO_OBJECT("answer", &response.json)) < 0)
             continue;
-        answer.status = (long)status;
-        if (status != 202 && answer.json != NULL)
-            (void)!json_get_str(answer.json, "url", &url, NULL);
+        response.status = (long)status;
+        if (status != 202 && response.json != NULL)
+            (void)!json_get_str(response.json, "url", &url, NULL);
         if (url.n > 0)
-            rc |= change_one(http, id.p, v, with);
+            rc |= change_one(http, id.p, v, action_body);
         else
-            rc |= tell(id.p, v, &answer);
+            rc |= print_result(id.p, v, &response);
     }
     return rc;
 }
@@ -211,21 +212,21 @@ static int tell_all(const struct cli_http *http, const struct verb *v, struct js
 /* Applies the action to all matching incidents. Unless --yes is given, first lists them and asks
  * for confirmation, and then acts only on the listed ones. */
 static int change_matching(const struct cli_http *http, const struct cli_args *a, size_t args_n,
-                           const struct verb *v, const char *with)
+                           const struct action *v, const char *action_body)
 {
     struct buf body CLEARED = BUF_EMPTY;
-    struct cli_answer shown = {.status = 0}, answer = {.status = 0};
+    struct cli_response shown = {.status = 0}, response = {.status = 0};
     struct json_object *only = NULL, *list = NULL;
     struct err err;
-    uint64_t most;
+    uint64_t max_matches;
     int rc = 0;
 
-    if (!str_to_u64(str_from(cli_get(a, "most")), &most))
+    if (!str_to_u64(str_from(cli_get(a, "most")), &max_matches))
         return cli_fail("--most is a number");
     if (http->json && !cli_on(a, "yes"))
         return cli_fail("-o json asks nobody: give --yes");
     if (!cli_on(a, "yes")) {
-        make_request(&body, a, args_n, v, with, NULL, true);
+        make_request(&body, a, args_n, v, action_body, NULL, true);
         rc = post(http, body.p, &shown, &only, &err);
         if (rc == 0)
             incidents_print(only);
@@ -235,34 +236,34 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
         buf_reset(&body);
     }
     if (rc == 0 && (only == NULL || json_object_array_length(only) > 0)) {
-        make_request(&body, a, args_n, v, with, only, false);
-        rc = post(http, body.p, &answer, &list, &err);
+        make_request(&body, a, args_n, v, action_body, only, false);
+        rc = post(http, body.p, &response, &list, &err);
         if (rc == 0 && http->json) {
-            objects_print_json(&answer);
-            rc = answer.status == 200 || answer.status == 202 ? 0 : 1;
+            objects_print_json(&response);
+            rc = response.status == 200 || response.status == 202 ? 0 : 1;
         } else if (rc == 0 && json_object_array_length(list) == 0)
             (void)printf("no incidents\n");
-        else if (rc == 0 && tell_all(http, v, list, with) != 0)
+        else if (rc == 0 && print_results(http, v, list, action_body) != 0)
             rc = 1;
     }
-    cli_answer_clear(&shown);
-    cli_answer_clear(&answer);
+    cli_response_clear(&shown);
+    cli_response_clear(&response);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }
 
 /* ---- Commands ---- */
 
-/* Returns whether the text is an incident ID or ID prefix of at least `least` hex digits. */
-static bool is_id(const char *text, size_t least)
+/* Returns whether the text is an incident ID or ID prefix of at least `min_digits` hex digits. */
+static bool is_id(const char *text, size_t min_digits)
 {
     size_t n = strspn(text, "0123456789abcdefABCDEF");
 
-    return n >= least && text[n] == '\0';
+    return n >= min_digits && text[n] == '\0';
 }
 
 /* Checks that all arguments look like IDs before any request is sent. Otherwise a note with
  * unquoted text would attach only its last word, and the other words would be treated as IDs. */
-static int check_ids(const struct cli_args *a, size_t args_n, const struct verb *v)
+static int check_ids(const struct cli_args *a, size_t args_n, const struct action *v)
 {
     bool notes = strcmp(v->name, "note") == 0;
 
@@ -282,7 +283,8 @@ static int check_ids(const struct cli_args *a, size_t args_n, const struct verb 
 
 /* Applies the action to the incidents selected by the arguments. Continues with the other incidents
  * if one fails. */
-static int change(const struct cli_args *a, size_t args_n, const struct verb *v, const char *with)
+static int change(const struct cli_args *a, size_t args_n, const struct action *v,
+                  const char *action_body)
 {
     struct cli_http http;
     struct err err;
@@ -295,50 +297,51 @@ static int change(const struct cli_args *a, size_t args_n, const struct verb *v,
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     if (wants_matching(a, args_n)) {
-        status = change_matching(&http, a, args_n, v, with);
+        status = change_matching(&http, a, args_n, v, action_body);
     } else {
         for (size_t i = 0; i < args_n; i++)
-            status |= change_one(&http, a->args[i], v, with);
+            status |= change_one(&http, a->args[i], v, action_body);
     }
     cli_http_close(&http);
     return status;
 }
 
-static int change_by_options(const struct cli_args *a, const struct verb *v)
+static int change_by_options(const struct cli_args *a, const struct action *v)
 {
-    struct buf with CLEARED = BUF_EMPTY;
-    struct json_writer w = {.out = &with};
+    struct buf action_body CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &action_body};
 
     put_options(&w, a);
-    return change(a, a->args_n, v, with.p);
+    return change(a, a->args_n, v, action_body.p);
 }
 
 static int run_ack(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct verb){"ack", "acknowledged", "acknowledge"});
+    return change_by_options(a, &(struct action){"ack", "acknowledged", "acknowledge"});
 }
 
 static int run_note(const struct cli_args *a)
 {
-    struct buf with CLEARED = BUF_EMPTY;
-    struct json_writer w = {.out = &with};
+    struct buf action_body CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &action_body};
     const char *text = a->args[a->args_n - 1];
 
     if (text[strspn(text, " \t\n")] == '\0')
         return cli_fail("the note is empty");
     JSON_OBJECT(&w, KV("comment", text));
-    return change(a, a->args_n - 1, &(struct verb){"note", "noted", "note this about"}, with.p);
+    return change(a, a->args_n - 1, &(struct action){"note", "noted", "note this about"},
+                  action_body.p);
 }
 
 static int run_unack(const struct cli_args *a)
 {
     return change_by_options(
-        a, &(struct verb){"unack", "acknowledgement taken back", "take back the acks of"});
+        a, &(struct action){"unack", "acknowledgement taken back", "take back the acks of"});
 }
 
 static int run_escalate(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct verb){"escalate", "the next step is due", "escalate"});
+    return change_by_options(a, &(struct action){"escalate", "the next step is due", "escalate"});
 }
 
 static int run_page(const struct cli_args *a)
@@ -346,19 +349,19 @@ static int run_page(const struct cli_args *a)
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-schedule") == NULL &&
         cli_get(a, "to-team") == NULL)
         return cli_fail("page whom? Give --to-user, --to-schedule or --to-team");
-    return change_by_options(a, &(struct verb){"responders", "they are paged", "page them for"});
+    return change_by_options(a, &(struct action){"responders", "they are paged", "page them for"});
 }
 
 static int run_reassign(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-team") == NULL)
         return cli_fail("to whom? Give --to-team or --to-user");
-    return change_by_options(a, &(struct verb){"reassign", "reassigned", "reassign"});
+    return change_by_options(a, &(struct action){"reassign", "reassigned", "reassign"});
 }
 
 static int run_resolve(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct verb){"resolve", "resolved", "resolve"});
+    return change_by_options(a, &(struct action){"resolve", "resolved", "resolve"});
 }
 
 #define COMMENT \
@@ -473,4 +476,4 @@ static const struct cli_command commands[] = {
     },
 };
 
-const struct cli_table cli_incident_acts = {.commands = commands, .n = ARRAY_SIZE(commands)};
+const struct cli_table cli_incident_actions = {.commands = commands, .n = ARRAY_SIZE(commands)};

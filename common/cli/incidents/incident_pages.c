@@ -21,7 +21,7 @@ static bool is_since(struct json_object *o, const char *key, struct str since)
 /* Returns whether the timeline entry is a page or, if `acks` is set, an acknowledgement change.
  * Other entries describe steps, sites and alerts. Every node knows all acknowledgements, so they
  * are collected from one node only. */
-static bool is_about_people(struct json_object *entry, bool acks)
+static bool is_page_or_ack(struct json_object *entry, bool acks)
 {
     static const char *const kinds[] = {"paged", "page refused", "acknowledged", "unacknowledged"};
     struct str what = STR_EMPTY;
@@ -44,7 +44,7 @@ static void copy_field(struct json_object *to, const char *name, struct json_obj
 
 /* If the page's reason is the generic "step", replaces it with `step`, the description from the
  * preceding step entry of the timeline. */
-static void explain(struct json_object *row, struct str step)
+static void describe_step(struct json_object *row, struct str step)
 {
     struct str why = STR_EMPTY;
     struct buf b CLEARED = BUF_EMPTY;
@@ -72,16 +72,16 @@ static bool is_same(struct json_object *a, struct json_object *b, const char *ke
 
 /* Returns whether `rows` already contains the timeline entry. Entries are replicated, so every
  * global node that has received an entry returns it. */
-static bool is_told(struct json_object *rows, struct json_object *entry,
-                    struct json_object *incident)
+static bool is_already_listed(struct json_object *rows, struct json_object *entry,
+                              struct json_object *incident)
 {
-    struct str id = STR_EMPTY, of = STR_EMPTY;
+    struct str id = STR_EMPTY, row_incident = STR_EMPTY;
 
     if (json_get_str(entry, "incident", &id, NULL) < 0 || id.n == 0)
         (void)!json_get_str(incident, "id", &id, NULL);
     JSON_EACH (rows, it) {
         if (is_same(it.o, entry, "id") ||
-            (json_get_str(it.o, "incident", &of, NULL) == 0 && str_eq(of, id) &&
+            (json_get_str(it.o, "incident", &row_incident, NULL) == 0 && str_eq(row_incident, id) &&
              is_same(it.o, entry, "node") && is_same(it.o, entry, "at") &&
              is_same(it.o, entry, "what") && is_same(it.o, entry, "who")))
             return true;
@@ -89,13 +89,13 @@ static bool is_told(struct json_object *rows, struct json_object *entry,
     return false;
 }
 
-static void add_rows(struct json_object *rows, struct json_object *answer, struct str since,
+static void add_rows(struct json_object *rows, struct json_object *response, struct str since,
                      bool acks)
 {
-    struct json_object *timeline = NULL, *incident = objects_about(answer, "incident");
+    struct json_object *timeline = NULL, *incident = objects_unwrap(response, "incident");
     struct str step = STR_EMPTY;
 
-    if (json_get_array(answer, "timeline", &timeline, NULL) < 0)
+    if (json_get_array(response, "timeline", &timeline, NULL) < 0)
         return;
     JSON_EACH (timeline, it) {
         static const char *const keys[] = {"at", "what", "who", "text", "id", "node"};
@@ -105,8 +105,8 @@ static void add_rows(struct json_object *rows, struct json_object *answer, struc
         if (json_get_str(entry, "what", &what, NULL) == 0 && str_eq_c(what, "step") &&
             json_get_str(entry, "text", &step, NULL) < 0)
             step = STR_EMPTY;
-        if (!is_since(entry, "at", since) || !is_about_people(entry, acks) ||
-            is_told(rows, entry, incident))
+        if (!is_since(entry, "at", since) || !is_page_or_ack(entry, acks) ||
+            is_already_listed(rows, entry, incident))
             continue;
         row = json_object_new_object();
         for (size_t k = 0; k < ARRAY_SIZE(keys); k++)
@@ -115,7 +115,7 @@ static void add_rows(struct json_object *rows, struct json_object *answer, struc
         /* Prefer the incident ID that the page itself showed, if it differs. */
         copy_field(row, "incident", entry, "incident");
         copy_field(row, "title", incident, "title");
-        explain(row, step);
+        describe_step(row, step);
         json_object_array_add(rows, row);
     }
 }
@@ -123,7 +123,7 @@ static void add_rows(struct json_object *rows, struct json_object *answer, struc
 static int add_incident(const struct cli_http *http, struct json_object *listed, struct str since,
                         bool acks, struct json_object *rows, struct err *err)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct str id = STR_EMPTY;
     struct buf path CLEARED = BUF_EMPTY;
     int rc = json_get_str(listed, "id", &id, err);
@@ -136,31 +136,31 @@ static int add_incident(const struct cli_http *http, struct json_object *listed,
         return 0;
     buf_add_fmt(&path, INCIDENTS "/");
     url_escape(&path, id, "");
-    rc = cli_http_get(http, path.p, &answer, err);
+    rc = cli_http_get(http, path.p, &response, err);
     if (rc == 0)
-        add_rows(rows, answer.json, since, acks);
-    cli_answer_clear(&answer);
+        add_rows(rows, response.json, since, acks);
+    cli_response_clear(&response);
     return rc;
 }
 
 /* Adds the rows from one node. For the first node, pass `ret_list` to receive its incident list
  * response, which names the other global nodes. For those other nodes, pass NULL. */
 static int collect(const struct cli_http *http, struct str since, struct json_object *rows,
-                   struct cli_answer *ret_list, struct err *err)
+                   struct cli_response *ret_list, struct err *err)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct json_object *list = NULL;
-    int rc = cli_http_get(http, INCIDENTS "?limit=10000", &answer, err);
+    int rc = cli_http_get(http, INCIDENTS "?limit=10000", &response, err);
 
     if (rc == 0)
-        rc = json_get_array(answer.json, "incidents", &list, err);
+        rc = json_get_array(response.json, "incidents", &list, err);
     for (size_t i = 0; rc == 0 && list != NULL && i < json_object_array_length(list); i++)
         rc = add_incident(http, json_object_array_get_idx(list, i), since, ret_list != NULL, rows,
                           err);
     if (rc == 0 && ret_list != NULL)
-        *ret_list = answer;
+        *ret_list = response;
     else
-        cli_answer_clear(&answer);
+        cli_response_clear(&response);
     return rc;
 }
 
@@ -225,7 +225,7 @@ static int run_pages(const struct cli_args *a)
 {
     const char *within = cli_get(a, "within");
     struct json_object *rows, *in_order;
-    struct cli_answer first = {0};
+    struct cli_response first = {0};
     struct cli_http http;
     struct str since;
     bool all = true, edge;
@@ -252,7 +252,7 @@ static int run_pages(const struct cli_args *a)
         print_rows(in_order, all && !edge, http.json);
     json_object_put(in_order);
     json_object_put(rows);
-    cli_answer_clear(&first);
+    cli_response_clear(&first);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : !all;
 }

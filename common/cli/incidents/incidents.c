@@ -11,11 +11,11 @@
 
 /* Prints the "idle" field as a warning. An edge uses that field to explain why it is not on
  * standby. */
-static void warn_of_idle(struct json_object *answer)
+static void warn_if_not_on_standby(struct json_object *response)
 {
     struct str idle = STR_EMPTY;
 
-    if (json_get_str(answer, "idle", &idle, NULL) == 0 && idle.n > 0)
+    if (json_get_str(response, "idle", &idle, NULL) == 0 && idle.n > 0)
         cli_warn(STR_FMT, STR_ARG(idle));
 }
 
@@ -31,16 +31,16 @@ void incidents_print(struct json_object *list)
     objects_print_table(list, columns, ARRAY_SIZE(columns), "no incidents");
 }
 
-static void print_list(struct json_object *answer, struct json_object *list)
+static void print_list(struct json_object *response, struct json_object *list)
 {
     size_t shown = list != NULL ? json_object_array_length(list) : 0;
     uint64_t matching = shown;
     bool standby = false;
 
-    if (json_get_bool(answer, "standby", &standby, NULL) == 0 && standby)
+    if (json_get_bool(response, "standby", &standby, NULL) == 0 && standby)
         cli_warn("this site is on standby, so only its own open incidents are listed");
     incidents_print(list);
-    if (json_get_u64(answer, "matching", &matching, NULL) == 0 && matching > shown)
+    if (json_get_u64(response, "matching", &matching, NULL) == 0 && matching > shown)
         printf("%zu of %llu; --limit shows more\n", shown, (unsigned long long)matching);
 }
 
@@ -48,7 +48,7 @@ static int run_list(const struct cli_args *a)
 {
     static const char *const filters[] = {"state", "team", "site", "limit"};
     struct json_object *list = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
@@ -67,16 +67,16 @@ static int run_list(const struct cli_args *a)
         url_escape(&path, str_from(value), "");
         sep = '&';
     }
-    rc = cli_http_get(&http, path.p, &answer, &err);
+    rc = cli_http_get(&http, path.p, &response, &err);
     if (rc == 0)
-        rc = json_get_array(answer.json, "incidents", &list, &err);
+        rc = json_get_array(response.json, "incidents", &list, &err);
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0)
-        print_list(answer.json, list);
+        print_list(response.json, list);
     if (rc == 0 && !http.json)
-        warn_of_idle(answer.json);
-    cli_answer_clear(&answer);
+        warn_if_not_on_standby(response.json);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -134,27 +134,27 @@ static void print_lists(struct json_object *o)
         if (!json_object_is_type(value, json_type_array) || json_object_array_length(value) == 0 ||
             !json_object_is_type(json_object_array_get_idx(value, 0), json_type_object))
             continue;
-        printf("\n%s%s%s\n", cli_colour(CLI_BOLD), key, cli_colour(CLI_PLAIN));
+        printf("\n%s%s%s\n", cli_color(CLI_BOLD), key, cli_color(CLI_PLAIN));
         print_list_of(key, value);
     }
 }
 
-static void print_incident(struct json_object *answer)
+static void print_incident(struct json_object *response)
 {
-    struct json_object *o = objects_about(answer, "incident");
+    struct json_object *o = objects_unwrap(response, "incident");
 
     drop_duplicate_members(o);
     drop_details(o);
     objects_print_fields(o);
     print_lists(o);
-    if (o != answer)
-        print_lists(answer);
-    warn_of_idle(answer);
+    if (o != response)
+        print_lists(response);
+    warn_if_not_on_standby(response);
 }
 
 static int run_show(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
@@ -164,12 +164,12 @@ static int run_show(const struct cli_args *a)
         return cli_fail("%s", err.text);
     buf_add_fmt(&path, API "/");
     url_escape(&path, str_from(a->args[0]), "");
-    rc = cli_http_get(&http, path.p, &answer, &err);
+    rc = cli_http_get(&http, path.p, &response, &err);
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0)
-        print_incident(answer.json);
-    cli_answer_clear(&answer);
+        print_incident(response.json);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("incident %s: %s", a->args[0], err.text) : 0;
 }

@@ -28,32 +28,32 @@ static void add_name(struct buf *path, const char *name)
 
 /* ---- Showing schedules ---- */
 
-typedef void (*print_fn)(struct json_object *answer);
+typedef void (*print_fn)(struct json_object *response);
 
 static int get(const struct cli_args *a, const char *path, print_fn print)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
     int rc = cli_http_open(a, &http, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path, &answer, &err);
+    rc = cli_http_get(&http, path, &response, &err);
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0)
-        print(answer.json);
-    cli_answer_clear(&answer);
+        print(response.json);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
-static struct json_object *list_of(struct json_object *answer, const char *name)
+static struct json_object *list_of(struct json_object *response, const char *name)
 {
     struct json_object *list = NULL;
 
-    return json_get_array(answer, name, &list, NULL) == 0 ? list : NULL;
+    return json_get_array(response, name, &list, NULL) == 0 ? list : NULL;
 }
 
 static bool has_warning(struct json_object *list)
@@ -65,7 +65,7 @@ static bool has_warning(struct json_object *list)
     return false;
 }
 
-static void print_on_call(struct json_object *answer)
+static void print_on_call(struct json_object *response)
 {
     static const struct object_column columns[] = {
         {"TEAM", {"team"}},
@@ -75,7 +75,7 @@ static void print_on_call(struct json_object *answer)
         {"SCHEDULE", {"schedule"}},
         {"WARNING", {"warning"}}, /* This column is shown only if a row has a warning. */
     };
-    struct json_object *list = list_of(answer, "oncall");
+    struct json_object *list = list_of(response, "oncall");
 
     objects_print_table(list, columns, ARRAY_SIZE(columns) - !has_warning(list),
                         "no team has roles");
@@ -106,7 +106,7 @@ static int run_on_call(const struct cli_args *a)
 static void print_zone(const struct cli_args *a, const char *flag, const char *time)
 {
     struct buf path CLEARED = BUF_EMPTY;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct str zone = STR_EMPTY;
     struct cli_http http;
     struct err err;
@@ -115,11 +115,11 @@ static void print_zone(const struct cli_args *a, const char *flag, const char *t
         return;
     buf_add_fmt(&path, API);
     add_name(&path, a->args[0]);
-    if (cli_http_get(&http, path.p, &answer, &err) == 0 &&
-        json_get_str(answer.json, "time_zone", &zone, NULL) == 0)
+    if (cli_http_get(&http, path.p, &response, &err) == 0 &&
+        json_get_str(response.json, "time_zone", &zone, NULL) == 0)
         (void)fprintf(stderr, "--%s: using %s (" STR_FMT ", the time zone of the schedule)\n", flag,
                       time, STR_ARG(zone));
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     cli_http_close(&http);
 }
 
@@ -141,7 +141,7 @@ static bool read_time(const struct cli_args *a, const char *flag, struct buf *re
     return true;
 }
 
-static void print_schedules(struct json_object *answer)
+static void print_schedules(struct json_object *response)
 {
     static const struct object_column columns[] = {
         {"SCHEDULE", {"name"}},
@@ -150,13 +150,13 @@ static void print_schedules(struct json_object *answer)
         {"TIME ZONE", {"time_zone"}},
     };
 
-    objects_print_table(list_of(answer, "schedules"), columns, ARRAY_SIZE(columns),
+    objects_print_table(list_of(response, "schedules"), columns, ARRAY_SIZE(columns),
                         "global.yml has no schedules");
 }
 
 /* Prepares an override for display. Describes a swap as "swaps with USER", and removes the
  * "cancelled" field if it is false. */
-static void put_override(struct json_object *o)
+static void format_override(struct json_object *o)
 {
     struct str with = STR_EMPTY;
     bool swap = false, cancelled = false;
@@ -174,7 +174,7 @@ static void put_override(struct json_object *o)
         json_object_object_del(o, "cancelled");
 }
 
-static void print_shifts(struct json_object *answer)
+static void print_shifts(struct json_object *response)
 {
     static const struct object_column shifts[] = {
         {"FROM", {"from"}},
@@ -188,13 +188,13 @@ static void print_shifts(struct json_object *answer)
         {"INSTEAD OF", {"instead_of"}}, {"BY", {"by"}},
         {"CANCELLED", {"cancelled"}},   {"COMMENT", {"comment"}},
     };
-    struct json_object *list = list_of(answer, "overrides");
+    struct json_object *list = list_of(response, "overrides");
 
-    objects_print_table(list_of(answer, "shifts"), shifts, ARRAY_SIZE(shifts), "no shifts");
+    objects_print_table(list_of(response, "shifts"), shifts, ARRAY_SIZE(shifts), "no shifts");
     if (list == NULL || json_object_array_length(list) == 0)
         return;
     JSON_EACH (list, it)
-        put_override(it.o);
+        format_override(it.o);
     (void)printf("\n");
     objects_print_table(list, overrides, ARRAY_SIZE(overrides), "");
 }
@@ -214,11 +214,11 @@ static int run_show(const struct cli_args *a)
     return get(a, path.p, print_shifts);
 }
 
-static void print_address(struct json_object *answer)
+static void print_address(struct json_object *response)
 {
     struct str url = STR_EMPTY;
 
-    if (json_get_str(answer, "url", &url, NULL) == 0)
+    if (json_get_str(response, "url", &url, NULL) == 0)
         (void)printf(STR_FMT "\n", STR_ARG(url));
 }
 
@@ -240,23 +240,23 @@ static int run_calendar(const struct cli_args *a)
 static int call(const struct cli_args *a, const char *method, const char *path, const char *body,
                 const char *done)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
     int rc = cli_http_open(a, &http, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_call(&http, method, path, body, &answer, &err);
-    if (rc == 0 && answer.status != 200)
-        rc = err_set(&err, -EIO, "%s", cli_answer_error(&answer));
+    rc = cli_http_call(&http, method, path, body, &response, &err);
+    if (rc == 0 && response.status != 200)
+        rc = err_set(&err, -EIO, "%s", cli_response_error(&response));
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0) {
         (void)printf("%s\n", done);
-        objects_print_fields(answer.json);
+        objects_print_fields(response.json);
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }

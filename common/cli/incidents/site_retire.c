@@ -9,33 +9,33 @@
 
 #include <stdio.h>
 
-struct retiring {
+struct retire_state {
     const char *site, *path;
     size_t done, failed;
 };
 
-static void ask(const struct cli_http *http, struct str node, struct retiring *r)
+static void retire_on_node(const struct cli_http *http, struct str node, struct retire_state *r)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct err err;
 
-    if (cli_http_call(http, "DELETE", r->path, NULL, &answer, &err) < 0) {
+    if (cli_http_call(http, "DELETE", r->path, NULL, &response, &err) < 0) {
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), err.text);
         r->failed++;
-    } else if (answer.status == 200) {
+    } else if (response.status == 200) {
         printf(STR_FMT "  %s is forgotten\n", STR_ARG(node), r->site);
         r->done++;
-    } else if (answer.status == 404) {
+    } else if (response.status == 404) {
         printf(STR_FMT "  does not know %s\n", STR_ARG(node), r->site);
     } else {
-        (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_answer_error(&answer));
+        (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_response_error(&response));
         r->failed++;
     }
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
 }
 
-static void ask_others(const struct cli_http *http, struct json_object *globals, struct str self,
-                       struct retiring *r)
+static void retire_on_other_nodes(const struct cli_http *http, struct json_object *globals,
+                                  struct str self, struct retire_state *r)
 {
     JSON_EACH (globals, it) {
         struct str name = STR_EMPTY, url = STR_EMPTY;
@@ -50,7 +50,7 @@ static void ask_others(const struct cli_http *http, struct json_object *globals,
             continue;
         }
         other.url = arena_str(http->arena, url).p;
-        ask(&other, name, r);
+        retire_on_node(&other, name, r);
     }
 }
 
@@ -58,9 +58,9 @@ int cli_site_retire(const struct cli_args *a)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct json_object *globals = NULL;
-    struct retiring r = {.site = a->args[0]};
+    struct retire_state r = {.site = a->args[0]};
     struct str self = STR_EMPTY;
-    struct cli_answer first = {0};
+    struct cli_response first = {0};
     struct cli_http http;
     struct err err;
     int rc;
@@ -75,10 +75,10 @@ int cli_site_retire(const struct cli_args *a)
     if (rc == 0)
         rc = JSON_GET(first.json, &err, INTO("node", &self), INTO_ARRAY("globals", &globals));
     if (rc == 0) {
-        ask(&http, self, &r);
-        ask_others(&http, globals, self, &r);
+        retire_on_node(&http, self, &r);
+        retire_on_other_nodes(&http, globals, self, &r);
     }
-    cli_answer_clear(&first);
+    cli_response_clear(&first);
     cli_http_close(&http);
     if (rc < 0)
         return cli_fail("%s", err.text);

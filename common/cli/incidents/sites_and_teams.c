@@ -12,21 +12,21 @@ static int run_get(const struct cli_args *a, const char *path, const char *list,
                    void (*print)(struct json_object *list))
 {
     struct json_object *found = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
     int rc = cli_http_open(a, &http, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path, &answer, &err);
+    rc = cli_http_get(&http, path, &response, &err);
     if (rc == 0)
-        rc = json_get_array(answer.json, list, &found, &err);
+        rc = json_get_array(response.json, list, &found, &err);
     if (rc == 0 && http.json)
-        objects_print_json(&answer);
+        objects_print_json(&response);
     else if (rc == 0)
         print(found);
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -131,4 +131,4 @@ static const struct cli_command commands[] = {
     },
 };
 
-const struct cli_table cli_status = {.commands = commands, .n = ARRAY_SIZE(commands)};
+const struct cli_table cli_sites_and_teams = {.commands = commands, .n = ARRAY_SIZE(commands)};

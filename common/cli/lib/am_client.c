@@ -115,7 +115,7 @@ static struct str with_scheme(struct arena *a, const char *url)
  * the global URL, so that it need not be configured twice. Other commands require
  * --alertmanager.url, because a silence meant for one edge must not be applied to the whole
  * organization. */
-static const char *url_of(const struct cli_args *a)
+static const char *server_url(const struct cli_args *a)
 {
     static const char *const of_both[] = {"config files", "heartbeats"};
     const char *url = cli_get(a, "alertmanager.url"), *global = getenv("TOCSIN_GLOBAL_URL");
@@ -131,7 +131,7 @@ static const char *url_of(const struct cli_args *a)
 
 int am_connect(const struct cli_args *a, struct am *am, bool check_version, struct err *err)
 {
-    const char *url = url_of(a), *file = cli_get(a, "http.config.file");
+    const char *url = server_url(a), *file = cli_get(a, "http.config.file");
     struct cli_http *h = &am->http;
 
     if (url == NULL || url[0] == '\0')
@@ -152,12 +152,12 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
             return err->code;
     }
     if (check_version && cli_on(a, "version-check")) {
-        struct cli_answer status;
+        struct cli_response status;
 
         /* If the status request fails, skip the version check and run the command anyway. */
         if (am_get(am, "/status", json_type_object, &status, NULL) == 0)
             am_check_version(a, status.json);
-        cli_answer_clear(&status);
+        cli_response_clear(&status);
     }
     return 0;
 }
@@ -200,7 +200,7 @@ void am_check_version(const struct cli_args *a, struct json_object *status)
 
 /* Returns the error message for a failed response. Alertmanager's handlers respond with a JSON
  * string, whereas its API framework responds with an object that has a "message". */
-static struct str words_of(const struct cli_answer *a)
+static struct str error_message(const struct cli_response *a)
 {
     struct str message = STR_EMPTY;
 
@@ -211,7 +211,7 @@ static struct str words_of(const struct cli_answer *a)
     if (message.n > 0)
         return message;
     if (a->status == 401 && a->sent_credentials)
-        return str_from(cli_answer_error(a));
+        return str_from(cli_response_error(a));
     if (a->status == 401)
         return STR("credentials are needed: in the URL or by --http.config.file");
     if (a->status == 404)
@@ -221,7 +221,7 @@ static struct str words_of(const struct cli_answer *a)
 }
 
 int am_call(const struct am *am, const char *method, const char *path, const char *body,
-            struct cli_answer *ret, struct err *err)
+            struct cli_response *ret, struct err *err)
 {
     struct buf full CLEARED = BUF_EMPTY;
     int rc;
@@ -231,13 +231,13 @@ int am_call(const struct am *am, const char *method, const char *path, const cha
     if (rc == 0 && ret->status != 200) {
         struct str what = str_sub(str_from(path), 0, str_find_char(str_from(path), '?'));
 
-        rc = err_set(err, -EIO, STR_FMT " (%s " STR_FMT ": status %ld)", STR_ARG(words_of(ret)),
-                     method, STR_ARG(what), ret->status);
+        rc = err_set(err, -EIO, STR_FMT " (%s " STR_FMT ": status %ld)",
+                     STR_ARG(error_message(ret)), method, STR_ARG(what), ret->status);
     }
     return rc;
 }
 
-int am_get(const struct am *am, const char *path, enum json_type type, struct cli_answer *ret,
+int am_get(const struct am *am, const char *path, enum json_type type, struct cli_response *ret,
            struct err *err)
 {
     int rc = am_call(am, "GET", path, NULL, ret, err);
@@ -317,7 +317,7 @@ void am_put_json(struct json_writer *w, struct json_object *v)
     }
 }
 
-enum cli_colour am_state_colour(struct str state)
+enum cli_color am_state_color(struct str state)
 {
     if (str_eq_c(state, "active"))
         return CLI_RED;

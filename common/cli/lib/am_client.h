@@ -34,13 +34,13 @@ void am_check_version(const struct cli_args *a, struct json_object *status);
 MUST_CHECK int am_start(const struct cli_args *a, struct am *ret, struct err *err);
 
 /* Sends a request to /api/v2 followed by `path`. Any status other than 200 is an error that
- * includes the server's message, and the status is left in ret->status. Call cli_answer_clear
+ * includes the server's message, and the status is left in ret->status. Call cli_response_clear
  * afterwards, even on failure. */
 MUST_CHECK int am_call(const struct am *am, const char *method, const char *path, const char *body,
-                       struct cli_answer *ret, struct err *err);
+                       struct cli_response *ret, struct err *err);
 /* Sends a GET request with am_call. Fails unless the response body is JSON of the given type. */
 MUST_CHECK int am_get(const struct am *am, const char *path, enum json_type type,
-                      struct cli_answer *ret, struct err *err);
+                      struct cli_response *ret, struct err *err);
 
 /* Parses an RFC 3339 time from the API or the command line. Like Go, it attaches the name of the
  * local time zone if the offset equals the local offset at that time. */
@@ -57,7 +57,7 @@ struct json_writer; /* Defined in common/base/json/json.h. */
 void am_put_json(struct json_writer *w, struct json_object *v);
 
 /* Returns the color in which a state such as "active" is displayed. */
-enum cli_colour am_state_colour(struct str state);
+enum cli_color am_state_color(struct str state);
 
 /* Parses the comma-separated value of --enable-feature and returns the matcher mode that it
  * selects. */

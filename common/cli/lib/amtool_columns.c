@@ -31,9 +31,9 @@ static char *clean_copy(struct str s)
     return xstrndup(clean.p, clean.n);
 }
 
-void tabbed_add(struct tabbed *t, struct str cell, enum cli_colour colour)
+void tabbed_add(struct tabbed *t, struct str cell, enum cli_color color)
 {
-    *VEC_PUSH(&t->cells) = (struct tabbed_cell){.text = clean_copy(cell), .colour = colour};
+    *VEC_PUSH(&t->cells) = (struct tabbed_cell){.text = clean_copy(cell), .color = color};
     t->open++;
 }
 
@@ -83,11 +83,11 @@ void tabbed_write(struct tabbed *t, struct buf *out)
         for (size_t i = 0; i < line->n; i++) {
             const struct tabbed_cell *cell = &t->cells.v[line->first + i];
 
-            if (cell->colour != CLI_PLAIN)
-                buf_add_str(out, str_from(cli_colour(cell->colour)));
+            if (cell->color != CLI_PLAIN)
+                buf_add_str(out, str_from(cli_color(cell->color)));
             buf_add_str(out, str_from(cell->text));
-            if (cell->colour != CLI_PLAIN)
-                buf_add_str(out, str_from(cli_colour(CLI_PLAIN)));
+            if (cell->color != CLI_PLAIN)
+                buf_add_str(out, str_from(cli_color(CLI_PLAIN)));
             for (size_t n = table_width(cell->text); n < cell->width; n++)
                 buf_add_char(out, ' ');
         }

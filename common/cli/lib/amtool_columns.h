@@ -17,7 +17,7 @@ struct tabbed {
         struct tabbed_cell {
             char *text;
             size_t width;
-            enum cli_colour colour;
+            enum cli_color color;
         } * v;
         size_t n, cap;
     } cells;
@@ -28,7 +28,7 @@ void tabbed_init(struct tabbed *t);
 void tabbed_clear(struct tabbed *t);
 /* Adds a copy of the cell to the current line. Control characters are replaced with '?', so that a
  * label value cannot control the terminal or break the line. */
-void tabbed_add(struct tabbed *t, struct str cell, enum cli_colour colour);
+void tabbed_add(struct tabbed *t, struct str cell, enum cli_color color);
 /* Ends the current line with the unaligned text `tail`. */
 void tabbed_end(struct tabbed *t, struct str tail);
 void tabbed_write(struct tabbed *t, struct buf *out);

@@ -77,7 +77,7 @@ static bool add_given(struct cli_args *a, const struct cli_option *o, const char
     return true;
 }
 
-static const char *find_near(const struct cli_args *a, const char *text)
+static const char *find_similar_option(const struct cli_args *a, const char *text)
 {
     struct str name = str_from(text);
 
@@ -97,10 +97,10 @@ static const char *find_near(const struct cli_args *a, const char *text)
 
 static bool unknown_option(const struct cli_args *a, const char *text)
 {
-    const char *near = find_near(a, text);
+    const char *similar = find_similar_option(a, text);
 
-    if (near != NULL)
-        cli_fail("unknown option %s: is --%s meant?", text, near);
+    if (similar != NULL)
+        cli_fail("unknown option %s: is --%s meant?", text, similar);
     else
         cli_fail("unknown option %s; see %s %s --help", text, cli_program(), a->command->name);
     return false;
@@ -175,7 +175,7 @@ static bool check_options(const struct cli_args *a)
                 cli_fail("required flag --%s not provided", o->name);
                 return false;
             }
-            if (o->value == NULL && value != NULL && !settings_truth(value, &on)) {
+            if (o->value == NULL && value != NULL && !settings_parse_bool(value, &on)) {
                 cli_fail("%s: \"%s\" is neither true nor false", o->name, value);
                 return false;
             }
@@ -266,5 +266,5 @@ bool cli_on(const struct cli_args *a, const char *name)
     const char *value = cli_get(a, name);
     bool on = false;
 
-    return value != NULL && settings_truth(value, &on) && on;
+    return value != NULL && settings_parse_bool(value, &on) && on;
 }

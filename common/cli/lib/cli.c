@@ -15,18 +15,18 @@
 
 /* Whether the binary was invoked as amtool. If so, the output imitates amtool's because scripts
  * match on it. */
-static bool called_amtool;
+static bool invoked_as_amtool;
 
-static void take_name(const char *path)
+static void set_program_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
-    called_amtool = strcmp(slash != NULL ? slash + 1 : path, "amtool") == 0;
+    invoked_as_amtool = strcmp(slash != NULL ? slash + 1 : path, "amtool") == 0;
 }
 
 const char *cli_program(void)
 {
-    return called_amtool ? "amtool" : "tocsinctl";
+    return invoked_as_amtool ? "amtool" : "tocsinctl";
 }
 
 int cli_fail(const char *fmt, ...)
@@ -38,7 +38,7 @@ int cli_fail(const char *fmt, ...)
     va_start(ap, fmt);
     fprintf(stderr, "%s: error: ", cli_program());
     table_vprint_clean(stderr, fmt, ap);
-    fputs(called_amtool ? "\n\n" : "\n", stderr);
+    fputs(invoked_as_amtool ? "\n\n" : "\n", stderr);
     va_end(ap);
     return 1;
 }
@@ -55,7 +55,7 @@ void cli_warn(const char *fmt, ...)
     va_end(ap);
 }
 
-const char *cli_colour(enum cli_colour c)
+const char *cli_color(enum cli_color c)
 {
     static const char *const codes[] = {
         [CLI_PLAIN] = "\033[0m",  [CLI_RED] = "\033[31m", [CLI_YELLOW] = "\033[33m",
@@ -94,7 +94,7 @@ static const struct cli_command *find_exact(const struct line *l)
 
 /* Returns the default command of the group l->name, or NULL. That command's name has exactly one
  * more word than the group's. */
-static const struct cli_command *find_standing(const struct line *l)
+static const struct cli_command *find_group_default(const struct line *l)
 {
     size_t n = strlen(l->name);
 
@@ -102,7 +102,7 @@ static const struct cli_command *find_standing(const struct line *l)
         for (size_t i = 0; i < l->tables[t]->n; i++) {
             const struct cli_command *c = &l->tables[t]->commands[i];
 
-            if (c->stands_for_group && n > 0 && strncmp(c->name, l->name, n) == 0 &&
+            if (c->is_group_default && n > 0 && strncmp(c->name, l->name, n) == 0 &&
                 c->name[n] == ' ' && strchr(c->name + n + 1, ' ') == NULL)
                 return c;
         }
@@ -112,7 +112,7 @@ static const struct cli_command *find_standing(const struct line *l)
 
 /* Appends `word` to the name and returns true if the result is a command name or the leading words
  * of one. */
-static bool take_word(struct line *l, const char *word)
+static bool extend_name(struct line *l, const char *word)
 {
     char longer[NAME_BYTES_MAX];
     int n =
@@ -135,7 +135,7 @@ static bool take_word(struct line *l, const char *word)
 
 /* Recognizes --help, -h and --version in any option position, and "help" and "version" in place of
  * a command. Returns whether `text` was one of them. */
-static bool take_wish(struct line *l, const char *text, bool naming)
+static bool parse_help_or_version(struct line *l, const char *text, bool naming)
 {
     bool word = naming && l->name[0] == '\0';
 
@@ -147,7 +147,7 @@ static bool take_wish(struct line *l, const char *text, bool naming)
     return false;
 }
 
-static void read_line(struct line *l, int argc, char **argv)
+static void split_command_line(struct line *l, int argc, char **argv)
 {
     /* `naming` is true while words can still extend the command name. `options` is true until "--"
      * is seen. */
@@ -156,8 +156,8 @@ static void read_line(struct line *l, int argc, char **argv)
     for (int i = 0; i < argc; i++) {
         const char *text = argv[i];
 
-        if ((options && take_wish(l, text, naming)) ||
-            (naming && text[0] != '-' && take_word(l, text)))
+        if ((options && parse_help_or_version(l, text, naming)) ||
+            (naming && text[0] != '-' && extend_name(l, text)))
             continue;
         if (options && strcmp(text, "--") == 0) {
             naming = options = false;
@@ -194,7 +194,7 @@ static int run_command(const struct cli_command *c, const struct line *l,
 
 /* Suggests a correction for the mistyped l->word. Returns a command or group name up to and
  * including the corrected word, or an empty string. */
-static struct str find_near(const struct line *l)
+static struct str find_similar_command(const struct line *l)
 {
     size_t begin = strlen(l->name) + (l->name[0] != '\0');
 
@@ -216,11 +216,11 @@ static struct str find_near(const struct line *l)
 static int unknown_command(const struct line *l)
 {
     const char *space = l->name[0] != '\0' ? " " : "";
-    struct str near = find_near(l);
+    struct str similar = find_similar_command(l);
 
-    if (near.n > 0)
+    if (similar.n > 0)
         return cli_fail("unknown command %s%s%s: is " STR_FMT " meant?", l->name, space, l->word,
-                        STR_ARG(near));
+                        STR_ARG(similar));
     return cli_fail("unknown command %s%s%s; see %s %s%s--help", l->name, space, l->word,
                     cli_program(), l->name, space);
 }
@@ -237,7 +237,7 @@ static int no_command(const struct line *l)
 
 /* Warns if the first argument looks like a subcommand. As in amtool, "silence list" runs "silence
  * query" with alertname="list", which is rarely what the user wants. */
-static void warn_of_verb(const struct line *l, const struct cli_command *c)
+static void warn_about_verb(const struct line *l, const struct cli_command *c)
 {
     static const char *const verbs[] = {"list",   "ls",     "show", "get",    "all",
                                         "delete", "remove", "rm",   "create", "new"};
@@ -255,19 +255,19 @@ static int run_line(const struct line *l)
 
     if (l->version) {
         version_print(cli_program(),
-                      called_amtool ? ALERTMANAGER_VERSION " (tocsinctl " TOCSIN_VERSION ")"
-                                    : TOCSIN_VERSION,
+                      invoked_as_amtool ? ALERTMANAGER_VERSION " (tocsinctl " TOCSIN_VERSION ")"
+                                        : TOCSIN_VERSION,
                       l->commit);
         return 0;
     }
     if (l->help && c != NULL)
         return cli_help_command(c);
     if (c == NULL && !l->help) {
-        c = find_standing(l);
+        c = find_group_default(l);
         if (c != NULL && l->word != NULL && c->args_max == 0)
             return unknown_command(l);
         if (c != NULL && l->word != NULL)
-            warn_of_verb(l, c);
+            warn_about_verb(l, c);
     }
     return c != NULL ? run_command(c, l, c->run) : no_command(l);
 }
@@ -297,7 +297,7 @@ static int complete(struct line *l, int argc, char **argv)
 {
     const char *word = argc > 0 ? argv[argc - 1] : "", *before = argc > 1 ? argv[argc - 2] : "";
 
-    read_line(l, argc - 1, argv);
+    split_command_line(l, argc - 1, argv);
     if (before[0] == '-' && cli_takes_next(l->tables, l->tables_n, l->name, before))
         return 0;
     cli_complete(l->tables, l->tables_n, l->name, word[0] == '-');
@@ -331,12 +331,12 @@ int cli_main(const struct cli_table *const *tables, size_t tables_n, const char 
     int status;
 
     if (argc > 0)
-        take_name(argv[0]);
+        set_program_name(argv[0]);
     status = run_special(&l, argc, argv);
 
     if (status < 0) {
         if (argc > 0)
-            read_line(&l, argc - 1, argv + 1);
+            split_command_line(&l, argc - 1, argv + 1);
         status = run_line(&l);
     }
     free(l.rest);

@@ -45,7 +45,7 @@ struct cli_command {
     const char *text;    /* Longer description for --help, or NULL. */
     /* Whether this is the default command of its group, so that the last word of the name can be
      * omitted. For example, "alert" runs "alert query". */
-    bool stands_for_group;
+    bool is_group_default;
     enum cli_settings settings;
     struct cli_option_set sets[CLI_SETS_MAX];
     /* Runs the command and returns the exit status, 0 or 1. */
@@ -72,9 +72,9 @@ struct cli_table {
 
 /* The command tables. common/cli/main.c lists them in the order in which --help shows them. */
 extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_config, cli_cluster,
-    cli_template, cli_receivers, cli_incidents, cli_incident_acts, cli_incident_pages, cli_status,
-    cli_pki, cli_heartbeats, cli_maintenance, cli_schedules, cli_history, cli_explain, cli_export,
-    cli_backup, cli_capacity;
+    cli_template, cli_receivers, cli_incidents, cli_incident_actions, cli_incident_pages,
+    cli_sites_and_teams, cli_pki, cli_heartbeats, cli_maintenance, cli_schedules, cli_history,
+    cli_explain, cli_export, cli_backup, cli_capacity;
 
 /* Returns the effective value of an option, or NULL if it has none. The last occurrence on the
  * command line takes precedence, followed by the settings files and then the default. Asserts that
@@ -97,10 +97,10 @@ const char *cli_program(void);
 int cli_fail(const char *fmt, ...) PRINTF_LIKE(1, 2);
 void cli_warn(const char *fmt, ...) PRINTF_LIKE(1, 2); /* Prints "Warning: …" to stderr. */
 
-/* Terminal colors. cli_colour returns the escape sequence, or "" if stdout is not a terminal or
+/* Terminal colors. cli_color returns the escape sequence, or "" if stdout is not a terminal or
  * NO_COLOR is set. */
-enum cli_colour { CLI_PLAIN, CLI_RED, CLI_YELLOW, CLI_GREEN, CLI_BOLD };
-const char *cli_colour(enum cli_colour c);
+enum cli_color { CLI_PLAIN, CLI_RED, CLI_YELLOW, CLI_GREEN, CLI_BOLD };
+const char *cli_color(enum cli_color c);
 
 /* Prints the usage and the list of commands. The help functions are in help.c. */
 int cli_help_all(const struct cli_table *const *tables, size_t tables_n);

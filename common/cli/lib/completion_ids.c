@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#define PATIENCE_MS 2000 /* Short because the user is waiting at the prompt. */
+#define COMPLETION_TIMEOUT_MS 2000 /* Short because the user is waiting at the prompt. */
 
 static void print_ids(struct json_object *list, bool all)
 {
@@ -22,18 +22,18 @@ static void print_ids(struct json_object *list, bool all)
 
 static void print_silences(const struct cli_args *a)
 {
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct err err;
     struct am am;
 
     if (am_open(a, &am, &err) < 0)
         return;
     if (am_connect(a, &am, false, &err) == 0) {
-        am.http.timeout_ms = PATIENCE_MS;
-        am.http.deadline_mono_ms = clock_mono_ms() + PATIENCE_MS;
-        if (am_get(&am, "/silences", json_type_array, &answer, &err) == 0)
-            print_ids(answer.json, false);
-        cli_answer_clear(&answer);
+        am.http.timeout_ms = COMPLETION_TIMEOUT_MS;
+        am.http.deadline_mono_ms = clock_mono_ms() + COMPLETION_TIMEOUT_MS;
+        if (am_get(&am, "/silences", json_type_array, &response, &err) == 0)
+            print_ids(response.json, false);
+        cli_response_clear(&response);
     }
     am_close(&am);
 }
@@ -45,19 +45,19 @@ static void print_incidents(const struct cli_args *a)
     bool all = strcmp(a->command->name, "incidents show") == 0 ||
                strcmp(a->command->name, "incidents note") == 0;
     struct json_object *list = NULL;
-    struct cli_answer answer = {0};
+    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
 
     if (cli_http_open(a, &http, &err) < 0)
         return;
-    http.timeout_ms = PATIENCE_MS;
-    http.deadline_mono_ms = clock_mono_ms() + PATIENCE_MS;
-    if (cli_http_get(&http, all ? "/api/v1/incidents" : "/api/v1/incidents?state=open", &answer,
+    http.timeout_ms = COMPLETION_TIMEOUT_MS;
+    http.deadline_mono_ms = clock_mono_ms() + COMPLETION_TIMEOUT_MS;
+    if (cli_http_get(&http, all ? "/api/v1/incidents" : "/api/v1/incidents?state=open", &response,
                      &err) == 0 &&
-        json_get_array(answer.json, "incidents", &list, &err) == 0)
+        json_get_array(response.json, "incidents", &list, &err) == 0)
         print_ids(list, true);
-    cli_answer_clear(&answer);
+    cli_response_clear(&response);
     cli_http_close(&http);
 }
 

@@ -83,14 +83,14 @@ int cli_help_long(const struct cli_table *const *tables, size_t tables_n)
 
 int cli_help_all(const struct cli_table *const *tables, size_t tables_n)
 {
-    const char *us = cli_program();
+    const char *program = cli_program();
 
     printf("usage: %s COMMAND [ARGUMENTS] [options]\n\n"
            "The operator's tool for tocsin-edge, tocsin-global and Alertmanager.\n\n",
-           us);
+           program);
     cli_help_group(tables, tables_n, "");
     printf("\nEach command explains itself: %s COMMAND --help\n"
            "\"query\" and \"show\" may be left out: %s alert is %s alert query.\n",
-           us, us, us);
+           program, program, program);
     return 0;
 }

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ANSWER_BYTES_MAX MIB(64)
+#define RESPONSE_BYTES_MAX MIB(64)
 #define PASSWORD_BYTES_MAX KIB(4)
 
 const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N] = {
@@ -46,7 +46,7 @@ static int read_password(struct arena *arena, const char *file, const char **ret
 
 /* Moves USER:PASSWORD@ from the URL into the credentials of *h, decoding percent escapes. This way
  * the credentials are also sent when a response redirects us to another node of the same tier. */
-static void take_userinfo(struct cli_http *h, struct str *base)
+static void extract_userinfo(struct cli_http *h, struct str *base)
 {
     size_t scheme = str_starts(*base, STR("https://")) ? 8 : 7;
     struct str rest = str_sub(*base, scheme, base->n), user, password = STR_EMPTY;
@@ -87,7 +87,7 @@ static const char *find_url(const struct cli_args *a)
     return url != NULL && url[0] != '\0' ? url : NULL;
 }
 
-static int fill(const struct cli_args *a, struct cli_http *h, struct err *err)
+static int apply_options(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
     const char *url = find_url(a), *output = cli_get(a, "output");
     const char *timeout = cli_get(a, "timeout"), *password_file = cli_get(a, "password-file");
@@ -119,8 +119,8 @@ static const char *find_setting(const struct cli_args *a, const char *name)
     return a->settings != NULL ? settings_find(a->settings, name, CLI_SETTINGS_OWN) : NULL;
 }
 
-int cli_http_beside(const struct cli_args *a, const struct cli_http *edge, struct cli_http *ret,
-                    struct err *err)
+int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edge,
+                            struct cli_http *ret, struct err *err)
 {
     const char *url = find_url(a), *password_file = find_setting(a, "password-file");
     struct cli_http h = {.arena = edge->arena,
@@ -158,7 +158,7 @@ int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
 {
     if (!str_starts(url, STR("http://")) && !str_starts(url, STR("https://")))
         return err_set(err, -EINVAL, "does not start with http:// or https://");
-    take_userinfo(h, &url);
+    extract_userinfo(h, &url);
     /* Drop the fragment of a URL that was copied from the browser. */
     url = str_sub(url, 0, str_find_char(url, '#'));
     while (str_ends(url, STR("/")))
@@ -170,7 +170,7 @@ int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
 int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err)
 {
     struct cli_http h = {.arena = arena_new(0)};
-    int rc = fill(a, &h, err);
+    int rc = apply_options(a, &h, err);
 
     if (rc < 0)
         cli_http_close(&h);
@@ -239,7 +239,7 @@ static void set_tls(CURL *easy, const struct cli_tls *t)
 
 /* Returns the request timeout in milliseconds, limited to the time left until the command's
  * deadline. The result is at least 1 because libcurl treats 0 as no timeout. */
-static long timeout_of(const struct cli_http *h)
+static long remaining_timeout_ms(const struct cli_http *h)
 {
     int64_t ms = h->timeout_ms;
 
@@ -253,7 +253,7 @@ static void set_options(CURL *easy, const struct cli_http *h, const char *method
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "tocsinctl/" TOCSIN_VERSION);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, timeout_of(h));
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, remaining_timeout_ms(h));
     if (h->user != NULL)
         curl_easy_setopt(easy, CURLOPT_USERNAME, h->user);
     if (h->password != NULL)
@@ -286,14 +286,14 @@ static struct curl_slist *make_headers(const struct cli_http *h)
 /* State for using a TLS server name that differs from the URL's host. libcurl always takes the TLS
  * name from the URL, so we put the server name into the URL. The connection and the Host header
  * still use the original host and port. */
-struct renaming {
+struct name_override {
     CURLU *url;
     struct curl_slist *connect_to;
     char *host, *port;
 };
 
-static bool rename_host(struct renaming *r, CURL *easy, const struct cli_http *h, const char *url,
-                        struct curl_slist **headers)
+static bool override_server_name(struct name_override *r, CURL *easy, const struct cli_http *h,
+                                 const char *url, struct curl_slist **headers)
 {
     struct curl_slist *longer = NULL;
     struct buf b CLEARED = BUF_EMPTY;
@@ -317,7 +317,7 @@ static bool rename_host(struct renaming *r, CURL *easy, const struct cli_http *h
     return true;
 }
 
-static void renaming_clear(struct renaming *r)
+static void name_override_clear(struct name_override *r)
 {
     curl_free(r->host);
     curl_free(r->port);
@@ -337,16 +337,17 @@ static bool has_credentials(const struct cli_http *h)
 }
 
 static int call_once(const struct cli_http *h, const char *method, const char *url,
-                     const char *body, struct cli_answer *ret, struct err *err)
+                     const char *body, struct cli_response *ret, struct err *err)
 {
     char why[CURL_ERROR_SIZE] = "";
     struct curl_slist *headers = make_headers(h);
     CURL *easy = curl_easy_init();
-    struct renaming renaming = {0};
+    struct name_override name_override = {0};
     CURLcode rc = CURLE_URL_MALFORMAT;
 
     if (easy != NULL && headers != NULL &&
-        (h->tls.server_name == NULL || rename_host(&renaming, easy, h, url, &headers))) {
+        (h->tls.server_name == NULL ||
+         override_server_name(&name_override, easy, h, url, &headers))) {
         set_options(easy, h, method, body);
         if (h->tls.server_name == NULL)
             curl_easy_setopt(easy, CURLOPT_URL, url);
@@ -359,7 +360,7 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
     }
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);
-    renaming_clear(&renaming);
+    name_override_clear(&name_override);
     ret->sent_credentials = has_credentials(h);
     if (h->verbose)
         fprintf(stderr, "%s %s: %ld\n", method, url, ret->status);
@@ -373,25 +374,25 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
     return 0;
 }
 
-static void answer_init(struct cli_answer *a)
+static void response_init(struct cli_response *a)
 {
-    *a = (struct cli_answer){0};
-    buf_init(&a->body, ANSWER_BYTES_MAX);
+    *a = (struct cli_response){0};
+    buf_init(&a->body, RESPONSE_BYTES_MAX);
 }
 
-void cli_answer_clear(struct cli_answer *a)
+void cli_response_clear(struct cli_response *a)
 {
     json_object_put(a->json);
     buf_clear(&a->body);
-    answer_init(a);
+    response_init(a);
 }
 
 /* Builds the URL to retry after a 421 or 503 response, and returns false if there is none. The
  * response's "url" is either a node's base URL or a complete URL with a path. A 503 without "url"
  * means that the node itself is unavailable. Never redirects from https to http, because the
  * credentials are sent again. */
-static bool redirect(const struct cli_http *h, const struct cli_answer *a, const char *path,
-                     struct buf *ret)
+static bool find_redirect_url(const struct cli_http *h, const struct cli_response *a,
+                              const char *path, struct buf *ret)
 {
     struct str url = STR_EMPTY, rest;
 
@@ -412,24 +413,24 @@ static bool redirect(const struct cli_http *h, const struct cli_answer *a, const
 }
 
 int cli_http_call(const struct cli_http *h, const char *method, const char *path, const char *body,
-                  struct cli_answer *ret, struct err *err)
+                  struct cli_response *ret, struct err *err)
 {
     struct buf url CLEARED = BUF_EMPTY;
     int rc;
 
-    answer_init(ret);
+    response_init(ret);
     buf_add_fmt(&url, "%s%s", h->url, path);
     rc = call_once(h, method, url.p, body, ret, err);
     buf_reset(&url);
-    if (rc == 0 && redirect(h, ret, path, &url)) {
+    if (rc == 0 && find_redirect_url(h, ret, path, &url)) {
         fprintf(stderr, "tocsinctl: this node does not decide here; asking %s\n", url.p);
-        cli_answer_clear(ret);
+        cli_response_clear(ret);
         rc = call_once(h, method, url.p, body, ret, err);
     }
     return rc;
 }
 
-const char *cli_answer_error(const struct cli_answer *a)
+const char *cli_response_error(const struct cli_response *a)
 {
     struct json_object *error;
 
@@ -454,7 +455,7 @@ const char *cli_answer_error(const struct cli_answer *a)
     }
 }
 
-int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *ret,
+int cli_http_get(const struct cli_http *h, const char *path, struct cli_response *ret,
                  struct err *err)
 {
     int rc = cli_http_call(h, "GET", path, NULL, ret, err);
@@ -468,7 +469,7 @@ int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *
         (ret->status == 410 || (ret->status == 404 && ret->json == NULL)))
         return err_set(err, -EIO, "only a global node knows this, and %s is none", h->url);
     if (ret->status != 200)
-        return err_set(err, -EIO, "%s (status %ld)", cli_answer_error(ret), ret->status);
+        return err_set(err, -EIO, "%s (status %ld)", cli_response_error(ret), ret->status);
     if (ret->json == NULL || !json_object_is_type(ret->json, json_type_object))
         return err_set(err, -EIO, "the answer is no JSON object: is this a global node's URL?");
     return 0;

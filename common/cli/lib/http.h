@@ -39,7 +39,7 @@ struct cli_http {
     bool verbose;             /* Whether to log each request to stderr. */
 };
 
-struct cli_answer {
+struct cli_response {
     long status;
     /* Whether the request had basic authentication or an Authorization header. */
     bool sent_credentials;
@@ -54,8 +54,8 @@ void cli_http_close(struct cli_http *h);
 /* Sets up a client for the global API in a command that also calls an edge. Such a command has only
  * the global.url option, so the credentials and TLS files come from the settings files. The client
  * shares the arena and timeouts of `edge`. Returns -ENOENT if no global URL is configured. */
-MUST_CHECK int cli_http_beside(const struct cli_args *a, const struct cli_http *edge,
-                               struct cli_http *ret, struct err *err);
+MUST_CHECK int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edge,
+                                       struct cli_http *ret, struct err *err);
 
 /* Validates the URL and stores it in *h. If it contains USER:PASSWORD@, those become the
  * credentials of *h. */
@@ -64,19 +64,19 @@ MUST_CHECK int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *e
 
 /* Sends a request and reads the whole response, whatever its status. `body` may be NULL. If a 421
  * or 503 response names another node, the request is repeated there once and a note is printed to
- * stderr. Call cli_answer_clear afterwards, even on failure. */
+ * stderr. Call cli_response_clear afterwards, even on failure. */
 MUST_CHECK int cli_http_call(const struct cli_http *h, const char *method, const char *path,
-                             const char *body, struct cli_answer *ret, struct err *err);
-void cli_answer_clear(struct cli_answer *a);
+                             const char *body, struct cli_response *ret, struct err *err);
+void cli_response_clear(struct cli_response *a);
 
 /* Sends a GET request with cli_http_call. Any response other than 200 with a JSON object is an
  * error that includes the server's message. */
-MUST_CHECK int cli_http_get(const struct cli_http *h, const char *path, struct cli_answer *ret,
+MUST_CHECK int cli_http_get(const struct cli_http *h, const char *path, struct cli_response *ret,
                             struct err *err);
 
 /* Returns the "error" field of the response, or a generic message for its status. The string is
  * valid as long as the response. */
-const char *cli_answer_error(const struct cli_answer *a);
+const char *cli_response_error(const struct cli_response *a);
 
 /* Appends a JSON value formatted for a table cell. Strings are unquoted, array elements are
  * separated by commas, and null appends nothing. */

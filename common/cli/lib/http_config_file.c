@@ -126,11 +126,11 @@ static int apply_credentials(const struct http_config *f, struct cli_http *h,
 
 /* Rejects settings that this client does not implement, instead of silently ignoring them. The
  * error names the setting. */
-static int refuse_unsupported(const struct http_config *f, struct err *err)
+static int reject_unsupported(const struct http_config *f, struct err *err)
 {
     const struct {
         const char *name;
-        bool asked;
+        bool is_set;
     } rows[] = {
         {"oauth2", f->oauth2 != NULL},
         {"proxy_connect_header", f->proxy.connect_header.n > 0},
@@ -143,7 +143,7 @@ static int refuse_unsupported(const struct http_config *f, struct err *err)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (rows[i].asked)
+        if (rows[i].is_set)
             return err_set(err, -ENOTSUP, "%s is not supported yet", rows[i].name);
     return 0;
 }
@@ -151,7 +151,7 @@ static int refuse_unsupported(const struct http_config *f, struct err *err)
 static int apply(const struct http_config *f, struct cli_http *h, struct err *err)
 {
     struct headers *headers = ARENA_NEW(h->arena, struct headers);
-    int rc = refuse_unsupported(f, err);
+    int rc = reject_unsupported(f, err);
 
     if (rc == 0)
         rc = add_headers(h->arena, &f->headers, headers, err);

@@ -5,11 +5,11 @@
 
 #include <stdio.h>
 
-static enum cli_colour colour_of(struct str value)
+static enum cli_color color_of(struct str value)
 {
     static const struct {
         const char *value;
-        enum cli_colour colour;
+        enum cli_color color;
     } words[] = {
         {"triggered", CLI_RED},     {"acknowledged", CLI_YELLOW}, {"resolved", CLI_GREEN},
         {"silent", CLI_RED},        {"stale", CLI_YELLOW},        {"live", CLI_GREEN},
@@ -19,7 +19,7 @@ static enum cli_colour colour_of(struct str value)
 
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         if (str_eq_c(value, words[i].value))
-            return words[i].colour;
+            return words[i].color;
     return CLI_PLAIN;
 }
 
@@ -35,7 +35,7 @@ static void add_cell(struct table *t, struct json_object *o, const char *const k
     cli_add_json(&text, v);
     if (text.n == 0 && v != NULL && none != NULL)
         buf_add_str(&text, str_from(none));
-    table_add_coloured(t, buf_str(&text), colour_of(buf_str(&text)));
+    table_add_colored(t, buf_str(&text), color_of(buf_str(&text)));
 }
 
 static bool is_object(struct json_object *o)
@@ -129,16 +129,16 @@ void objects_print_fields(struct json_object *o)
     table_clear(&t);
 }
 
-void objects_print_json(const struct cli_answer *a)
+void objects_print_json(const struct cli_response *a)
 {
     fwrite(a->body.p, 1, a->body.n, stdout);
     if (a->body.n == 0 || a->body.p[a->body.n - 1] != '\n')
         fputc('\n', stdout);
 }
 
-struct json_object *objects_about(struct json_object *answer, const char *key)
+struct json_object *objects_unwrap(struct json_object *response, const char *key)
 {
     struct json_object *o = NULL;
 
-    return json_object_object_get_ex(answer, key, &o) && is_object(o) ? o : answer;
+    return json_object_object_get_ex(response, key, &o) && is_object(o) ? o : response;
 }

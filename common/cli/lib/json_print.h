@@ -21,7 +21,7 @@ void objects_print_fields(struct json_object *o);
 
 /* Returns the object under `key` if the response wraps its payload that way, and otherwise the
  * response itself. */
-struct json_object *objects_about(struct json_object *answer, const char *key);
+struct json_object *objects_unwrap(struct json_object *response, const char *key);
 
 /* Prints the response body unchanged, adding a final newline if it is missing. */
-void objects_print_json(const struct cli_answer *a);
+void objects_print_json(const struct cli_response *a);

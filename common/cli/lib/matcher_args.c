@@ -56,7 +56,8 @@ static bool parse_list(struct str text, enum matcher_mode mode, struct arena *a,
     return ret->n > 0;
 }
 
-static void add_plain(struct texts *t, const char *arg, enum matcher_mode mode, struct arena *a)
+static void add_split_matchers(struct texts *t, const char *arg, enum matcher_mode mode,
+                               struct arena *a)
 {
     struct matchers m = {0};
     struct matcher one;
@@ -80,14 +81,14 @@ static void add_plain(struct texts *t, const char *arg, enum matcher_mode mode, 
     matchers_clear(&m);
 }
 
-const char **args_single(const char *const *args, size_t *n, enum matcher_mode mode,
-                         struct arena *a)
+const char **args_split_matchers(const char *const *args, size_t *n, enum matcher_mode mode,
+                                 struct arena *a)
 {
     struct texts t = {0};
     const char **ret;
 
     for (size_t i = 0; i < *n; i++)
-        add_plain(&t, args[i], mode, a);
+        add_split_matchers(&t, args[i], mode, a);
     ret = ARENA_ARRAY(a, const char *, t.n + 1);
     for (size_t i = 0; i < t.n; i++)
         ret[i] = t.v[i];
@@ -99,7 +100,7 @@ const char **args_single(const char *const *args, size_t *n, enum matcher_mode m
 const char *const *args_plain(const char *const *args, size_t *n, enum matcher_mode mode,
                               struct arena *a)
 {
-    const char **ret = args_single(args, n, mode, a);
+    const char **ret = args_split_matchers(args, n, mode, a);
 
     if (*n > 0)
         ret[0] = args_shorthand(ret[0], mode, a);
@@ -110,13 +111,13 @@ const char *const *args_plain(const char *const *args, size_t *n, enum matcher_m
 static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, struct matcher *ret,
                      struct err *err)
 {
-    struct buf meant CLEARED = BUF_EMPTY;
+    struct buf suggestion CLEARED = BUF_EMPTY;
     struct err why;
 
     if (matcher_parse(str_from(text), mode, a, ret, &why) == 0)
         return 0;
-    if (matchers_add_meant(&meant, str_from(text)))
-        err_set(err, -EINVAL, "%s; write '%s'", why.text, meant.p);
+    if (matchers_add_meant(&suggestion, str_from(text)))
+        err_set(err, -EINVAL, "%s; write '%s'", why.text, suggestion.p);
     else
         err_set(err, -EINVAL, "%s", why.text);
     return -EINVAL;
@@ -125,12 +126,12 @@ static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, 
 int args_matchers(const char *const *args, size_t n, enum matcher_mode mode, struct arena *a,
                   struct matchers *ret, struct err *err)
 {
-    const char *const *plain = args_plain(args, &n, mode, a);
+    const char *const *expanded = args_plain(args, &n, mode, a);
 
     for (size_t i = 0; i < n; i++) {
         struct matcher m;
 
-        if (parse_one(plain[i], mode, a, &m, err) < 0)
+        if (parse_one(expanded[i], mode, a, &m, err) < 0)
             return -EINVAL;
         matchers_add(ret, m, a);
     }

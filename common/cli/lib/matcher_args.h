@@ -11,10 +11,10 @@ const char *args_shorthand(const char *first, enum matcher_mode mode, struct are
 /* Splits arguments that contain several matchers into one string per matcher, and updates the count
  * *n. For example, '{a="b",c=d}', as copied from Prometheus or a log, yields two strings. Each
  * string is borrowed from `args` or allocated in the arena. */
-const char **args_single(const char *const *args, size_t *n, enum matcher_mode mode,
-                         struct arena *a);
-/* Splits the arguments like args_single, then expands a bare alert name in the first one with
- * args_shorthand. */
+const char **args_split_matchers(const char *const *args, size_t *n, enum matcher_mode mode,
+                                 struct arena *a);
+/* Splits the arguments like args_split_matchers, then expands a bare alert name in the first one
+ * with args_shorthand. */
 const char *const *args_plain(const char *const *args, size_t *n, enum matcher_mode mode,
                               struct arena *a);
 

@@ -12,7 +12,7 @@ static const struct {
     /* The location is skipped if this environment variable is set. May be NULL. */
     const char *unless;
     enum cli_settings from;
-} places[] = {
+} locations[] = {
     {"XDG_CONFIG_HOME", "/tocsin/tocsinctl.yml", NULL, CLI_SETTINGS_OWN},
     {"HOME", "/.config/tocsin/tocsinctl.yml", "XDG_CONFIG_HOME", CLI_SETTINGS_OWN},
     {"HOME", "/.config/amtool/config.yml", NULL, CLI_SETTINGS_AMTOOL},
@@ -23,7 +23,7 @@ static const struct {
 
 struct settings {
     struct arena *arena;
-    struct yaml_node *files[ARRAY_SIZE(places)]; /* An entry is NULL if its file is missing. */
+    struct yaml_node *files[ARRAY_SIZE(locations)]; /* An entry is NULL if its file is missing. */
 };
 
 static int check(const struct yaml_node *map, const char *path, struct err *err)
@@ -57,15 +57,16 @@ static int read_file(struct arena *arena, const char *path, struct yaml_node **r
 
 /* Returns the path of a settings file, or NULL if the environment variables rule out that
  * location. */
-static const char *path_of(struct arena *arena, size_t place)
+static const char *path_of(struct arena *arena, size_t location)
 {
-    const char *base = places[place].base != NULL ? getenv(places[place].base) : "";
-    const char *unless = places[place].unless != NULL ? getenv(places[place].unless) : NULL;
+    const char *base = locations[location].base != NULL ? getenv(locations[location].base) : "";
+    const char *unless =
+        locations[location].unless != NULL ? getenv(locations[location].unless) : NULL;
 
-    if (base == NULL || (places[place].base != NULL && base[0] == '\0') ||
+    if (base == NULL || (locations[location].base != NULL && base[0] == '\0') ||
         (unless != NULL && unless[0] != '\0'))
         return NULL;
-    return arena_fmt(arena, "%s%s", base, places[place].path).p;
+    return arena_fmt(arena, "%s%s", base, locations[location].path).p;
 }
 
 int settings_load(enum cli_settings which, struct settings **ret, struct err *err)
@@ -74,8 +75,8 @@ int settings_load(enum cli_settings which, struct settings **ret, struct err *er
     int rc = 0;
 
     s->arena = arena_new(0);
-    for (size_t i = 0; i < ARRAY_SIZE(places) && rc == 0; i++) {
-        const char *path = places[i].from <= which ? path_of(s->arena, i) : NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(locations) && rc == 0; i++) {
+        const char *path = locations[i].from <= which ? path_of(s->arena, i) : NULL;
 
         if (path != NULL)
             rc = read_file(s->arena, path, &s->files[i], err);
@@ -109,9 +110,9 @@ static const struct yaml_node *find(const struct yaml_node *map, const char *opt
 
 const char *settings_find(const struct settings *s, const char *option, enum cli_settings which)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(locations); i++) {
         const struct yaml_node *n =
-            s->files[i] != NULL && places[i].from <= which ? find(s->files[i], option) : NULL;
+            s->files[i] != NULL && locations[i].from <= which ? find(s->files[i], option) : NULL;
 
         if (n != NULL)
             return n->kind == YAML_SCALAR ? n->text.p : NULL;
@@ -119,7 +120,7 @@ const char *settings_find(const struct settings *s, const char *option, enum cli
     return NULL;
 }
 
-bool settings_truth(const char *text, bool *ret_on)
+bool settings_parse_bool(const char *text, bool *ret_on)
 {
     static const struct {
         const char *text;

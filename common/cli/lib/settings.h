@@ -21,4 +21,4 @@ const char *settings_find(const struct settings *s, const char *option, enum cli
 /* Parses the value of a switch, accepting the boolean spellings of Go and YAML. The empty string,
  * which stands for a switch given on the command line, is true. Returns false if the text is not a
  * boolean. */
-bool settings_truth(const char *text, bool *ret_on);
+bool settings_parse_bool(const char *text, bool *ret_on);

@@ -19,7 +19,7 @@ void table_clear(struct table *t)
 
 /* Returns whether the code point is a bidirectional control character. These would also reorder the
  * rest of the line. */
-static bool turns_direction(uint32_t rune)
+static bool is_bidi_control(uint32_t rune)
 {
     return (rune >= 0x202a && rune <= 0x202e) || (rune >= 0x2066 && rune <= 0x2069);
 }
@@ -30,7 +30,7 @@ void table_add_clean(struct buf *b, struct str s)
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
 
-        if (rune < 0x20 || (rune >= 0x7f && rune < 0xa0) || turns_direction(rune))
+        if (rune < 0x20 || (rune >= 0x7f && rune < 0xa0) || is_bidi_control(rune))
             buf_add_char(b, '?');
         else
             utf8_encode(b, rune);
@@ -73,18 +73,18 @@ void table_print_line(FILE *out, const char *fmt, ...)
     (void)fprintf(out, "%s\n", clean.p);
 }
 
-void table_add_coloured(struct table *t, struct str cell, enum cli_colour colour)
+void table_add_colored(struct table *t, struct str cell, enum cli_color color)
 {
     struct table_cell *c = VEC_PUSH(t);
     struct buf clean CLEARED = BUF_EMPTY;
 
     table_add_clean(&clean, cell);
-    *c = (struct table_cell){.text = xstrndup(clean.p, clean.n), .colour = colour};
+    *c = (struct table_cell){.text = xstrndup(clean.p, clean.n), .color = color};
 }
 
 void table_add(struct table *t, struct str cell)
 {
-    table_add_coloured(t, cell, CLI_PLAIN);
+    table_add_colored(t, cell, CLI_PLAIN);
 }
 
 size_t table_width(const char *text)
@@ -118,18 +118,18 @@ void table_print(const struct table *t, FILE *out)
         if (width > widths[column])
             widths[column] = width;
     }
-    fputs(cli_colour(CLI_BOLD), out);
+    fputs(cli_color(CLI_BOLD), out);
     for (size_t i = 0; i < t->columns_n; i++)
         print_cell(out, t->columns[i], widths[i], i + 1 == t->columns_n);
-    fprintf(out, "%s\n", cli_colour(CLI_PLAIN));
+    fprintf(out, "%s\n", cli_color(CLI_PLAIN));
     for (size_t i = 0; i < t->n; i++) {
-        bool last = (i + 1) % t->columns_n == 0, coloured = t->v[i].colour != CLI_PLAIN;
+        bool last = (i + 1) % t->columns_n == 0, colored = t->v[i].color != CLI_PLAIN;
 
-        if (coloured)
-            fputs(cli_colour(t->v[i].colour), out);
+        if (colored)
+            fputs(cli_color(t->v[i].color), out);
         print_cell(out, t->v[i].text, widths[i % t->columns_n], last);
-        if (coloured)
-            fputs(cli_colour(CLI_PLAIN), out);
+        if (colored)
+            fputs(cli_color(CLI_PLAIN), out);
         if (last)
             fputc('\n', out);
     }

@@ -14,7 +14,7 @@ struct table {
     size_t columns_n;
     struct table_cell {
         char *text;
-        enum cli_colour colour;
+        enum cli_color color;
     } * v;
     size_t n, cap;
 };
@@ -24,7 +24,7 @@ void table_init(struct table *t, const char *const *columns, size_t columns_n);
 void table_clear(struct table *t);
 /* Appends a copy of the cell. Cells fill the table row by row, from left to right. */
 void table_add(struct table *t, struct str cell);
-void table_add_coloured(struct table *t, struct str cell, enum cli_colour colour);
+void table_add_colored(struct table *t, struct str cell, enum cli_color color);
 void table_print(const struct table *t, FILE *out);
 
 /* Appends `s` with control characters replaced by '?'. */

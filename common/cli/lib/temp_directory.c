@@ -18,12 +18,12 @@ static int remove_below(const char *path, const struct stat *st UNUSED, int kind
 }
 
 /* Deletes the contents of the directory. Symbolic links are removed, not followed. */
-static void empty(const char *path)
+static void remove_contents(const char *path)
 {
     (void)nftw(path, remove_below, DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
 }
 
-int work_folder_open(struct work_folder *w, const char *path, struct err *err)
+int temp_directory_open(struct temp_directory *w, const char *path, struct err *err)
 {
     int code;
 
@@ -40,13 +40,13 @@ int work_folder_open(struct work_folder *w, const char *path, struct err *err)
         return err_set(err, code, "%s: %s", path,
                        code == -EBUSY ? "another tocsinctl works there" : strerror(-code));
     }
-    empty(path);
+    remove_contents(path);
     return 0;
 }
 
-void work_folder_close(struct work_folder *w)
+void temp_directory_close(struct temp_directory *w)
 {
-    empty(w->path);
+    remove_contents(w->path);
     (void)rmdir(w->path);
     close(w->fd);
 }

@@ -4,12 +4,12 @@
 
 #include "common/base/err.h"
 
-struct work_folder {
+struct temp_directory {
     char path[1024];
     int fd; /* Descriptor that holds the lock while the directory is in use. */
 };
 
 /* Creates the directory with mode 0700 and locks it. Returns -EBUSY if another process is using
  * it. */
-MUST_CHECK int work_folder_open(struct work_folder *w, const char *path, struct err *err);
-void work_folder_close(struct work_folder *w); /* Removes the directory and its contents. */
+MUST_CHECK int temp_directory_open(struct temp_directory *w, const char *path, struct err *err);
+void temp_directory_close(struct temp_directory *w); /* Removes the directory and its contents. */

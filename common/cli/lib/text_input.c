@@ -7,7 +7,7 @@
 int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct str *ret,
                     struct err *err)
 {
-    struct err doubt;
+    struct err warning;
     struct buf bytes CLEARED = BUF_EMPTY;
     struct str text;
     int line, rc;
@@ -15,8 +15,8 @@ int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct 
     rc = file_read(path != NULL ? path : "/dev/stdin", bytes_max, &bytes, err);
     if (rc == 0) {
         text = buf_str(&bytes);
-        if (text_file_decode(text, a, &text, &line, &doubt) < 0)
-            cli_warn("%s:%d: %s", path != NULL ? path : "standard input", line, doubt.text);
+        if (text_file_decode(text, a, &text, &line, &warning) < 0)
+            cli_warn("%s:%d: %s", path != NULL ? path : "standard input", line, warning.text);
         *ret = arena_str(a, text);
     }
     return rc;

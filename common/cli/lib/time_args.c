@@ -51,23 +51,23 @@ static bool read_unix(struct str text, struct go_time *ret)
 /* Applies the offset of the zone abbreviation to *t, which was parsed as if it were UTC. Returns
  * false unless the abbreviation is UTC, GMT or belongs to the local time zone, because other
  * abbreviations are ambiguous. */
-static bool settle_zone(struct go_time *t)
+static bool resolve_zone_abbreviation(struct go_time *t)
 {
     struct go_civil c = go_time_civil(*t);
 
     if (t->offset_s != 0 || t->zone.n == 0 || str_eq_c(t->zone, "UTC") || str_eq_c(t->zone, "GMT"))
         return true;
-    for (int summer = 0; summer < 2; summer++) {
+    for (int dst = 0; dst < 2; dst++) {
         struct tm tm = {.tm_year = (int)c.year - 1900,
                         .tm_mon = c.month - 1,
                         .tm_mday = c.day,
                         .tm_hour = c.hour,
                         .tm_min = c.minute,
                         .tm_sec = c.second,
-                        .tm_isdst = summer};
+                        .tm_isdst = dst};
         time_t sec = mktime(&tm);
 
-        if (sec != (time_t)-1 && tm.tm_isdst == summer && str_eq_c(t->zone, tm.tm_zone)) {
+        if (sec != (time_t)-1 && tm.tm_isdst == dst && str_eq_c(t->zone, tm.tm_zone)) {
             t->sec = sec;
             t->offset_s = (int32_t)tm.tm_gmtoff;
             return true;
@@ -123,7 +123,7 @@ static int parse(struct str text, struct parsed_time *ret, struct err *err)
     if (read_unix(text, &ret->t))
         return 0;
     if (parse_any(layouts, ARRAY_SIZE(layouts), text, &ret->t)) {
-        if (settle_zone(&ret->t))
+        if (resolve_zone_abbreviation(&ret->t))
             return 0;
         return err_set(err, -EINVAL,
                        "\"" STR_FMT "\": " STR_FMT
@@ -189,7 +189,7 @@ static struct go_time place_in_zone(const struct time_context *c, const struct p
     return t;
 }
 
-static struct go_time complete(const struct time_context *c, const struct parsed_time *p)
+static struct go_time resolve_time(const struct time_context *c, const struct parsed_time *p)
 {
     struct buf shown CLEARED = BUF_EMPTY;
     struct go_time t;
@@ -212,7 +212,7 @@ int time_arg(const struct time_context *c, struct str text, struct go_time *ret,
 
     if (parse(text, &p, err) < 0)
         return -EINVAL;
-    *ret = complete(c, &p);
+    *ret = resolve_time(c, &p);
     return 0;
 }
 
@@ -225,7 +225,7 @@ int time_arg_for_schedule(const struct time_context *c, struct str text, struct 
         return -EINVAL;
     *ret_has_zone = p.form == FORM_EXACT || p.form == FORM_DURATION;
     if (*ret_has_zone) {
-        go_time_rfc3339(ret, complete(c, &p));
+        go_time_rfc3339(ret, resolve_time(c, &p));
         return 0;
     }
     go_time_format(ret,

@@ -26,7 +26,7 @@ struct lookup {
 struct resolver {
     struct loop *loop;
     struct resolver_options o; /* The names in it are copies owned by the resolver. */
-    struct lookup *under_way;
+    struct lookup *running;
     struct loop_timer retry;
     int64_t first_mono_ms; /* Time of the first lookup, or TIME_NEVER before it. */
     bool failed_logged;
@@ -59,7 +59,7 @@ static void lookup_free(struct lookup *l)
 
 /* ---- Lookup thread ---- */
 
-static void found(struct lookup *l, const struct gossip_address *a)
+static void add_address(struct lookup *l, const struct gossip_address *a)
 {
     for (size_t i = 0; i < l->n; i++)
         if (gossip_address_eq(&l->v[i], a))
@@ -87,7 +87,7 @@ static void look_up_one(struct lookup *l, const char *name)
         struct gossip_address a = net_address_of(i->ai_addr);
 
         if (a.n > 0)
-            found(l, &a);
+            add_address(l, &a);
     }
     freeaddrinfo(all);
 }
@@ -97,23 +97,23 @@ static void on_done(void *arg);
 static void *run(void *arg)
 {
     struct lookup *l = arg;
-    bool unwanted;
+    bool abandoned;
 
     for (size_t i = 0; i < l->names_n; i++)
         look_up_one(l, l->names[i]);
     (void)pthread_mutex_lock(&l->lock);
-    unwanted = l->loop == NULL;
-    if (!unwanted)
+    abandoned = l->loop == NULL;
+    if (!abandoned)
         loop_post(l->loop, on_done, l);
     (void)pthread_mutex_unlock(&l->lock);
-    if (unwanted)
+    if (abandoned)
         lookup_free(l);
     return NULL;
 }
 
 /* ---- Event loop thread ---- */
 
-static void tell_failures(struct resolver *r, const struct lookup *l)
+static void log_failures(struct resolver *r, const struct lookup *l)
 {
     r->stats.failures += l->failed;
     if (l->failed > 0 && !r->failed_logged)
@@ -132,8 +132,8 @@ static void on_done(void *arg)
         lookup_free(l);
         return;
     }
-    r->under_way = NULL;
-    tell_failures(r, l);
+    r->running = NULL;
+    log_failures(r, l);
     if (l->n == 0 && loop_now(r->loop).mono_ms - r->first_mono_ms < r->o.patience_ms)
         loop_timer_set(&r->retry, loop_now(r->loop).mono_ms + RESOLVER_RETRY_MS);
     r->o.on_resolved(l->v, l->n, r->o.arg);
@@ -146,7 +146,7 @@ void resolver_look_up(struct resolver *r)
     pthread_attr_t detached;
     pthread_t thread;
 
-    if (r->under_way != NULL)
+    if (r->running != NULL)
         return;
     r->stats.lookups++;
     if (r->first_mono_ms == TIME_NEVER)
@@ -161,7 +161,7 @@ void resolver_look_up(struct resolver *r)
     (void)pthread_attr_init(&detached);
     (void)pthread_attr_setdetachstate(&detached, PTHREAD_CREATE_DETACHED);
     if (pthread_create(&thread, &detached, run, l) == 0) {
-        r->under_way = l;
+        r->running = l;
     } else {
         log_warn("no thread to look up the peers' names");
         lookup_free(l);
@@ -189,21 +189,21 @@ struct resolver *resolver_new(struct loop *loop, const struct resolver_options *
 void resolver_free(struct resolver *r)
 {
     union {
-        const char *const *shown;
-        char **ours;
+        const char *const *borrowed;
+        char **owned;
     } names;
 
     if (r == NULL)
         return;
     loop_timer_cancel(&r->retry);
-    if (r->under_way != NULL) {
-        (void)pthread_mutex_lock(&r->under_way->lock);
-        r->under_way->loop = NULL;
-        r->under_way->r = NULL;
-        (void)pthread_mutex_unlock(&r->under_way->lock);
+    if (r->running != NULL) {
+        (void)pthread_mutex_lock(&r->running->lock);
+        r->running->loop = NULL;
+        r->running->r = NULL;
+        (void)pthread_mutex_unlock(&r->running->lock);
     }
-    names.shown = r->o.names;
-    free_names(names.ours, r->o.names_n);
+    names.borrowed = r->o.names;
+    free_names(names.owned, r->o.names_n);
     free(r);
 }
 

@@ -71,7 +71,7 @@ struct transport {
     struct loop *loop;
     struct transport_options o;
     struct event *on_accept, *on_packet;
-    struct loop_timer again, failed;
+    struct loop_timer resume_accept, failed;
     TAILQ_HEAD(, conn) conns;
     struct conn *by_conn, *by_number, *by_address;
     STAILQ_HEAD(, failure) failures;
@@ -131,21 +131,21 @@ static void conn_set_id(struct conn *c, uint64_t conn_id)
     HASH_ADD(by_conn, c->t->by_conn, conn_id, sizeof(c->conn_id), c);
 }
 
-static void tell(struct transport *t, const struct engine_cluster_input *in)
+static void notify_engine(struct transport *t, const struct engine_cluster_input *in)
 {
     (void)loop_enter(t->loop);
     t->o.on_event(in, t->o.arg);
 }
 
-static void tell_closed(struct transport *t, uint64_t conn_id, const char *why)
+static void notify_closed(struct transport *t, uint64_t conn_id, const char *why)
 {
-    tell(t, &(struct engine_cluster_input){
-                .what = CLUSTER_CLOSED, .conn_id = conn_id, .bytes = str_from(why)});
+    notify_engine(t, &(struct engine_cluster_input){
+                         .what = CLUSTER_CLOSED, .conn_id = conn_id, .bytes = str_from(why)});
 }
 
 /* Logs a warning at most once per LOG_EVERY_MS, because a bad certificate fails on every connection
  * attempt. */
-static void log_once(struct transport *t, const char *msg, const char *why)
+static void log_throttled(struct transport *t, const char *msg, const char *why)
 {
     int64_t now_ms = loop_now(t->loop).mono_ms;
 
@@ -155,24 +155,24 @@ static void log_once(struct transport *t, const char *msg, const char *why)
     log_warn(msg, KV("err", why));
 }
 
-static void log_refused(const struct conn *c, const char *why)
+static void log_rejected(const struct conn *c, const char *why)
 {
-    log_once(c->t,
-             c->incoming ? "a peer's connection is not let in"
-                         : "a peer does not let us in, or is not who it should be",
-             why);
+    log_throttled(c->t,
+                  c->incoming ? "a peer's connection is not let in"
+                              : "a peer does not let us in, or is not who it should be",
+                  why);
 }
 
 /* Frees a connection that ended without a request from the engine, and notifies the engine if it
  * still uses the connection. */
-static void conn_over(struct conn *c, const char *why)
+static void conn_ended(struct conn *c, const char *why)
 {
     struct transport *t = c->t;
     uint64_t conn_id = c->closing ? 0 : c->conn_id;
 
     conn_free(c);
     if (conn_id != 0)
-        tell_closed(t, conn_id, why);
+        notify_closed(t, conn_id, why);
 }
 
 /* Closes and frees the connection if the peer's certificate is no longer trusted, and returns true
@@ -184,9 +184,9 @@ static bool close_if_untrusted(struct conn *c)
 
     if (c->t->o.tls == NULL || transport_tls_check(c->t->o.tls, c->bev, c->client, &err) == 0)
         return false;
-    log_refused(c, err.text);
+    log_rejected(c, err.text);
     c->reset = true;
-    conn_over(c, err.text);
+    conn_ended(c, err.text);
     return true;
 }
 
@@ -203,8 +203,8 @@ static void offer(struct conn *c)
 
     c->number = ++t->next_number;
     HASH_ADD(by_number, t->by_number, number, sizeof(c->number), c);
-    tell(t, &(struct engine_cluster_input){
-                .what = CLUSTER_ACCEPTED, .number = c->number, .address = c->address});
+    notify_engine(t, &(struct engine_cluster_input){
+                         .what = CLUSTER_ACCEPTED, .number = c->number, .address = c->address});
 }
 
 /* ---- TLS frames ---- */
@@ -257,15 +257,16 @@ static void become_stream(struct conn *c)
     offer(c);
 }
 
-static void take_packet(struct conn *c, const struct tls_frame *f)
+static void deliver_packet(struct conn *c, const struct tls_frame *f)
 {
     struct transport *t = c->t;
 
     loop_timer_cancel(&c->deadline);
     c->kind = CONN_PACKETS_IN;
     t->stats.tls_bytes_in += f->packet.n;
-    tell(t, &(struct engine_cluster_input){
-                .what = CLUSTER_PACKET, .address = sender_of(c, f->from), .bytes = f->packet});
+    notify_engine(t, &(struct engine_cluster_input){.what = CLUSTER_PACKET,
+                                                    .address = sender_of(c, f->from),
+                                                    .bytes = f->packet});
 }
 
 /* Processes the complete frames in the input buffer. The engine cannot free `c` during a callback,
@@ -292,7 +293,7 @@ static void read_frames(struct conn *c)
             become_stream(c);
             return;
         }
-        take_packet(c, &f);
+        deliver_packet(c, &f);
         (void)evbuffer_drain(in, (size_t)n);
     }
 }
@@ -311,9 +312,9 @@ static void read_conn(struct conn *c)
 
         if (n <= 0)
             break;
-        tell(t, &(struct engine_cluster_input){.what = CLUSTER_BYTES,
-                                               .conn_id = conn_id,
-                                               .bytes = {.p = t->chunk, .n = (size_t)n}});
+        notify_engine(t, &(struct engine_cluster_input){.what = CLUSTER_BYTES,
+                                                        .conn_id = conn_id,
+                                                        .bytes = {.p = t->chunk, .n = (size_t)n}});
         c = conn_find(t, conn_id);
     }
 }
@@ -349,7 +350,7 @@ static void on_connected(struct conn *c)
     if (c->incoming) {
         /* For an incoming connection, this event means that the TLS handshake is complete. */
         if (transport_tls_admit(t->o.tls, c->bev, &c->client, &err) < 0) {
-            log_refused(c, err.text);
+            log_rejected(c, err.text);
             bad_conn(c);
         }
         return;
@@ -363,11 +364,11 @@ static void on_connected(struct conn *c)
     if (t->o.tls != NULL) {
         t->stats.tls_streams_out++;
         if (!write_frame(c, TLS_FRAME_STREAM, STR_EMPTY)) {
-            conn_over(c, "no memory");
+            conn_ended(c, "no memory");
             return;
         }
     }
-    tell(t, &(struct engine_cluster_input){.what = CLUSTER_OPENED, .conn_id = c->conn_id});
+    notify_engine(t, &(struct engine_cluster_input){.what = CLUSTER_OPENED, .conn_id = c->conn_id});
 }
 
 static void count_end(struct conn *c, bool by_error)
@@ -386,7 +387,8 @@ static void count_end(struct conn *c, bool by_error)
         s->tls_write_errors_stream++;
 }
 
-static size_t waiting(const struct conn *c) /* Returns the number of bytes queued for writing. */
+static size_t
+queued_bytes(const struct conn *c) /* Returns the number of bytes queued for writing. */
 {
     return evbuffer_get_length(bufferevent_get_output(c->bev));
 }
@@ -403,16 +405,17 @@ static void on_change(struct bufferevent *bev, short what, void *arg)
     }
     count_end(c, (what & BEV_EVENT_EOF) == 0);
     if (c->t->o.tls != NULL)
-        transport_tls_why(bev, why, sizeof(why));
+        transport_tls_error_text(bev, why, sizeof(why));
     if (why[0] != '\0')
-        log_refused(c, why);
+        log_rejected(c, why);
     else if ((what & BEV_EVENT_EOF) != 0)
-        (void)snprintf(why, sizeof(why), "%s", waiting(c) == 0 ? "" : "closed before it was read");
+        (void)snprintf(why, sizeof(why), "%s",
+                       queued_bytes(c) == 0 ? "" : "closed before it was read");
     else if ((what & BEV_EVENT_TIMEOUT) != 0)
         (void)snprintf(why, sizeof(why), "timed out");
     else
         (void)snprintf(why, sizeof(why), "%s", error != 0 ? strerrordesc_np(error) : "broken");
-    conn_over(c, why);
+    conn_ended(c, why);
 }
 
 static void on_deadline(void *arg)
@@ -466,7 +469,7 @@ static bool is_from(const struct conn *c, const struct gossip_address *host)
            memcmp(c->address.bytes, host->bytes, host->n) == 0;
 }
 
-static bool has_place(const struct transport *t, const struct gossip_address *host)
+static bool has_free_slot(const struct transport *t, const struct gossip_address *host)
 {
     const struct conn *c;
     size_t n = 0;
@@ -481,14 +484,14 @@ static void accepted(struct transport *t, int fd, const struct sockaddr_storage 
     struct gossip_address address = net_address_of((const struct sockaddr *)from);
     struct conn *c;
 
-    if (!has_place(t, &address)) {
+    if (!has_free_slot(t, &address)) {
         t->stats.refused++;
         socket_reset_at_close(fd);
         close(fd);
         return;
     }
-    socket_set(fd, TCP_NODELAY, 1);
-    socket_notice_lost(fd);
+    socket_set_tcp_option(fd, TCP_NODELAY, 1);
+    socket_enable_keepalive(fd);
     c = conn_new(t, incoming_bev(t, fd), true);
     if (c == NULL) {
         t->stats.refused++;
@@ -505,7 +508,7 @@ static void accepted(struct transport *t, int fd, const struct sockaddr_storage 
     (void)bufferevent_enable(c->bev, EV_READ | EV_WRITE);
 }
 
-static void on_again(void *arg)
+static void on_resume_accept(void *arg)
 {
     struct transport *t = arg;
 
@@ -528,7 +531,7 @@ static void on_accept(evutil_socket_t listener, short what, void *arg)
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
             (void)event_del(t->on_accept);
-            loop_timer_set(&t->again, loop_enter(t->loop).mono_ms + ACCEPT_PAUSE_MS);
+            loop_timer_set(&t->resume_accept, loop_enter(t->loop).mono_ms + ACCEPT_PAUSE_MS);
         }
         if (errno != ECONNABORTED && errno != EINTR)
             break;
@@ -559,12 +562,12 @@ static struct conn *dial(struct transport *t, const struct gossip_address *to, i
             close(fd);
         return NULL;
     }
-    socket_set(fd, TCP_NODELAY, 1);
+    socket_set_tcp_option(fd, TCP_NODELAY, 1);
     *ret_error = EPROTO;
     if (t->o.tls != NULL) {
         bev = transport_tls_dial(t->o.tls, base, fd, to, &err);
         if (bev == NULL)
-            log_once(t, "TLS to a peer is not possible", err.text);
+            log_throttled(t, "TLS to a peer is not possible", err.text);
         return conn_new(t, bev, false);
     }
     bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
@@ -592,7 +595,7 @@ static void on_failed(void *arg)
 
     while ((f = STAILQ_FIRST(&t->failures)) != NULL) {
         STAILQ_REMOVE_HEAD(&t->failures, link);
-        tell_closed(t, f->conn_id, strerrordesc_np(f->error));
+        notify_closed(t, f->conn_id, strerrordesc_np(f->error));
         free(f);
     }
 }
@@ -613,7 +616,7 @@ static void open_conn(struct transport *t, uint64_t conn_id, const struct gossip
 /* Returns the connection for datagrams to the address, opening one if necessary. */
 static struct conn *packets_to(struct transport *t, const struct gossip_address *to)
 {
-    const struct timeval patience = {.tv_sec = TRANSPORT_CLOSE_MS / MS_PER_S};
+    const struct timeval write_timeout = {.tv_sec = TRANSPORT_CLOSE_MS / MS_PER_S};
     struct gossip_address key;
     struct conn *c;
     int error;
@@ -633,10 +636,10 @@ static struct conn *packets_to(struct transport *t, const struct gossip_address 
     c->kind = CONN_PACKETS_OUT;
     memcpy(&c->address, &key, sizeof(key));
     HASH_ADD(by_address, t->by_address, address, sizeof(c->address), c);
-    (void)bufferevent_set_timeouts(c->bev, NULL, &patience);
+    (void)bufferevent_set_timeouts(c->bev, NULL, &write_timeout);
     /* Limit the time that data can stay unacknowledged. Otherwise the kernel's retransmission
      * backoff would delay all queued datagrams for minutes after a network partition. */
-    socket_set(bufferevent_getfd(c->bev), TCP_USER_TIMEOUT, TRANSPORT_CLOSE_MS);
+    socket_set_tcp_option(bufferevent_getfd(c->bev), TCP_USER_TIMEOUT, TRANSPORT_CLOSE_MS);
     return c;
 }
 
@@ -654,10 +657,10 @@ static void on_packet(evutil_socket_t fd, short what, void *arg)
 
         if (got < 0)
             break;
-        tell(t, &(struct engine_cluster_input){.what = CLUSTER_PACKET,
-                                               .address =
-                                                   net_address_of((const struct sockaddr *)&from),
-                                               .bytes = {.p = t->packet, .n = (size_t)got}});
+        notify_engine(t, &(struct engine_cluster_input){
+                             .what = CLUSTER_PACKET,
+                             .address = net_address_of((const struct sockaddr *)&from),
+                             .bytes = {.p = t->packet, .n = (size_t)got}});
     }
 }
 
@@ -686,7 +689,7 @@ static void send_packet(struct transport *t, const struct gossip_packet *p)
 
 /* ---- Requests from the engine ---- */
 
-static void take_accepted(struct transport *t, uint64_t number, uint64_t conn_id)
+static void apply_accept_decision(struct transport *t, uint64_t number, uint64_t conn_id)
 {
     struct conn *c;
 
@@ -711,7 +714,7 @@ static void close_conn(struct conn *c)
 {
     struct transport *t = c->t;
 
-    if (waiting(c) == 0) {
+    if (queued_bytes(c) == 0) {
         conn_free(c);
         return;
     }
@@ -731,12 +734,12 @@ static bool has_room(const struct conn *c, size_t more)
     const struct conn *other;
 
     if (!c->incoming)
-        return waiting(c) + more <= TRANSPORT_CONN_BYTES_MAX;
+        return queued_bytes(c) + more <= TRANSPORT_CONN_BYTES_MAX;
     TAILQ_FOREACH (other, &c->t->conns, link) {
-        all += other->incoming ? waiting(other) : 0;
-        same += is_from(other, &c->address) ? waiting(other) : 0;
+        all += other->incoming ? queued_bytes(other) : 0;
+        same += is_from(other, &c->address) ? queued_bytes(other) : 0;
     }
-    return same <= TRANSPORT_CONN_BYTES_MAX && all <= TRANSPORT_ANSWERS_BYTES_MAX;
+    return same <= TRANSPORT_CONN_BYTES_MAX && all <= TRANSPORT_INCOMING_BYTES_MAX;
 }
 
 static void write_conn(struct conn *c, struct str bytes)
@@ -747,7 +750,7 @@ static void write_conn(struct conn *c, struct str bytes)
     }
 }
 
-static void do_conn(struct transport *t, const struct gossip_conn_op *op)
+static void apply_conn_op(struct transport *t, const struct gossip_conn_op *op)
 {
     struct conn *c;
 
@@ -775,9 +778,9 @@ void transport_carry_out(struct transport *t, const struct engine_cluster *clust
             send_packet(t, &cluster->packets[i]);
     }
     if (cluster->accepted.number != 0)
-        take_accepted(t, cluster->accepted.number, cluster->accepted.conn_id);
+        apply_accept_decision(t, cluster->accepted.number, cluster->accepted.conn_id);
     for (size_t i = 0; i < cluster->conns_n; i++)
-        do_conn(t, &cluster->conns[i]);
+        apply_conn_op(t, &cluster->conns[i]);
 }
 
 /* ---- Setup and teardown ---- */
@@ -806,7 +809,7 @@ int transport_new(struct loop *loop, const struct transport_options *options,
     t->o = *options;
     TAILQ_INIT(&t->conns);
     STAILQ_INIT(&t->failures);
-    loop_timer_init(&t->again, loop, on_again, t);
+    loop_timer_init(&t->resume_accept, loop, on_resume_accept, t);
     loop_timer_init(&t->failed, loop, on_failed, t);
     if (!listen_on(t)) {
         transport_free(t);
@@ -829,7 +832,7 @@ void transport_free(struct transport *t)
         STAILQ_REMOVE_HEAD(&t->failures, link);
         free(f);
     }
-    loop_timer_cancel(&t->again);
+    loop_timer_cancel(&t->resume_accept);
     loop_timer_cancel(&t->failed);
     if (t->on_accept != NULL)
         event_free(t->on_accept);
@@ -852,5 +855,5 @@ bool transport_has_tls(const struct transport *t)
 
 struct load_state transport_tls_state(const struct transport *t)
 {
-    return transport_tls_load(t->o.tls);
+    return transport_tls_load_state(t->o.tls);
 }

@@ -24,7 +24,7 @@ struct transport_tls;
  * one address. */
 #define TRANSPORT_CONN_BYTES_MAX MIB(64)
 /* Maximum bytes queued for writing on all incoming connections. */
-#define TRANSPORT_ANSWERS_BYTES_MAX MIB(256)
+#define TRANSPORT_INCOMING_BYTES_MAX MIB(256)
 /* Maximum bytes queued on one TLS connection for datagrams. */
 #define TRANSPORT_PACKET_QUEUE_MAX KIB(256)
 /* Time allowed for sending the queued data of a closing connection. */

@@ -11,8 +11,9 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#define PORT_ATTEMPTS 64 /* Attempts to find an ephemeral port that is free for both TCP and UDP. \
-                          */
+#define PORT_ATTEMPTS \
+    64 /* Attempts to find an ephemeral port that is free for both TCP and UDP. \
+        */
 
 static void close_fd(int *fd)
 {
@@ -75,7 +76,7 @@ static int bind_pair(const struct addrinfo *ai, uint16_t port, bool udp,
 }
 
 /* Returns the first IPv4 address, as Go does, or the first address if there is no IPv4 address. */
-static const struct addrinfo *to_bind(const struct addrinfo *found)
+static const struct addrinfo *choose_address(const struct addrinfo *found)
 {
     for (const struct addrinfo *i = found; i != NULL; i = i->ai_next) {
         if (i->ai_family == AF_INET)
@@ -101,7 +102,7 @@ int transport_bind(const char *address, bool udp, struct transport_sockets *ret,
         return err_set(err, -EINVAL, "%s: %s", address, gai_strerror(rc));
     attempts = port == 0 ? PORT_ATTEMPTS : 1;
     do
-        rc = bind_pair(to_bind(found), (uint16_t)port, udp, ret);
+        rc = bind_pair(choose_address(found), (uint16_t)port, udp, ret);
     while (rc == -EADDRINUSE && --attempts > 0);
     freeaddrinfo(found);
     return rc < 0 ? err_set(err, rc, "%s: %s", address, strerrordesc_np(-rc)) : 0;
@@ -109,7 +110,7 @@ int transport_bind(const char *address, bool udp, struct transport_sockets *ret,
 
 /* ---- Socket options ---- */
 
-void socket_set(int fd, int option, int value)
+void socket_set_tcp_option(int fd, int option, int value)
 {
     (void)setsockopt(fd, IPPROTO_TCP, option, &value, sizeof(value));
 }
@@ -122,14 +123,14 @@ void socket_reset_at_close(int fd)
         (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof(none));
 }
 
-void socket_notice_lost(int fd)
+void socket_enable_keepalive(int fd)
 {
     int one = 1;
 
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof(one));
-    socket_set(fd, TCP_KEEPIDLE, TRANSPORT_IDLE_S);
-    socket_set(fd, TCP_KEEPINTVL, TRANSPORT_IDLE_S / 3);
-    socket_set(fd, TCP_KEEPCNT, 3);
+    socket_set_tcp_option(fd, TCP_KEEPIDLE, TRANSPORT_IDLE_S);
+    socket_set_tcp_option(fd, TCP_KEEPINTVL, TRANSPORT_IDLE_S / 3);
+    socket_set_tcp_option(fd, TCP_KEEPCNT, 3);
 }
 
 int socket_family(int fd)

@@ -81,7 +81,7 @@ int transport_tls_parse(struct str text, struct str base_dir, struct arena *a,
     return parse(text, base_dir, a, ret, &client, m);
 }
 
-static struct str folder_of(const char *file)
+static struct str directory_of(const char *file)
 {
     const char *slash = strrchr(file, '/');
 
@@ -100,7 +100,7 @@ int transport_tls_new(struct loop *loop, const char *file, struct transport_tls 
 
     t->loop = loop;
     r = file_read(file, FILE_BYTES_MAX, &text, err);
-    if (r == 0 && parse(buf_str(&text), folder_of(file), a, &server, &client, m) < 0)
+    if (r == 0 && parse(buf_str(&text), directory_of(file), a, &server, &client, m) < 0)
         r = err_set(err, -EINVAL, "%s cannot be used", file);
     if (r == 0)
         r = tls_server_new(loop, &server, &t->server, err);
@@ -133,7 +133,7 @@ void transport_tls_set_revocations(struct transport_tls *t, const struct revocat
     tls_server_set_revocations(t->server, r);
 }
 
-struct load_state transport_tls_load(const struct transport_tls *t)
+struct load_state transport_tls_load_state(const struct transport_tls *t)
 {
     struct tls_server_info info;
 
@@ -231,7 +231,7 @@ void transport_tls_close(struct bufferevent *bev)
     ERR_clear_error();
 }
 
-void transport_tls_why(struct bufferevent *bev, char *ret, size_t ret_n)
+void transport_tls_error_text(struct bufferevent *bev, char *ret, size_t ret_n)
 {
     SSL *ssl = bufferevent_openssl_get_ssl(bev);
     long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;

@@ -32,7 +32,7 @@ void transport_tls_free(struct transport_tls *t); /* Accepts NULL. */
 /* Rejects the peers on this list in both directions. The list must outlive t. */
 void transport_tls_set_revocations(struct transport_tls *t, const struct revocations *r);
 /* Returns whether the server certificate in use is up to date with its files. */
-struct load_state transport_tls_load(const struct transport_tls *t);
+struct load_state transport_tls_load_state(const struct transport_tls *t);
 
 /* These two functions wrap `fd` in a TLS bufferevent, as server or as client. They take ownership
  * of `fd` and close it if they fail and return NULL. */
@@ -50,4 +50,4 @@ MUST_CHECK int transport_tls_check(struct transport_tls *t, struct bufferevent *
 /* Sends the TLS close notification. Call it before bufferevent_free. */
 void transport_tls_close(struct bufferevent *bev);
 /* Writes a readable reason for a failed handshake to `ret`, or "" if there was no TLS error. */
-void transport_tls_why(struct bufferevent *bev, char *ret, size_t ret_n);
+void transport_tls_error_text(struct bufferevent *bev, char *ret, size_t ret_n);

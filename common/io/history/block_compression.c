@@ -7,16 +7,17 @@
 
 struct str history_body_pack(struct str text, struct buf *room)
 {
-    const LZ4F_preferences_t how = {.frameInfo = {.blockSizeID = LZ4F_max256KB,
-                                                  .blockMode = LZ4F_blockIndependent,
-                                                  .contentSize = text.n,
-                                                  .blockChecksumFlag = LZ4F_blockChecksumEnabled}};
-    size_t most = LZ4F_compressFrameBound(text.n, &how), n;
+    const LZ4F_preferences_t preferences = {
+        .frameInfo = {.blockSizeID = LZ4F_max256KB,
+                      .blockMode = LZ4F_blockIndependent,
+                      .contentSize = text.n,
+                      .blockChecksumFlag = LZ4F_blockChecksumEnabled}};
+    size_t max_size = LZ4F_compressFrameBound(text.n, &preferences), n;
 
     if (text.n > HISTORY_TEXT_BYTES_MAX)
         return text;
     buf_reset(room);
-    n = LZ4F_compressFrame(buf_room(room, most), most, text.p, text.n, &how);
+    n = LZ4F_compressFrame(buf_room(room, max_size), max_size, text.p, text.n, &preferences);
     if (LZ4F_isError(n) || n >= text.n)
         return text;
     buf_filled(room, room->p + n);
@@ -27,15 +28,15 @@ static void unpack(LZ4F_dctx *context, struct str body, struct buf *ret)
 {
     size_t head = body.n, rest, n;
     LZ4F_frameInfo_t info;
-    bool whole;
+    bool complete;
 
     if (LZ4F_isError(LZ4F_getFrameInfo(context, &info, body.p, &head)) ||
         info.contentSize > HISTORY_TEXT_BYTES_MAX)
         return;
     n = (size_t)info.contentSize;
     rest = body.n - head;
-    whole = LZ4F_decompress(context, buf_room(ret, n), &n, body.p + head, &rest, NULL) == 0;
-    buf_filled(ret, ret->p + (whole ? n : 0));
+    complete = LZ4F_decompress(context, buf_room(ret, n), &n, body.p + head, &rest, NULL) == 0;
+    buf_filled(ret, ret->p + (complete ? n : 0));
 }
 
 void history_body_unpack(struct str body, struct buf *ret)

@@ -58,7 +58,7 @@ static int run(struct history_file *f, const char *sql, struct err *err)
     return rc == SQLITE_OK ? 0 : fail(f->db, f->path, rc, err);
 }
 
-static int number(sqlite3 *db, const char *sql, int64_t *ret)
+static int query_int(sqlite3 *db, const char *sql, int64_t *ret)
 {
     sqlite3_stmt *s = NULL;
     int rc = sqlite3_prepare_v2(db, sql, -1, &s, NULL);
@@ -74,7 +74,7 @@ static int number(sqlite3 *db, const char *sql, int64_t *ret)
 
 /* Runs a query that returns one integer, or returns 0 on error. The prepared statement is cached in
  * *s because these queries run after every block. */
-static int64_t ask(struct history_file *f, sqlite3_stmt **s, const char *sql)
+static int64_t query_int_cached(struct history_file *f, sqlite3_stmt **s, const char *sql)
 {
     int64_t v = 0;
 
@@ -88,13 +88,13 @@ static int64_t ask(struct history_file *f, sqlite3_stmt **s, const char *sql)
 
 static void find_oldest(struct history_file *f)
 {
-    (void)number(f->db, "SELECT from_ms FROM blocks ORDER BY n LIMIT 1", &f->oldest_wall_ms);
+    (void)query_int(f->db, "SELECT from_ms FROM blocks ORDER BY n LIMIT 1", &f->oldest_wall_ms);
 }
 
 static int check_schema(struct history_file *f, struct err *err)
 {
     int64_t version;
-    int rc = number(f->db, "PRAGMA user_version", &version);
+    int rc = query_int(f->db, "PRAGMA user_version", &version);
 
     if (rc != SQLITE_OK)
         return fail(f->db, f->path, rc, err);
@@ -128,7 +128,7 @@ static int set_up(struct history_file *f, struct err *err)
         if (run(f, steps[i], err) < 0)
             return err->code;
     }
-    (void)number(f->db, "PRAGMA page_size", &f->page_bytes);
+    (void)query_int(f->db, "PRAGMA page_size", &f->page_bytes);
     (void)snprintf(sql, sizeof(sql),
                    "PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA wal_autocheckpoint=%d",
                    APPLICATION_ID, HISTORY_SCHEMA, (int)(WAL_BYTES / max_i64(f->page_bytes, 512)));
@@ -141,13 +141,13 @@ static int set_up(struct history_file *f, struct err *err)
     return rc == SQLITE_OK ? 0 : fail(f->db, f->path, rc, err);
 }
 
-int history_file_open(const char *folder, struct history_file **ret, struct err *err)
+int history_file_open(const char *directory, struct history_file **ret, struct err *err)
 {
     struct history_file *f = xcalloc(1, sizeof(*f));
     int rc, r;
 
     buf_init(&f->body, 0);
-    (void)snprintf(f->path, sizeof(f->path), "%s/" HISTORY_FILE, folder);
+    (void)snprintf(f->path, sizeof(f->path), "%s/" HISTORY_FILE, directory);
     /* Create the file with mode 0600, because it contains alert data. */
     rc = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (rc < 0) {
@@ -168,15 +168,15 @@ int history_file_open(const char *folder, struct history_file **ret, struct err 
     return 0;
 }
 
-int history_file_set_aside(const char *folder, struct err *err)
+int history_file_set_aside(const char *directory, struct err *err)
 {
     static const char *const parts[] = {"", "-wal", "-shm"};
     char from[1024], to[1100];
     int64_t now_ms = clock_wall_ms();
 
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
-        (void)snprintf(from, sizeof(from), "%s/" HISTORY_FILE "%s", folder, parts[i]);
-        (void)snprintf(to, sizeof(to), "%s/" HISTORY_FILE ".damaged-%lld%s", folder,
+        (void)snprintf(from, sizeof(from), "%s/" HISTORY_FILE "%s", directory, parts[i]);
+        (void)snprintf(to, sizeof(to), "%s/" HISTORY_FILE ".damaged-%lld%s", directory,
                        (long long)now_ms, parts[i]);
         if (rename(from, to) < 0 && errno != ENOENT)
             return err_set(err, -errno, "%s: cannot be set aside: %s", from, strerror(errno));
@@ -217,8 +217,8 @@ int history_file_add(struct history_file *f, const struct history_block *b, stru
 
 uint64_t history_file_bytes(struct history_file *f)
 {
-    return (uint64_t)((ask(f, &f->pages, "PRAGMA page_count") -
-                       ask(f, &f->empty, "PRAGMA freelist_count")) *
+    return (uint64_t)((query_int_cached(f, &f->pages, "PRAGMA page_count") -
+                       query_int_cached(f, &f->empty, "PRAGMA freelist_count")) *
                       f->page_bytes);
 }
 
@@ -237,7 +237,7 @@ int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t b
     char sql[240];
     int64_t oldest_ms;
 
-    while (number(f->db, oldest, &oldest_ms) == SQLITE_OK && oldest_ms != 0 &&
+    while (query_int(f->db, oldest, &oldest_ms) == SQLITE_OK && oldest_ms != 0 &&
            (oldest_ms < before_wall_ms || history_file_bytes(f) > bytes_max)) {
         /* Always delete the oldest block, together with any of the next blocks that have
          * expired. */
@@ -253,7 +253,7 @@ int history_file_trim(struct history_file *f, int64_t before_wall_ms, uint64_t b
     return 0;
 }
 
-int history_file_each(const char *folder, struct history_range range,
+int history_file_each(const char *directory, struct history_range range,
                       bool (*on_block)(const struct history_block *b, void *arg), void *arg,
                       struct err *err)
 {
@@ -263,7 +263,7 @@ int history_file_each(const char *folder, struct history_range range,
     struct buf text CLEARED = BUF_EMPTY;
     int rc, r = 0;
 
-    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
+    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, directory);
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return 0;
     rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
@@ -311,16 +311,16 @@ static void sql_unpack(sqlite3_context *c, int n, sqlite3_value **v)
     sqlite3_result_blob64(c, text.p, text.n, SQLITE_TRANSIENT);
 }
 
-int history_file_downgrade(const char *folder, struct err *err)
+int history_file_downgrade(const char *directory, struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct history_file *f;
     int r;
 
-    buf_add_fmt(&path, "%s/" HISTORY_FILE, folder);
+    buf_add_fmt(&path, "%s/" HISTORY_FILE, directory);
     if (access(path.p, F_OK) < 0 && errno == ENOENT)
         return 0;
-    r = history_file_open(folder, &f, err);
+    r = history_file_open(directory, &f, err);
     if (r < 0)
         return r;
     (void)sqlite3_create_function(f->db, "unpack", 1, SQLITE_UTF8, NULL, sql_unpack, NULL, NULL);
@@ -343,13 +343,13 @@ static int copy_pages(sqlite3 *from, sqlite3 *to)
     return sqlite3_exec(to, "PRAGMA journal_mode=DELETE", NULL, NULL, NULL);
 }
 
-int history_file_copy(const char *folder, const char *to, struct err *err)
+int history_file_copy(const char *directory, const char *to, struct err *err)
 {
     sqlite3 *db = NULL, *copy = NULL;
     char path[1024];
     int rc, r = 0;
 
-    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
+    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, directory);
     if (access(path, F_OK) < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
     rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);

@@ -28,9 +28,9 @@ struct history_block {
 /* Opens the file, creating it if necessary. After a failure, a later attempt may succeed. This
  * function and those below return -EBADMSG if the file is damaged. In that case, close it and call
  * history_file_set_aside. */
-MUST_CHECK int history_file_open(const char *folder, struct history_file **ret, struct err *err);
+MUST_CHECK int history_file_open(const char *directory, struct history_file **ret, struct err *err);
 /* Renames a damaged history file so that a new one can be created. */
-MUST_CHECK int history_file_set_aside(const char *folder, struct err *err);
+MUST_CHECK int history_file_set_aside(const char *directory, struct err *err);
 void history_file_close(struct history_file *f);
 
 MUST_CHECK int history_file_add(struct history_file *f, const struct history_block *b,
@@ -51,13 +51,13 @@ struct history_range { /* All limits are inclusive. */
 
 /* Calls on_block for each block in the range, newest first, until it returns false. The block's
  * text is valid only during the callback. A missing file is not an error. */
-MUST_CHECK int history_file_each(const char *folder, struct history_range range,
+MUST_CHECK int history_file_each(const char *directory, struct history_range range,
                                  bool (*on_block)(const struct history_block *b, void *arg),
                                  void *arg, struct err *err);
 
 /* Converts the file to schema 1. The daemon must be stopped. A missing file is not an error. */
-MUST_CHECK int history_file_downgrade(const char *folder, struct err *err);
+MUST_CHECK int history_file_downgrade(const char *directory, struct err *err);
 
 /* Copies a consistent snapshot of the history to the new file `to`. The daemon can keep writing
  * meanwhile. Returns -ENOENT if there is no history file. */
-MUST_CHECK int history_file_copy(const char *folder, const char *to, struct err *err);
+MUST_CHECK int history_file_copy(const char *directory, const char *to, struct err *err);

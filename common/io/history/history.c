@@ -21,7 +21,7 @@
 struct history {
     struct loop *loop;
     struct worker_pool *writer, *reader;
-    char *folder;
+    char *directory;
     int64_t retention_ms;
     uint64_t bytes_max;
     struct history_file *file; /* Used only by the writer thread. */
@@ -42,7 +42,7 @@ struct history {
     size_t lines;
     struct loop_timer due;
     struct load_state state;
-    unsigned asking;
+    unsigned pending_queries;
     struct {
         uint64_t lines, dropped;
         uint64_t bytes; /* Size of the history file. */
@@ -63,23 +63,23 @@ struct block_job {
 /* ---- Writer thread ---- */
 
 /* Fails if the disk is nearly full. The main database shares the disk and has priority. */
-static int check_room(const struct history *h, struct err *err)
+static int check_free_space(const struct history *h, struct err *err)
 {
     struct statvfs vfs;
 
-    if (statvfs(h->folder, &vfs) == 0 &&
+    if (statvfs(h->directory, &vfs) == 0 &&
         (uint64_t)vfs.f_bavail * vfs.f_frsize < HISTORY_SPARE_BYTES)
-        return err_set(err, -ENOSPC, "%s: less than %d MiB are free", h->folder,
+        return err_set(err, -ENOSPC, "%s: less than %d MiB are free", h->directory,
                        (int)(HISTORY_SPARE_BYTES / MIB(1)));
     return 0;
 }
 
 static int write_once(struct history *h, struct block_job *j)
 {
-    int r = check_room(h, &j->err);
+    int r = check_free_space(h, &j->err);
 
     if (r == 0 && h->file == NULL)
-        r = history_file_open(h->folder, &h->file, &j->err);
+        r = history_file_open(h->directory, &h->file, &j->err);
     if (r == 0)
         r = history_file_add(h->file, &j->block, &j->err);
     if (r == 0 && h->written++ % TRIM_EVERY == 0)
@@ -101,7 +101,7 @@ static void write_block(struct history *h, struct block_job *j)
     if (write_once(h, j) != -EBADMSG)
         return;
     j->err = (struct err){0};
-    if (history_file_set_aside(h->folder, &j->err) < 0)
+    if (history_file_set_aside(h->directory, &j->err) < 0)
         return;
     j->damaged = true;
     (void)!write_once(h, j);
@@ -127,7 +127,7 @@ static void done(void *arg)
 
     if (j->damaged)
         log_error("the history was damaged and set aside; a new one begins",
-                  KV("folder", (const char *)h->folder));
+                  KV("folder", (const char *)h->directory));
     if (j->err.code == 0) {
         if (load_state_fails(&h->state))
             log_info("history is written again");
@@ -145,7 +145,7 @@ static void done(void *arg)
     free(j);
 }
 
-static void hand_over(struct history *h)
+static void submit_block(struct history *h)
 {
     struct block_job *j;
 
@@ -169,11 +169,11 @@ static void hand_over(struct history *h)
 
 static void on_due(void *arg)
 {
-    hand_over(arg);
+    submit_block(arg);
 }
 
 /* Formats and caches the start of a line, because many lines share the same timestamp. */
-static void set_head(struct history *h, struct now now)
+static void cache_line_prefix(struct history *h, struct now now)
 {
     struct json_writer *w = &h->head.writer;
 
@@ -197,7 +197,7 @@ struct json_writer *history_begin(struct history *h, const char *what, struct no
     h->to_wall_ms = max_i64(h->to_wall_ms, now.wall_ms);
     if (h->head.text.n == 0 || now.wall_ms != h->head.now.wall_ms ||
         now.mono_ms != h->head.now.mono_ms)
-        set_head(h, now);
+        cache_line_prefix(h, now);
     buf_add_str(&h->block, buf_str(&h->head.text));
     h->line = h->head.writer;
     h->line.out = &h->block;
@@ -211,7 +211,7 @@ void history_end(struct history *h)
     buf_add_char(&h->block, '\n');
     h->lines++;
     if (h->block.n >= HISTORY_BLOCK_BYTES)
-        hand_over(h);
+        submit_block(h);
 }
 
 struct history *history_new(struct loop *loop, const struct history_options *o)
@@ -219,7 +219,7 @@ struct history *history_new(struct loop *loop, const struct history_options *o)
     struct history *h = xcalloc(1, sizeof(*h));
 
     h->loop = loop;
-    h->folder = xstrdup(o->folder);
+    h->directory = xstrdup(o->folder);
     h->retention_ms = o->retention_ms;
     h->bytes_max = o->bytes_max;
     buf_init(&h->block, 0);
@@ -240,7 +240,7 @@ void history_free(struct history *h)
         return;
     loop_timer_cancel(&h->due);
     if (h->writer != NULL)
-        hand_over(h);
+        submit_block(h);
     atomic_store(&h->give_up_mono_ms, clock_mono_ms() + CLOSE_MS);
     /* Stop the writer first, because it may still pass queries to the reader. */
     worker_pool_free(h->writer);
@@ -248,7 +248,7 @@ void history_free(struct history *h)
     history_file_close(h->file);
     buf_clear(&h->block);
     buf_clear(&h->head.text);
-    free(h->folder);
+    free(h->directory);
     free(h);
 }
 
@@ -267,21 +267,21 @@ static void read_work(void *arg)
 {
     struct read_job *j = arg;
 
-    (void)!history_read(j->history->folder, &j->query, &j->text, &j->err);
+    (void)!history_read(j->history->directory, &j->query, &j->text, &j->err);
 }
 
 static void read_done(void *arg)
 {
     struct read_job *j = arg;
 
-    j->history->asking--;
+    j->history->pending_queries--;
     j->answer(buf_str(&j->text), &j->err, j->arg);
     history_query_free(&j->query);
     buf_clear(&j->text);
     free(j);
 }
 
-static void nothing(void *arg UNUSED)
+static void noop(void *arg UNUSED)
 {
 }
 
@@ -299,15 +299,15 @@ int history_ask(struct history *h, struct history_query *q, history_answer answe
 {
     struct read_job *j;
 
-    if (h->asking >= READERS_MAX)
+    if (h->pending_queries >= READERS_MAX)
         return -EAGAIN;
     j = xcalloc(1, sizeof(*j));
     *j = (struct read_job){.history = h, .query = *q, .answer = answer, .arg = arg};
     buf_init(&j->text, 0);
-    h->asking++;
+    h->pending_queries++;
     /* Write the current block first, so that the result includes the latest events. */
-    hand_over(h);
-    if (worker_submit(h->writer, nothing, begin_reading, j) < 0)
+    submit_block(h);
+    if (worker_submit(h->writer, noop, begin_reading, j) < 0)
         begin_reading(j);
     return 0;
 }

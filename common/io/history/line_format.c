@@ -17,7 +17,7 @@ static void put_i64(struct json_object *o, const char *key, int64_t v)
 
 /* Converts the line of a rejected alert. The alert has no state, so it is put in an "alerts" list,
  * as in a notification line. */
-static void tell_refused(struct json_object *o)
+static void convert_rejected_alert(struct json_object *o)
 {
     struct json_object *fp = NULL, *list = json_object_new_array();
 
@@ -29,13 +29,13 @@ static void tell_refused(struct json_object *o)
     put_i64(o, "alerts_n", 1);
 }
 
-static bool tell_alert(struct json_object *o, struct json_object *row)
+static bool convert_alert(struct json_object *o, struct json_object *row)
 {
     bool firing = false, repeated = false, timeout = false;
     int64_t starts_ms = 0, ends_ms = 0;
 
     if (!json_object_object_get_ex(row, "firing", NULL)) {
-        tell_refused(o);
+        convert_rejected_alert(o);
         return true;
     }
     if (JSON_GET(row, NULL, INTO("firing", &firing), INTO("repeated", &repeated),
@@ -59,7 +59,7 @@ static bool read_silence(struct json_object *row, struct arena *a, struct silenc
     return row != NULL && silence_row_parse(str_from(text), a, ret, NULL) == 0;
 }
 
-static void tell_silence(struct json_object *o, struct json_object *row)
+static void convert_silence(struct json_object *o, struct json_object *row)
 {
     struct arena *a = arena_new(0);
     struct buf b CLEARED = BUF_EMPTY;
@@ -96,7 +96,7 @@ static bool set_matches(const struct matchers *set, struct labels l, struct aren
     return matches;
 }
 
-bool history_line_silences(struct json_object *line, struct labels l, struct arena *a)
+bool history_line_silence_matches(struct json_object *line, struct labels l, struct arena *a)
 {
     struct json_object *row = NULL;
     struct silence s;
@@ -109,19 +109,19 @@ bool history_line_silences(struct json_object *line, struct labels l, struct are
     return matches;
 }
 
-bool history_line_tell(struct json_object *line)
+bool history_line_convert(struct json_object *line)
 {
     struct json_object *row = NULL;
     struct str what = STR_EMPTY;
-    bool tells = true;
+    bool keep = true;
 
     if (json_get_object(line, "row", &row, NULL) < 0 || row == NULL ||
         json_get_str(line, "what", &what, NULL) < 0)
         return true;
     if (str_eq_c(what, "silence"))
-        tell_silence(line, row);
+        convert_silence(line, row);
     else
-        tells = tell_alert(line, row);
+        keep = convert_alert(line, row);
     json_object_object_del(line, "row");
-    return tells;
+    return keep;
 }

@@ -9,8 +9,8 @@
 
 /* Converts the line in place. Returns false if it should be omitted because the sender only
  * extended a firing alert's end time. */
-bool history_line_tell(struct json_object *line);
+bool history_line_convert(struct json_object *line);
 
 /* Returns whether the silence in the line matches an alert with these labels. Call it before the
  * line is converted. */
-bool history_line_silences(struct json_object *line, struct labels l, struct arena *a);
+bool history_line_silence_matches(struct json_object *line, struct labels l, struct arena *a);

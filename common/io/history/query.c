@@ -8,18 +8,18 @@
 
 #include <errno.h>
 
-#define ANSWER_BYTES_MAX MIB(8)
+#define RESPONSE_BYTES_MAX MIB(8)
 #define SILENCED_MAX 100 /* Maximum number of matching alerts that a silence is tested against. */
 #define ALERT_HEAD ",\"what\":\"alert\",\"fp\":\""
 /* ALERT_HEAD occurs within this many bytes from the start of a line. */
 #define ALERT_HEAD_WITHIN 96
 #define INCIDENT_ID_N 24
 
-struct known { /* An alert that matches the query or is mentioned in the result. */
+struct known_alert { /* An alert that matches the query or is mentioned in the result. */
     uint64_t fp;
-    bool asked;   /* Whether its labels match the query. */
-    bool named;   /* Whether a line of the result mentions it. */
-    char *labels; /* Labels as JSON, or NULL if they have not been found yet. */
+    bool matches;   /* Whether its labels match the query. */
+    bool mentioned; /* Whether a line of the result mentions it. */
+    char *labels;   /* Labels as JSON, or NULL if they have not been found yet. */
     UT_hash_handle hh;
 };
 
@@ -28,11 +28,11 @@ struct known_incident { /* An incident that has contained a matching alert. */
     UT_hash_handle hh;
 };
 
-struct reading {
+struct query_state {
     const struct history_query *q;
-    struct known *alerts;
+    struct known_alert *alerts;
     struct known_incident *incidents;
-    size_t lacking; /* Number of alerts whose labels have not been found yet. */
+    size_t labels_missing; /* Number of alerts whose labels have not been found yet. */
     /* Substring that the labels of every matching alert contain, or "" if there is none. */
     struct str needle;
     struct json_writer w;
@@ -42,23 +42,23 @@ struct reading {
     bool more;
 };
 
-static struct known *known_of(struct reading *r, uint64_t fp)
+static struct known_alert *find_alert(struct query_state *r, uint64_t fp)
 {
-    struct known *k;
+    struct known_alert *k;
 
     HASH_FIND(hh, r->alerts, &fp, sizeof(fp), k);
     return k;
 }
 
-static struct known *know(struct reading *r, uint64_t fp)
+static struct known_alert *find_or_add_alert(struct query_state *r, uint64_t fp)
 {
-    struct known *k = known_of(r, fp);
+    struct known_alert *k = find_alert(r, fp);
 
     if (k == NULL) {
         k = xcalloc(1, sizeof(*k));
         k->fp = fp;
         HASH_ADD(hh, r->alerts, fp, sizeof(fp), k);
-        r->lacking++;
+        r->labels_missing++;
     }
     return k;
 }
@@ -95,7 +95,7 @@ static bool is_alert(struct str line, uint64_t *ret_fp)
 
 /* Records the incident named in an alert's line. On a global node, the incident ID directly follows
  * the fingerprint. */
-static void know_incident(struct reading *r, struct str line)
+static void record_incident(struct query_state *r, struct str line)
 {
     static const char mark[] = "\",\"incident\":\"";
     struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN + sizeof(mark) + 16 + INCIDENT_ID_N);
@@ -137,25 +137,25 @@ static struct str needle_of(const struct history_query *q)
     return best;
 }
 
-static void take_labels(struct reading *r, struct str line, uint64_t fp)
+static void record_labels(struct query_state *r, struct str line, uint64_t fp)
 {
     struct json_object *o = NULL, *row = NULL, *l = NULL;
     struct arena *a = arena_new(0);
     struct labels labels;
-    struct known *k;
+    struct known_alert *k;
 
     if (json_parse_object(line, &o, NULL) == 0 && json_get_object(o, "row", &row, NULL) == 0 &&
         row != NULL && json_get_object(row, "labels", &l, NULL) == 0 && l != NULL &&
         labels_read_json(l, a, &labels, NULL) == 0) {
-        bool asked = r->q->matchers.n > 0 && matchers_match(&r->q->matchers, labels);
+        bool matches = r->q->matchers.n > 0 && matchers_match(&r->q->matchers, labels);
 
-        k = asked ? know(r, fp) : known_of(r, fp);
+        k = matches ? find_or_add_alert(r, fp) : find_alert(r, fp);
         if (k != NULL) {
-            k->asked |= asked;
+            k->matches |= matches;
             if (k->labels == NULL) {
                 k->labels = xstrdup(json_object_to_json_string_ext(
                     l, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-                r->lacking--;
+                r->labels_missing--;
             }
         }
     }
@@ -163,24 +163,24 @@ static void take_labels(struct reading *r, struct str line, uint64_t fp)
     arena_free(a);
 }
 
-static bool find_asked(const struct history_block *b, void *arg)
+static bool find_matching_alerts(const struct history_block *b, void *arg)
 {
-    struct reading *r = arg;
+    struct query_state *r = arg;
     struct str rest = b->text, line;
-    const struct known *k;
+    const struct known_alert *k;
     uint64_t fp;
 
     while (next_line(&rest, &line)) {
         if (!is_alert(line, &fp))
             continue;
-        k = known_of(r, fp);
+        k = find_alert(r, fp);
         if (k == NULL &&
             (r->needle.n == 0 || memmem(line.p, line.n, r->needle.p, r->needle.n) != NULL)) {
-            take_labels(r, line, fp);
-            k = known_of(r, fp);
+            record_labels(r, line, fp);
+            k = find_alert(r, fp);
         }
-        if (k != NULL && k->asked)
-            know_incident(r, line);
+        if (k != NULL && k->matches)
+            record_incident(r, line);
     }
     return true;
 }
@@ -188,70 +188,71 @@ static bool find_asked(const struct history_block *b, void *arg)
 /* Searches the block for the missing labels of alerts that the result mentions. */
 static bool find_labels(const struct history_block *b, void *arg)
 {
-    struct reading *r = arg;
+    struct query_state *r = arg;
     struct str rest = b->text, line;
-    struct known *k;
+    struct known_alert *k;
     uint64_t fp;
 
-    while (r->lacking > 0 && next_line(&rest, &line)) {
-        if (is_alert(line, &fp) && (k = known_of(r, fp)) != NULL && k->labels == NULL)
-            take_labels(r, line, fp);
+    while (r->labels_missing > 0 && next_line(&rest, &line)) {
+        if (is_alert(line, &fp) && (k = find_alert(r, fp)) != NULL && k->labels == NULL)
+            record_labels(r, line, fp);
     }
-    return r->lacking > 0;
+    return r->labels_missing > 0;
 }
 
 /* ---- Selecting the lines ---- */
 
-static bool is_asked(struct reading *r, struct json_object *fp)
+static bool is_matching_alert(struct query_state *r, struct json_object *fp)
 {
-    const struct known *k;
+    const struct known_alert *k;
     uint64_t v;
 
     if (!json_object_is_type(fp, json_type_string) || !str_to_hex_u64(json_str(fp), &v))
         return false;
-    k = known_of(r, v);
-    return k != NULL && k->asked;
+    k = find_alert(r, v);
+    return k != NULL && k->matches;
 }
 
-static void name_alert(struct reading *r, struct str fp)
+static void mark_mentioned(struct query_state *r, struct str fp)
 {
     uint64_t v;
 
     if (str_to_hex_u64(fp, &v))
-        know(r, v)->named = true;
+        find_or_add_alert(r, v)->mentioned = true;
 }
 
 /* Marks the alerts that a result line mentions, so that their labels are included. These are the
  * line's own alert, the alerts in its lists, and the inhibiting alert. */
-static void name_alerts(struct reading *r, struct json_object *o)
+static void mark_mentioned_alerts(struct query_state *r, struct json_object *o)
 {
     static const char *const lists[] = {"alerts", "ended"};
     static const struct str before = STR_INIT("inhibited:");
     struct str cause = STR_EMPTY, fp = STR_EMPTY;
 
     if (json_get_str(o, "fp", &fp, NULL) == 0)
-        name_alert(r, fp);
+        mark_mentioned(r, fp);
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
         struct json_object *list = NULL;
 
         (void)!json_get_array(o, lists[i], &list, NULL);
         JSON_EACH (list, it) {
             if (json_object_is_type(it.o, json_type_string))
-                name_alert(r, json_str(it.o));
+                mark_mentioned(r, json_str(it.o));
         }
     }
     if (json_get_str(o, "cause", &cause, NULL) == 0 && str_starts(cause, before))
-        name_alert(r, str_sub(cause, before.n, cause.n));
+        mark_mentioned(r, str_sub(cause, before.n, cause.n));
 }
 
 /* Truncates the alert list `key`, which can have thousands of entries, to the query's limit and
  * stores its full length under `count`. Matching alerts come first. Returns whether the truncated
  * list contains a matching alert. */
-static bool cut_list(struct reading *r, struct json_object *o, const char *key, const char *count)
+static bool truncate_list(struct query_state *r, struct json_object *o, const char *key,
+                          const char *count)
 {
     struct json_object *list = NULL, *kept;
     size_t n;
-    bool asked = false;
+    bool matches = false;
 
     if (json_get_array(o, key, &list, NULL) < 0 || list == NULL)
         return false;
@@ -259,20 +260,21 @@ static bool cut_list(struct reading *r, struct json_object *o, const char *key, 
     kept = json_object_new_array();
     for (int others = 0; others < 2; others++) {
         JSON_EACH (list, it) {
-            if (is_asked(r, it.o) != (others == 0) || json_object_array_length(kept) >= r->q->names)
+            if (is_matching_alert(r, it.o) != (others == 0) ||
+                json_object_array_length(kept) >= r->q->names)
                 continue;
-            asked |= others == 0;
+            matches |= others == 0;
             (void)json_object_array_add(kept, json_object_get(it.o));
         }
     }
     (void)json_object_object_add(o, key, kept);
     (void)json_object_object_add(o, count, json_object_new_int64((int64_t)n));
-    return asked;
+    return matches;
 }
 
 /* Returns whether the line is about an incident of a matching alert. An incident's events concern
  * all its alerts. */
-static bool is_of_asked_incident(const struct reading *r, struct json_object *line)
+static bool is_in_matching_incident(const struct query_state *r, struct json_object *line)
 {
     const struct known_incident *i;
     struct str id = STR_EMPTY;
@@ -284,22 +286,22 @@ static bool is_of_asked_incident(const struct reading *r, struct json_object *li
 }
 
 /* Returns whether the silence in the line applies to any alert that matches the query. */
-static bool silences_asked(struct reading *r, struct json_object *o)
+static bool silence_applies(struct query_state *r, struct json_object *o)
 {
     struct arena *a = arena_new(0);
     bool found = false;
     size_t n = 0;
 
-    for (const struct known *k = r->alerts; k != NULL && !found && n < SILENCED_MAX;
+    for (const struct known_alert *k = r->alerts; k != NULL && !found && n < SILENCED_MAX;
          k = k->hh.next) {
         struct json_object *labels = NULL;
         struct labels l;
 
-        if (!k->asked || k->labels == NULL)
+        if (!k->matches || k->labels == NULL)
             continue;
         n++;
         found = json_parse_object(str_from(k->labels), &labels, NULL) == 0 &&
-                labels_read_json(labels, a, &l, NULL) == 0 && history_line_silences(o, l, a);
+                labels_read_json(labels, a, &l, NULL) == 0 && history_line_silence_matches(o, l, a);
         json_object_put(labels);
         arena_reset(a);
     }
@@ -307,26 +309,27 @@ static bool silences_asked(struct reading *r, struct json_object *o)
     return found;
 }
 
-static void tell(struct reading *r, struct str line, struct history_place at)
+static void emit_line(struct query_state *r, struct str line, struct history_place at)
 {
     struct json_object *o = NULL, *fp = NULL;
     int64_t at_ms = 0;
-    bool asked;
+    bool matches;
 
     if (json_parse_object(line, &o, NULL) < 0 || json_get_i64(o, "at_ms", &at_ms, NULL) < 0 ||
         at_ms < r->q->since_wall_ms || at_ms > r->q->until_wall_ms)
         goto out;
-    asked = json_object_object_get_ex(o, "fp", &fp) ? is_asked(r, fp) : is_of_asked_incident(r, o);
-    asked |= cut_list(r, o, "alerts", "alerts_n");
-    asked |= cut_list(r, o, "ended", "ended_n");
-    asked = asked || r->q->matchers.n == 0 || (is_silence(line) && silences_asked(r, o));
-    if (!asked || !history_line_tell(o))
+    matches = json_object_object_get_ex(o, "fp", &fp) ? is_matching_alert(r, fp)
+                                                      : is_in_matching_incident(r, o);
+    matches |= truncate_list(r, o, "alerts", "alerts_n");
+    matches |= truncate_list(r, o, "ended", "ended_n");
+    matches = matches || r->q->matchers.n == 0 || (is_silence(line) && silence_applies(r, o));
+    if (!matches || !history_line_convert(o))
         goto out;
-    if (r->lines == r->q->limit || r->w.out->n > ANSWER_BYTES_MAX) {
+    if (r->lines == r->q->limit || r->w.out->n > RESPONSE_BYTES_MAX) {
         r->more = true;
         goto out;
     }
-    name_alerts(r, o);
+    mark_mentioned_alerts(r, o);
     json_add_raw(&r->w, str_from(json_object_to_json_string_ext(
                             o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
     r->lines++;
@@ -339,7 +342,7 @@ out:
 
 /* Returns false if the line cannot be relevant, which avoids parsing it. If only a few alerts
  * match, most lines contain none of their fingerprints or incident IDs. */
-static bool may_concern(const struct reading *r, struct str line)
+static bool may_be_relevant(const struct query_state *r, struct str line)
 {
     char text[17];
 
@@ -352,7 +355,7 @@ static bool may_concern(const struct reading *r, struct str line)
         if (memmem(line.p, line.n, i->id, INCIDENT_ID_N) != NULL)
             return true;
     }
-    for (const struct known *k = r->alerts; k != NULL; k = k->hh.next) {
+    for (const struct known_alert *k = r->alerts; k != NULL; k = k->hh.next) {
         (void)snprintf(text, sizeof(text), "%016lx", k->fp);
         if (memmem(line.p, line.n, text, 16) != NULL)
             return true;
@@ -365,9 +368,9 @@ static bool is_before(struct history_place a, struct history_place b)
     return a.block < b.block || (a.block == b.block && a.line < b.line);
 }
 
-static bool tell_block(const struct history_block *b, void *arg)
+static bool emit_block(const struct history_block *b, void *arg)
 {
-    struct reading *r = arg;
+    struct query_state *r = arg;
     struct str rest = b->text, line;
     struct {
         struct str *v;
@@ -385,14 +388,14 @@ static bool tell_block(const struct history_block *b, void *arg)
             continue;
         if (!is_before(r->q->after, at))
             break;
-        if (may_concern(r, lines.v[lines.n - 1]))
-            tell(r, lines.v[lines.n - 1], at);
+        if (may_be_relevant(r, lines.v[lines.n - 1]))
+            emit_line(r, lines.v[lines.n - 1], at);
     }
     VEC_CLEAR(&lines);
     return !r->more;
 }
 
-static void put_place(struct json_writer *w, const char *key, struct history_place at)
+static void put_position(struct json_writer *w, const char *key, struct history_place at)
 {
     char text[48];
 
@@ -400,13 +403,13 @@ static void put_place(struct json_writer *w, const char *key, struct history_pla
     json_put_str(w, key, str_from(text));
 }
 
-static void write_alerts(struct reading *r)
+static void write_alerts(struct query_state *r)
 {
     char fp[17];
 
     json_key_object(&r->w, "alerts");
-    for (const struct known *k = r->alerts; k != NULL; k = k->hh.next) {
-        if (!k->named || k->labels == NULL)
+    for (const struct known_alert *k = r->alerts; k != NULL; k = k->hh.next) {
+        if (!k->mentioned || k->labels == NULL)
             continue;
         (void)snprintf(fp, sizeof(fp), "%016lx", k->fp);
         json_put_raw(&r->w, fp, str_from(k->labels));
@@ -414,40 +417,40 @@ static void write_alerts(struct reading *r)
     json_close_object(&r->w);
 }
 
-int history_read(const char *folder, const struct history_query *q, struct buf *ret,
+int history_read(const char *directory, const struct history_query *q, struct buf *ret,
                  struct err *err)
 {
     struct history_range range = {.since_wall_ms = q->since_wall_ms,
                                   .until_wall_ms = q->until_wall_ms,
                                   .first = q->after.block,
                                   .last = q->before.block != 0 ? q->before.block : INT64_MAX};
-    struct reading r = {.q = q};
+    struct query_state r = {.q = q};
     struct known_incident *i, *next_incident;
-    struct known *k, *next;
+    struct known_alert *k, *next;
     int rc = 0;
 
     r.needle = needle_of(q);
     if (q->matchers.n > 0)
-        rc = history_file_each(folder, HISTORY_ALL, find_asked, &r, err);
+        rc = history_file_each(directory, HISTORY_ALL, find_matching_alerts, &r, err);
     json_writer_init(&r.w, ret);
     json_open_object(&r.w);
     json_key_array(&r.w, "lines");
     if (rc == 0 && (q->matchers.n == 0 || r.alerts != NULL))
-        rc = history_file_each(folder, range, tell_block, &r, err);
+        rc = history_file_each(directory, range, emit_block, &r, err);
     json_close_array(&r.w);
     /* Look up the missing labels. An alert's "fires" line precedes its other lines, so search the
      * earlier blocks first. Later blocks are needed only if that line has been deleted. */
     range = HISTORY_ALL;
     range.last = r.first.block;
-    if (rc == 0 && r.lacking > 0)
-        rc = history_file_each(folder, range, find_labels, &r, err);
-    if (rc == 0 && r.lacking > 0)
-        rc = history_file_each(folder, HISTORY_ALL, find_labels, &r, err);
+    if (rc == 0 && r.labels_missing > 0)
+        rc = history_file_each(directory, range, find_labels, &r, err);
+    if (rc == 0 && r.labels_missing > 0)
+        rc = history_file_each(directory, HISTORY_ALL, find_labels, &r, err);
     write_alerts(&r);
-    put_place(&r.w, "newest", r.newest);
+    put_position(&r.w, "newest", r.newest);
     json_put_bool(&r.w, "more", r.more);
     if (r.more)
-        put_place(&r.w, "next", r.last);
+        put_position(&r.w, "next", r.last);
     json_close_object(&r.w);
     HASH_ITER (hh, r.alerts, k, next) {
         HASH_DELETE(hh, r.alerts, k);

@@ -21,14 +21,14 @@ static int fail(struct history_tail *t, int rc, struct err *err)
                    t->db != NULL ? sqlite3_errmsg(t->db) : sqlite3_errstr(rc), rc);
 }
 
-int history_tail_open(const char *folder, struct history_tail **ret, struct err *err)
+int history_tail_open(const char *directory, struct history_tail **ret, struct err *err)
 {
     char path[1024];
     struct history_tail *t;
     int rc;
 
     *ret = NULL;
-    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, folder);
+    (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, directory);
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return 0;
     t = xcalloc(1, sizeof(*t));

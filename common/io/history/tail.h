@@ -16,7 +16,7 @@ struct history_tail_block {
 };
 
 /* Opens the history for reading. Sets *ret to NULL if the file does not exist yet. */
-MUST_CHECK int history_tail_open(const char *folder, struct history_tail **ret, struct err *err);
+MUST_CHECK int history_tail_open(const char *directory, struct history_tail **ret, struct err *err);
 void history_tail_close(struct history_tail *t); /* Accepts NULL. */
 
 /* Reads the first block whose number is at least `from`. Returns 1 if there is one, and 0 if

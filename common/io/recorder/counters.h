@@ -24,6 +24,6 @@ struct recorder_count {
     unsigned outputs; /* Number of outputs that use these counters. */
     struct recorder_tally written, failed, dropped;
     uint64_t waiting;
-    uint64_t dropped_told; /* Number of dropped events that have already been logged. */
+    uint64_t dropped_logged; /* Number of dropped events that have already been logged. */
     struct log_every log_dropped;
 };

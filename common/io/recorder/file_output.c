@@ -11,9 +11,10 @@
 #include <unistd.h>
 
 #define LOG_COMPONENT "events"
-#define KEPT_BYTES KIB(256) /* After a burst, a buffer that has grown beyond this size is freed. \
-                             */
-#define LOOK_UP_MS 100      /* Interval for checking give_up while a pipe is full. */
+#define KEPT_BYTES \
+    KIB(256)                 /* After a burst, a buffer that has grown beyond this size is freed. \
+                              */
+#define POLL_INTERVAL_MS 100 /* Interval for checking give_up while a pipe is full. */
 
 struct lines {
     struct buf text;
@@ -37,7 +38,7 @@ struct recorder_file {
 
 /* ---- Worker thread ---- */
 
-static bool is_there(const struct recorder_file *f)
+static bool path_is_open_file(const struct recorder_file *f)
 {
     struct stat named, open;
 
@@ -56,7 +57,7 @@ static void close_file(struct recorder_file *f)
  * that has no reader. */
 static int open_file(struct recorder_file *f)
 {
-    if (f->path == NULL || (f->fd >= 0 && is_there(f)))
+    if (f->path == NULL || (f->fd >= 0 && path_is_open_file(f)))
         return 0;
     close_file(f);
     f->torn = false;
@@ -72,7 +73,7 @@ static int write_all(struct recorder_file *f, struct str text)
         struct pollfd p = {.fd = f->fd, .events = POLLOUT};
         ssize_t n;
 
-        if (poll(&p, 1, LOOK_UP_MS) == 0) {
+        if (poll(&p, 1, POLL_INTERVAL_MS) == 0) {
             if (atomic_load(&f->all->give_up))
                 return err_set(&f->err, -ETIMEDOUT, "nobody reads it");
             continue;
@@ -124,7 +125,7 @@ static void note_result(struct recorder_file *f)
     add_tally(&f->count->written, &f->writing.tally);
 }
 
-static void hand_over(struct recorder_file *f);
+static void submit_write(struct recorder_file *f);
 
 static void done(void *arg)
 {
@@ -139,14 +140,14 @@ static void done(void *arg)
         buf_clear(&f->writing.text);
     buf_reset(&f->writing.text);
     if (!atomic_load(&all->give_up) && (f->waiting.text.n > 0 || (f->ending && !f->closing)))
-        hand_over(f);
+        submit_write(f);
     else if (f->ending)
         recorder_file_free(f);
     if (all->on_idle != NULL)
         all->on_idle(all->arg);
 }
 
-static void hand_over(struct recorder_file *f)
+static void submit_write(struct recorder_file *f)
 {
     struct lines written = f->writing;
 
@@ -194,7 +195,7 @@ void recorder_file_add(struct recorder_file *f, const struct engine_event *v, si
         f->count->waiting++;
     }
     if (f->waiting.text.n > 0)
-        hand_over(f);
+        submit_write(f);
 }
 
 bool recorder_file_idle(const struct recorder_file *f)
@@ -205,7 +206,7 @@ bool recorder_file_idle(const struct recorder_file *f)
 void recorder_file_end(struct recorder_file *f)
 {
     f->ending = true;
-    hand_over(f); /* Close on a worker thread, because closing can block as long as writing. */
+    submit_write(f); /* Close on a worker thread, because closing can block as long as writing. */
 }
 
 void recorder_file_free(struct recorder_file *f)

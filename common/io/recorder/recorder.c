@@ -50,7 +50,7 @@ struct recorder {
         size_t n, cap;
     } counts;
     /* Frees removed outputs that are idle, and checks whether the shutdown is complete. */
-    struct loop_timer look;
+    struct loop_timer idle_check;
     struct loop_timer stop;
     bool stopping, stopped;
 };
@@ -77,7 +77,7 @@ static void count_free(struct recorder_count *c)
     free(c);
 }
 
-static void forget_counts(struct recorder *o)
+static void prune_counts(struct recorder *o)
 {
     for (size_t i = o->counts.n; i > 0 && o->counts.n > COUNTS_KEPT_MAX; i--) {
         if (o->counts.v[i - 1]->outputs > 0)
@@ -134,10 +134,10 @@ static void on_idle(void *arg)
 {
     struct recorder *o = arg;
 
-    loop_timer_set(&o->look, 0);
+    loop_timer_set(&o->idle_check, 0);
 }
 
-static void say_stopped(struct recorder *o)
+static void notify_stopped(struct recorder *o)
 {
     if (!o->stopping || o->stopped)
         return;
@@ -146,7 +146,7 @@ static void say_stopped(struct recorder *o)
     o->options.on_stopped(o->options.arg);
 }
 
-static void on_look(void *arg)
+static void on_idle_check(void *arg)
 {
     struct recorder *o = arg;
     struct webhook_output *w, *next;
@@ -156,12 +156,12 @@ static void on_look(void *arg)
             webhook_free(o, w);
     }
     if (waiting(o) == 0)
-        say_stopped(o);
+        notify_stopped(o);
 }
 
 static void on_stop(void *arg)
 {
-    say_stopped(arg);
+    notify_stopped(arg);
 }
 
 static void on_delivered(const struct client_result *r, void *arg)
@@ -187,7 +187,7 @@ int recorder_new(struct loop *loop, const struct recorder_options *options, stru
     o->loop = loop;
     o->options = *options;
     TAILQ_INIT(&o->webhooks);
-    loop_timer_init(&o->look, loop, on_look, o);
+    loop_timer_init(&o->idle_check, loop, on_idle_check, o);
     loop_timer_init(&o->stop, loop, on_stop, o);
     o->files_all = (struct recorder_files){.on_idle = on_idle, .arg = o};
     o->webhooks_all = (struct recorder_webhooks){.loop = loop, .on_idle = on_idle, .arg = o};
@@ -240,7 +240,7 @@ static void keep_or_open_webhook(struct recorder *o, const struct recorder_webho
     TAILQ_FOREACH (w, &o->webhooks, link) {
         struct owner *old = w->owner;
 
-        if (w->current || !recorder_webhook_follow(w->webhook, c))
+        if (w->current || !recorder_webhook_adopt_config(w->webhook, c))
             continue;
         w->current = true;
         w->owner = owner;
@@ -263,7 +263,7 @@ static void keep_or_open_webhook(struct recorder *o, const struct recorder_webho
     TAILQ_INSERT_TAIL(&o->webhooks, w, link);
 }
 
-static void end_former(struct recorder *o)
+static void end_removed_outputs(struct recorder *o)
 {
     struct webhook_output *w;
 
@@ -276,7 +276,7 @@ static void end_former(struct recorder *o)
     }
     TAILQ_FOREACH (w, &o->webhooks, link) {
         if (!w->current)
-            recorder_webhook_hurry(w->webhook);
+            recorder_webhook_flush(w->webhook);
     }
     on_idle(o);
 }
@@ -309,15 +309,15 @@ void recorder_set(struct recorder *o, const struct event_recorder_config *c, voi
         if (webhooks[i].url.n > 0)
             keep_or_open_webhook(o, &webhooks[i], owner);
     }
-    end_former(o);
-    forget_counts(o);
+    end_removed_outputs(o);
+    prune_counts(o);
     if (--owner->refs == 0) {
         o->options.unref(p);
         free(owner);
     }
 }
 
-static void tell_dropped(struct recorder *o)
+static void log_dropped_events(struct recorder *o)
 {
     int64_t now = loop_now(o->loop).mono_ms;
 
@@ -325,11 +325,12 @@ static void tell_dropped(struct recorder *o)
         struct recorder_count *c = *it;
         uint64_t dropped = recorder_tally_sum(&c->dropped), suppressed;
 
-        if (dropped == c->dropped_told || !log_every(&c->log_dropped, now, MS_PER_MIN, &suppressed))
+        if (dropped == c->dropped_logged ||
+            !log_every(&c->log_dropped, now, MS_PER_MIN, &suppressed))
             continue;
         log_warn("events are dropped: an output is too slow", KV("output", (const char *)c->name),
-                 KV("events", dropped - c->dropped_told));
-        c->dropped_told = dropped;
+                 KV("events", dropped - c->dropped_logged));
+        c->dropped_logged = dropped;
     }
 }
 
@@ -358,7 +359,7 @@ void recorder_add(struct recorder *o, const struct engine_event *v, size_t n)
 {
     add_of_schema(o, v, n, false);
     add_of_schema(o, v, n, true);
-    tell_dropped(o);
+    log_dropped_events(o);
 }
 
 bool recorder_stop(struct recorder *o)
@@ -371,7 +372,7 @@ bool recorder_stop(struct recorder *o)
         o->stopping = true;
         loop_timer_set(&o->stop, loop_now(o->loop).mono_ms + RECORDER_STOP_MS);
         TAILQ_FOREACH (w, &o->webhooks, link)
-            recorder_webhook_hurry(w->webhook);
+            recorder_webhook_flush(w->webhook);
     }
     return false;
 }
@@ -394,7 +395,7 @@ void recorder_free(struct recorder *o)
     VEC_EACH (&o->counts, struct recorder_count *, c)
         count_free(*c);
     VEC_CLEAR(&o->counts);
-    loop_timer_cancel(&o->look);
+    loop_timer_cancel(&o->idle_check);
     loop_timer_cancel(&o->stop);
     free(o);
 }

@@ -14,7 +14,7 @@
 #define BATCH_EVENTS 100
 #define BATCH_BYTES MIB(1)
 #define BATCH_MS 100
-#define ANSWER_BYTES_MAX KIB(16)
+#define RESPONSE_BYTES_MAX KIB(16)
 
 struct waiting {
     TAILQ_ENTRY(waiting) link;
@@ -30,7 +30,7 @@ struct sender { /* A slot that holds one request until it succeeds or runs out o
     struct recorder_tally tally;
     uint64_t id; /* ID of the request in flight, or 0 if there is none. */
     int64_t tries;
-    struct loop_timer again;
+    struct loop_timer retry;
 };
 
 struct recorder_webhook {
@@ -40,7 +40,7 @@ struct recorder_webhook {
     struct buf key; /* All settings in serialized form, for comparing configurations. */
     TAILQ_HEAD(, waiting) waiting;
     size_t waiting_n, waiting_bytes;
-    bool hurry;
+    bool flushing;
     struct loop_timer due; /* Timer for sending a batch that is not full. */
     struct load_state state;
     size_t senders_n;
@@ -86,7 +86,7 @@ static void post(struct sender *s)
                                .headers_n = 1,
                                .body = buf_str(&s->body),
                                .timeout_ms = or_default(h->config->timeout_ms, TIMEOUT_MS),
-                               .response_bytes_max = ANSWER_BYTES_MAX,
+                               .response_bytes_max = RESPONSE_BYTES_MAX,
                                .queue = str_from(h->count->name),
                                .receiver = true,
                                .http = h->config->http_config};
@@ -103,7 +103,7 @@ static bool is_free(const struct sender *s)
     return s->tally.n == 0;
 }
 
-static void on_again(void *arg)
+static void on_retry(void *arg)
 {
     struct sender *s = arg;
 
@@ -139,7 +139,7 @@ static void fail(struct sender *s, const char *why)
     }
     for (int64_t i = 1; i < s->tries && wait < BACKOFF_MS_MAX; i++)
         wait *= 2;
-    loop_timer_set(&s->again, loop_now(h->all->loop).mono_ms + min_i64(wait, BACKOFF_MS_MAX));
+    loop_timer_set(&s->retry, loop_now(h->all->loop).mono_ms + min_i64(wait, BACKOFF_MS_MAX));
 }
 
 bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_result *r)
@@ -184,13 +184,13 @@ static int64_t due_ms(const struct recorder_webhook *h)
 {
     const struct waiting *first = TAILQ_FIRST(&h->waiting);
 
-    if (!h->config->batch || h->hurry || (int64_t)h->waiting_n >= batch_events(h) ||
+    if (!h->config->batch || h->flushing || (int64_t)h->waiting_n >= batch_events(h) ||
         (int64_t)h->waiting_bytes >= batch_bytes(h))
         return 0;
     return first->since_mono_ms + or_default(h->config->batch_flush_interval_ms, BATCH_MS);
 }
 
-static void take(struct recorder_webhook *h, struct sender *s, struct waiting *w)
+static void dequeue_event(struct recorder_webhook *h, struct sender *s, struct waiting *w)
 {
     buf_add(&s->body, w->json, w->n);
     recorder_tally_add(&s->tally, w->type, 1, w->n);
@@ -214,7 +214,7 @@ static void fill(struct recorder_webhook *h, struct sender *s)
            (n == 0 || (int64_t)(s->body.n + 2 + w->n) <= bytes)) {
         if (n++ > 0)
             buf_add_char(&s->body, ',');
-        take(h, s, w);
+        dequeue_event(h, s, w);
     }
     if (h->config->batch)
         buf_add_char(&s->body, ']');
@@ -267,9 +267,9 @@ void recorder_webhook_add(struct recorder_webhook *h, const struct engine_event 
     pump(h);
 }
 
-void recorder_webhook_hurry(struct recorder_webhook *h)
+void recorder_webhook_flush(struct recorder_webhook *h)
 {
-    h->hurry = true;
+    h->flushing = true;
     pump(h);
 }
 
@@ -301,13 +301,14 @@ struct recorder_webhook *recorder_webhook_new(struct recorder_webhooks *all,
     for (size_t i = 0; i < n; i++) {
         h->senders[i].webhook = h;
         buf_init(&h->senders[i].body, 0);
-        loop_timer_init(&h->senders[i].again, all->loop, on_again, &h->senders[i]);
+        loop_timer_init(&h->senders[i].retry, all->loop, on_retry, &h->senders[i]);
     }
     count->outputs++;
     return h;
 }
 
-bool recorder_webhook_follow(struct recorder_webhook *h, const struct recorder_webhook_output *c)
+bool recorder_webhook_adopt_config(struct recorder_webhook *h,
+                                   const struct recorder_webhook_output *c)
 {
     struct buf key CLEARED = BUF_EMPTY;
     bool same;
@@ -327,7 +328,7 @@ void recorder_webhook_free(struct recorder_webhook *h)
     for (size_t i = 0; i < h->senders_n; i++) {
         struct sender *s = &h->senders[i];
 
-        loop_timer_cancel(&s->again);
+        loop_timer_cancel(&s->retry);
         if (s->id != 0)
             (void)client_cancel(h->all->client, s->id);
         finish(s, &h->count->dropped);

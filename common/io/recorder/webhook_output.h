@@ -23,16 +23,17 @@ struct recorder_webhooks { /* State shared by all webhook outputs. */
 };
 
 /* Creates a webhook output. It borrows the configuration `c` until it is freed or until
- * recorder_webhook_follow replaces the configuration. */
+ * recorder_webhook_adopt_config replaces the configuration. */
 struct recorder_webhook *recorder_webhook_new(struct recorder_webhooks *all,
                                               const struct recorder_webhook_output *c,
                                               struct recorder_count *count);
 /* If `c` has the same settings as the current configuration, switches to borrowing `c` and returns
  * true. */
-bool recorder_webhook_follow(struct recorder_webhook *h, const struct recorder_webhook_output *c);
+bool recorder_webhook_adopt_config(struct recorder_webhook *h,
+                                   const struct recorder_webhook_output *c);
 void recorder_webhook_add(struct recorder_webhook *h, const struct engine_event *v, size_t n);
 /* Makes the output send queued events without waiting for a batch to fill. */
-void recorder_webhook_hurry(struct recorder_webhook *h);
+void recorder_webhook_flush(struct recorder_webhook *h);
 /* Handles the result of an HTTP request. Returns false if the request does not belong to this
  * output. */
 bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_result *r);
