@@ -48,10 +48,10 @@ bool unseal_text(struct buf *b, struct str secret, struct str purpose, struct st
     struct buf bytes CLEARED = BUF_EMPTY;
     struct str encrypted;
     uint8_t *text;
-    size_t wrong;
+    size_t error_at;
     bool ok;
 
-    if (!base64_read(&bytes, sealed, false, &wrong) || bytes.n <= TAG_BYTES)
+    if (!base64_read(&bytes, sealed, false, &error_at) || bytes.n <= TAG_BYTES)
         return false;
     encrypted = str_sub(buf_str(&bytes), TAG_BYTES, bytes.n);
     text = xmalloc(encrypted.n);

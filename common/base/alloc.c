@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *check(void *p)
+static void *abort_if_null(void *p)
 {
     if (p == NULL)
         abort(); /* Out of memory. */
     return p;
 }
 
-static size_t product(size_t count, size_t size)
+static size_t array_bytes(size_t count, size_t size)
 {
     size_t n;
 
@@ -22,12 +22,12 @@ static size_t product(size_t count, size_t size)
 
 void *xmalloc(size_t n)
 {
-    return check(malloc(n != 0 ? n : 1));
+    return abort_if_null(malloc(n != 0 ? n : 1));
 }
 
 void *xcalloc(size_t count, size_t size)
 {
-    return check(calloc(1, product(count, size)));
+    return abort_if_null(calloc(1, array_bytes(count, size)));
 }
 
 void *xcalloc_table(size_t count, size_t size)
@@ -41,7 +41,7 @@ void *xcalloc_table(size_t count, size_t size)
 
 void *xrealloc(void *p, size_t count, size_t size)
 {
-    return check(realloc(p, product(count, size)));
+    return abort_if_null(realloc(p, array_bytes(count, size)));
 }
 
 char *xstrdup(const char *s)

@@ -95,19 +95,19 @@ size_t arena_bytes(const struct arena *a)
 void *arena_alloc_raw(struct arena *a, size_t n)
 {
     struct block *b = a->first;
-    size_t room;
+    size_t padded;
     char *p;
 
     if (n == 0)
         n = 1;
-    if (__builtin_add_overflow(n, (size_t)(GAP + ALIGNMENT - 1), &room))
+    if (__builtin_add_overflow(n, (size_t)(GAP + ALIGNMENT - 1), &padded))
         abort();
-    room -= room % ALIGNMENT;
-    if (b == NULL || b->cap - b->used < room) {
-        bool outsize = room > a->block_bytes / 4;
+    padded -= padded % ALIGNMENT;
+    if (b == NULL || b->cap - b->used < padded) {
+        bool oversized = padded > a->block_bytes / 4;
 
-        b = block_new(outsize ? room : a->block_bytes);
-        if (outsize && a->first != NULL) {
+        b = block_new(oversized ? padded : a->block_bytes);
+        if (oversized && a->first != NULL) {
             b->next = a->first->next;
             a->first->next = b;
         } else {
@@ -116,8 +116,8 @@ void *arena_alloc_raw(struct arena *a, size_t n)
         }
     }
     p = b->data + b->used;
-    b->used += room;
-    a->bytes += room;
+    b->used += padded;
+    a->bytes += padded;
     UNPOISON(p, n);
     return p;
 }
@@ -149,12 +149,12 @@ struct str arena_str(struct arena *a, struct str s)
 struct str arena_fmt(struct arena *a, const char *fmt, ...)
 {
     char small[256];
-    va_list ap, again;
+    va_list ap, ap_copy;
     char *p;
     int n;
 
     va_start(ap, fmt);
-    va_copy(again, ap);
+    va_copy(ap_copy, ap);
     n = vsnprintf(small, sizeof(small), fmt, ap);
     va_end(ap);
     assert(n >= 0);
@@ -162,7 +162,7 @@ struct str arena_fmt(struct arena *a, const char *fmt, ...)
     if ((size_t)n < sizeof(small))
         memcpy(p, small, (size_t)n + 1);
     else
-        (void)vsnprintf(p, (size_t)n + 1, fmt, again);
-    va_end(again);
+        (void)vsnprintf(p, (size_t)n + 1, fmt, ap_copy);
+    va_end(ap_copy);
     return (struct str){.p = p, .n = (size_t)n};
 }

@@ -156,7 +156,7 @@ static int base64_digit(char c, bool for_url)
     return c == (for_url ? '-' : '+') ? 62 : c == (for_url ? '_' : '/') ? 63 : -1;
 }
 
-bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_wrong)
+bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_error_at)
 {
     size_t digits = 0, pads = 0, i;
     uint32_t bits = 0;
@@ -176,8 +176,8 @@ bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_wrong
         if (++digits % 4 != 1)
             buf_add_char(b, (char)(bits >> (4 - digits % 4) % 4 * 2));
     }
-    if (ret_wrong != NULL)
-        *ret_wrong = i;
+    if (ret_error_at != NULL)
+        *ret_error_at = i;
     return i == text.n && (digits + pads) % 4 == 0;
 }
 
@@ -197,7 +197,7 @@ void url_escape(struct buf *b, struct str s, const char *also)
     }
 }
 
-bool url_unescape(struct buf *b, struct str s, bool plus_is_blank, size_t *ret_wrong)
+bool url_unescape(struct buf *b, struct str s, bool plus_is_space, size_t *ret_error_at)
 {
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
@@ -207,13 +207,13 @@ bool url_unescape(struct buf *b, struct str s, bool plus_is_blank, size_t *ret_w
             int low = i + 2 < s.n ? hex_digit(s.p[i + 2]) : -1;
 
             if (high < 0 || low < 0) {
-                if (ret_wrong != NULL)
-                    *ret_wrong = i;
+                if (ret_error_at != NULL)
+                    *ret_error_at = i;
                 return false;
             }
             c = (char)(high << 4 | low);
             i += 2;
-        } else if (c == '+' && plus_is_blank) {
+        } else if (c == '+' && plus_is_space) {
             c = ' ';
         }
         buf_add_char(b, c);

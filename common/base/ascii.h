@@ -58,7 +58,7 @@ void base64_add(struct buf *b, struct str bytes, bool for_url);
 /* Decodes base64 as Go does: line breaks are skipped, padding is required, and unused trailing bits
  * are ignored. Returns false on invalid input, and sets *ret_error_at (which is optional) to the
  * offset of the first invalid byte. */
-MUST_CHECK bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_wrong);
+MUST_CHECK bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_error_at);
 
 /* ---- Base62 (only letters and digits, so no part can be mistaken for markup) ---- */
 
@@ -75,4 +75,4 @@ MUST_CHECK int base62_read(struct str text, struct arena *a, struct str *ret, st
 void url_escape(struct buf *b, struct str s, const char *also);
 /* Decodes a percent-encoded string. Returns false if a % is not followed by two hex digits, and
  * sets *ret_error_at (which is optional) to the offset of that %. */
-bool url_unescape(struct buf *b, struct str s, bool plus_is_blank, size_t *ret_wrong);
+bool url_unescape(struct buf *b, struct str s, bool plus_is_space, size_t *ret_error_at);

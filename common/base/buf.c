@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CAP_FIRST 64
+#define CAP_INITIAL 64
 #define DIGITS_MAX 20
 
-char buf_nothing[1];
+char buf_empty_string[1];
 
 void buf_init(struct buf *b, size_t max_bytes)
 {
@@ -47,7 +47,7 @@ void buf_reserve(struct buf *b, size_t more)
     assert(b->n <= b->max);
     if (want <= cap)
         return;
-    cap = cap < CAP_FIRST ? CAP_FIRST : cap + cap / 2;
+    cap = cap < CAP_INITIAL ? CAP_INITIAL : cap + cap / 2;
     if (cap < want)
         cap = want;
     if (cap > b->max + 1)
@@ -92,26 +92,26 @@ void buf_add_fmt(struct buf *b, const char *fmt, ...)
 
 void buf_add_vfmt(struct buf *b, const char *fmt, va_list ap)
 {
-    va_list again;
+    va_list ap_copy;
     size_t n;
     int length;
 
     if (b->overflow)
         return;
-    buf_reserve(b, CAP_FIRST);
-    va_copy(again, ap);
+    buf_reserve(b, CAP_INITIAL);
+    va_copy(ap_copy, ap);
     length = vsnprintf(b->p + b->n, b->cap - b->n, fmt, ap);
     assert(length >= 0);
     n = (size_t)length;
     if (n >= b->cap - b->n) {
         buf_reserve(b, n);
-        (void)vsnprintf(b->p + b->n, b->cap - b->n, fmt, again);
+        (void)vsnprintf(b->p + b->n, b->cap - b->n, fmt, ap_copy);
         if (n > b->max - b->n) {
             n = b->max - b->n;
             b->overflow = true;
         }
     }
-    va_end(again);
+    va_end(ap_copy);
     b->n += n;
 }
 

@@ -25,11 +25,11 @@ struct buf {
 #define BUF_EMPTY BUF_UP_TO(BUF_MAX_DEFAULT)
 #define BUF_UP_TO(max_bytes) \
     { \
-        .p = buf_nothing, .max = (max_bytes) \
+        .p = buf_empty_string, .max = (max_bytes) \
     }
 #define CLEARED __attribute__((cleanup(buf_clear)))
 /* Shared by all unallocated buffers. It is never written, because their cap is 0. */
-extern char buf_nothing[1];
+extern char buf_empty_string[1];
 
 /* Initializes an empty buffer. If max_bytes is 0, the limit is BUF_MAX_DEFAULT. */
 void buf_init(struct buf *b, size_t max_bytes);

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 /* Returns the length of s, excluding an incomplete UTF-8 sequence at its end. */
-static size_t whole_runes(struct str s)
+static size_t complete_runes_length(struct str s)
 {
     for (size_t back = 1; back <= 3 && back <= s.n; back++) {
         uint8_t lead = (uint8_t)s.p[s.n - back];
@@ -23,13 +23,13 @@ static size_t whole_runes(struct str s)
 
 /* Makes an error message valid UTF-8, because messages quote user input and end up in responses and
  * logs. Removes a rune that was split by truncation and replaces other invalid bytes with '?'. */
-static void make_utf8(char *text, size_t size, size_t wanted)
+static void sanitize_utf8(char *text, size_t size, size_t full_length)
 {
     struct str s = {.p = text, .n = strlen(text)};
     size_t length;
 
-    if (wanted >= size)
-        text[s.n = whole_runes(s)] = '\0';
+    if (full_length >= size)
+        text[s.n = complete_runes_length(s)] = '\0';
     for (size_t i = 0; i < s.n; i += length) {
         uint32_t rune;
 
@@ -43,7 +43,7 @@ PRINTF_LIKE(3, 0) static void format(char *text, size_t size, const char *fmt, v
 {
     int n = vsnprintf(text, size, fmt, ap);
 
-    make_utf8(text, size, n > 0 ? (size_t)n : 0);
+    sanitize_utf8(text, size, n > 0 ? (size_t)n : 0);
 }
 
 int err_set(struct err *err, int code, const char *fmt, ...)
@@ -73,7 +73,7 @@ int err_wrap(struct err *err, const char *fmt, ...)
     va_end(ap);
     if (n >= 0 && (size_t)n < sizeof(err->text))
         n += snprintf(err->text + n, sizeof(err->text) - (size_t)n, ": %s", old);
-    make_utf8(err->text, sizeof(err->text), n > 0 ? (size_t)n : 0);
+    sanitize_utf8(err->text, sizeof(err->text), n > 0 ? (size_t)n : 0);
     return err->code;
 }
 

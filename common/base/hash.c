@@ -198,15 +198,15 @@ uint64_t hash_mix(uint64_t a, uint64_t b)
  * than hashing a short string. The lookup fails only if memory or the provider is missing. */
 static const EVP_MD *sha256_method(void)
 {
-    static EVP_MD *_Atomic kept;
-    EVP_MD *method = kept, *none = NULL;
+    static EVP_MD *_Atomic cached;
+    EVP_MD *method = cached, *none = NULL;
 
     if (method != NULL)
         return method;
     method = EVP_MD_fetch(NULL, "SHA256", NULL);
-    if (!atomic_compare_exchange_strong(&kept, &none, method))
+    if (!atomic_compare_exchange_strong(&cached, &none, method))
         EVP_MD_free(method); /* Another thread filled the cache first. */
-    return kept;
+    return cached;
 }
 
 void sha256(const void *p, size_t n, uint8_t ret[SHA256_BYTES])

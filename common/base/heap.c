@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-static bool before(const struct heap_node *a, const struct heap_node *b)
+static bool sorts_before(const struct heap_node *a, const struct heap_node *b)
 {
     return a->at_ms != b->at_ms ? a->at_ms < b->at_ms : a->order < b->order;
 }
@@ -19,16 +19,16 @@ static void put(struct heap *h, size_t i, struct heap_node *node)
 /* Moves the node up or down from index i until the heap order is restored. */
 static void sift(struct heap *h, size_t i, struct heap_node *node)
 {
-    while (i > 0 && before(node, h->v[(i - 1) / 2])) {
+    while (i > 0 && sorts_before(node, h->v[(i - 1) / 2])) {
         put(h, i, h->v[(i - 1) / 2]);
         i = (i - 1) / 2;
     }
     for (;;) {
         size_t child = 2 * i + 1;
 
-        if (child + 1 < h->n && before(h->v[child + 1], h->v[child]))
+        if (child + 1 < h->n && sorts_before(h->v[child + 1], h->v[child]))
             child++;
-        if (child >= h->n || !before(h->v[child], node))
+        if (child >= h->n || !sorts_before(h->v[child], node))
             break;
         put(h, i, h->v[child]);
         i = child;

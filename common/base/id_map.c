@@ -11,14 +11,14 @@ void id_map_clear(struct id_map *t)
     *t = (struct id_map){0};
 }
 
-static size_t home_of(const struct id_map *t, uint64_t id)
+static size_t home_slot(const struct id_map *t, uint64_t id)
 {
     return (size_t)(id ^ id >> 32) & (t->cap - 1);
 }
 
 static void put(struct id_map *t, struct id_slot p)
 {
-    size_t i = home_of(t, p.id);
+    size_t i = home_slot(t, p.id);
 
     while (t->v[i].value != 0)
         i = (i + 1) & (t->cap - 1);
@@ -50,7 +50,7 @@ void id_map_add(struct id_map *t, uint64_t id, uint64_t value)
 void id_map_expect(const struct id_map *t, uint64_t id)
 {
     if (t->cap > 0)
-        __builtin_prefetch(&t->v[home_of(t, id)]);
+        __builtin_prefetch(&t->v[home_slot(t, id)]);
 }
 
 struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id_slot *last)
@@ -59,7 +59,7 @@ struct id_slot *id_map_next(const struct id_map *t, uint64_t id, const struct id
 
     if (t->cap == 0)
         return NULL;
-    for (size_t i = last != NULL ? (size_t)(last - t->v) + 1 : home_of(t, id);
+    for (size_t i = last != NULL ? (size_t)(last - t->v) + 1 : home_slot(t, id);
          t->v[i & mask].value != 0; i++) {
         if (t->v[i & mask].id == id)
             return &t->v[i & mask];
@@ -75,10 +75,10 @@ void id_map_remove(struct id_map *t, struct id_slot *p)
 
     p->value = 0;
     for (size_t i = (size_t)(p - t->v) + 1; t->v[i & mask].value != 0; i++) {
-        struct id_slot behind = t->v[i & mask];
+        struct id_slot displaced = t->v[i & mask];
 
         t->v[i & mask].value = 0;
-        put(t, behind);
+        put(t, displaced);
     }
     if (--t->n < t->cap / 16 && t->cap > CAP_MIN)
         resize(t, t->cap / 2);

@@ -2,14 +2,14 @@
 
 #include <openssl/evp.h>
 
-static EVP_PKEY *key_of(const uint8_t seed[SIGN_SEED_BYTES])
+static EVP_PKEY *key_from_seed(const uint8_t seed[SIGN_SEED_BYTES])
 {
     return EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, SIGN_SEED_BYTES);
 }
 
 bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text, uint8_t ret[SIGN_BYTES])
 {
-    EVP_PKEY *key = key_of(seed);
+    EVP_PKEY *key = key_from_seed(seed);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
     size_t n = SIGN_BYTES;
     bool ok = key != NULL && ctx != NULL && EVP_DigestSignInit(ctx, NULL, NULL, NULL, key) == 1 &&
@@ -22,7 +22,7 @@ bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text, uint8_t ret
 
 bool sign_holds(const uint8_t seed[SIGN_SEED_BYTES], struct str text, struct str signature)
 {
-    EVP_PKEY *key = key_of(seed);
+    EVP_PKEY *key = key_from_seed(seed);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
     bool ok = signature.n == SIGN_BYTES && key != NULL && ctx != NULL &&
               EVP_DigestVerifyInit(ctx, NULL, NULL, NULL, key) == 1 &&

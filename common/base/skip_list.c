@@ -9,8 +9,8 @@ void skip_init(struct skip *s, skip_compare compare)
 }
 
 /* Finds, on every level, the link that points to the node or to where it would be inserted. */
-static void path_to(struct skip *s, const struct skip_node *node,
-                    struct skip_node **path[SKIP_HEIGHT_MAX])
+static void find_links(struct skip *s, const struct skip_node *node,
+                       struct skip_node **path[SKIP_HEIGHT_MAX])
 {
     struct skip_node **links = s->first;
 
@@ -32,7 +32,7 @@ void skip_insert(struct skip *s, struct skip_node *node, uint64_t hash)
         node->height++;
         hash >>= 2;
     }
-    path_to(s, node, path);
+    find_links(s, node, path);
     node->next = xcalloc(node->height, sizeof(struct skip_node *));
     for (unsigned level = 0; level < node->height; level++) {
         node->next[level] = *path[level];
@@ -44,7 +44,7 @@ void skip_remove(struct skip *s, struct skip_node *node)
 {
     struct skip_node **path[SKIP_HEIGHT_MAX];
 
-    path_to(s, node, path);
+    find_links(s, node, path);
     for (unsigned level = 0; level < node->height; level++) {
         assert(*path[level] == node);
         *path[level] = node->next[level];

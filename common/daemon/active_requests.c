@@ -11,7 +11,7 @@
 static const struct {
     const char *path, *name;
     /* If true, variants with a trailing slash or different case redirect to this path. */
-    bool page;
+    bool canonicalize;
 } handlers[] = {
     {"/api/v2/alerts", "/api/v2/alerts", false},
     {"/api/v2/alerts/groups", "/api/v2/alerts/groups", false},
@@ -61,7 +61,7 @@ void exchanges_clear(struct exchanges *x)
     VEC_CLEAR(&x->sizes);
 }
 
-static unsigned handler_of(struct str path)
+static unsigned handler_index(struct str path)
 {
     unsigned i = 0;
 
@@ -75,7 +75,7 @@ static unsigned handler_of(struct str path)
     return i;
 }
 
-static unsigned method_of(struct str method)
+static unsigned method_index(struct str method)
 {
     unsigned i = 0;
 
@@ -106,8 +106,8 @@ struct exchange *exchange_begin(struct exchanges *x, uint64_t id, struct str met
     e = exchange_follow(x, id);
     e->web = true;
     e->get = get;
-    e->handler = handler_of(path);
-    e->method = method_of(method);
+    e->handler = handler_index(path);
+    e->method = method_index(method);
     e->started_us = clock_mono_us();
     e->started_ms = e->started_us / 1000;
     x->reads += get;
@@ -127,8 +127,8 @@ void exchange_answered(struct exchange *e, int status)
     e->status = status;
 }
 
-static struct exchange_series *series_of(struct exchange_vec *v, const struct exchange *e,
-                                         int status)
+static struct exchange_series *find_or_add_series(struct exchange_vec *v, const struct exchange *e,
+                                                  int status)
 {
     for (size_t i = 0; i < v->n; i++) {
         if (v->v[i].handler == e->handler && v->v[i].method == e->method &&
@@ -155,10 +155,10 @@ static void observe(struct exchange_series *s, const uint64_t *le, size_t n, uin
 void exchange_end(struct exchanges *x, struct exchange *e)
 {
     if (e->web) {
-        observe(series_of(&x->durations, e, e->status), duration_le, ARRAY_SIZE(duration_le),
-                (uint64_t)max_i64(clock_mono_us() - e->started_us, 0));
+        observe(find_or_add_series(&x->durations, e, e->status), duration_le,
+                ARRAY_SIZE(duration_le), (uint64_t)max_i64(clock_mono_us() - e->started_us, 0));
         if (!str_starts(str_from(handlers[e->handler].path), STR("/api/v2/")))
-            observe(series_of(&x->sizes, e, 0), size_le, ARRAY_SIZE(size_le), e->bytes);
+            observe(find_or_add_series(&x->sizes, e, 0), size_le, ARRAY_SIZE(size_le), e->bytes);
     }
     exchange_forget(x, e);
 }
@@ -182,7 +182,7 @@ const char *exchange_page_meant(struct str path)
     if (path.n > 1 && path.p[path.n - 1] == '/')
         want.n--;
     for (size_t i = 0; i < ARRAY_SIZE(handlers); i++) {
-        if (handlers[i].page && str_eq_nocase(want, str_from(handlers[i].path)))
+        if (handlers[i].canonicalize && str_eq_nocase(want, str_from(handlers[i].path)))
             return str_eq_c(path, handlers[i].path) ? NULL : handlers[i].path;
     }
     return NULL;

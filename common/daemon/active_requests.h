@@ -14,9 +14,9 @@ struct exchange {
     UT_hash_handle hh; /* Keyed by id. Iterates in order of arrival. */
     uint64_t id;
     unsigned handler, method; /* Indexes into the `handlers` and `methods` tables. */
-    bool web;     /* True for the web listener, whose requests are limited and measured. */
-    bool get;     /* True if the request counts toward the GET limit. */
-    bool slicing; /* True once a streamed response has started. */
+    bool web;       /* True for the web listener, whose requests are limited and measured. */
+    bool get;       /* True if the request counts toward the GET limit. */
+    bool streaming; /* True once a streamed response has started. */
     int status;
     uint64_t bytes; /* Response body bytes sent so far. */
     int64_t started_us, started_ms;

@@ -6,9 +6,9 @@
 #include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "daemon"
-#define RECEIVER_ANSWER_BYTES_MAX MIB(1)
+#define RECEIVER_RESPONSE_BYTES_MAX MIB(1)
 
-static struct pending_input *later(struct daemon *d, enum engine_input_kind kind)
+static struct pending_input *queue_input(struct daemon *d, enum engine_input_kind kind)
 {
     struct pending_input *p = daemon_later(d);
 
@@ -69,14 +69,14 @@ static void send_one(struct daemon *d, const struct engine_send *s)
         r.receiver = true;
         r.http = s->http;
         r.mail = s->mail;
-        r.response_bytes_max = RECEIVER_ANSWER_BYTES_MAX;
+        r.response_bytes_max = RECEIVER_RESPONSE_BYTES_MAX;
     }
     if (client_send(d->client, &r, &err) == 0) {
         if (s->way == SEND_RECEIVER)
             sending_add(d, s->id);
         return;
     }
-    p = later(d, ENGINE_DELIVERED);
+    p = queue_input(d, ENGINE_DELIVERED);
     (void)snprintf(p->error, sizeof(p->error), "%s", err.text);
     p->input.delivery = (struct engine_delivery){.send_id = s->id,
                                                  .outcome = SEND_NOT_SENT,
@@ -91,7 +91,7 @@ static void put_rows(struct daemon *d, const struct engine_output *o)
     if (o->rows_n == 0 ||
         store_put_within(d->store, o->txn, o->rows, o->rows_n, o->rows_wait_ms) == 0)
         return;
-    p = later(d, ENGINE_STORED);
+    p = queue_input(d, ENGINE_STORED);
     p->input.stored.txn = o->txn;
     p->input.stored.result = STORE_FULL;
 }
@@ -140,7 +140,7 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
         daemon_step(d, &in);
         return;
     }
-    p = later(d, ENGINE_DELIVERED);
+    p = queue_input(d, ENGINE_DELIVERED);
     (void)snprintf(p->error, sizeof(p->error), "%s", r->error);
     p->body = xstrndup(r->body.n > 0 ? r->body.p : "", r->body.n);
     (void)snprintf(p->content_type, sizeof(p->content_type), STR_FMT, STR_ARG(r->content_type));
@@ -152,18 +152,18 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
 
 /* Schedules an immediate health report to the engine. Does nothing during teardown, when the store
  * still reports finished commits but no timer may remain set. */
-static void tell_health(struct daemon *d)
+static void report_health_now(struct daemon *d)
 {
     if (!d->tearing_down)
         loop_timer_set(&d->health, loop_now(d->loop).mono_ms);
 }
 
-static void on_failing(struct daemon *d, const struct store_stats *stats)
+static void on_store_failing(struct daemon *d, const struct store_stats *stats)
 {
     if (d->store_failing)
         return;
     d->store_failing = true;
-    tell_health(d);
+    report_health_now(d);
     log_error("store fails; alerts are processed but not durable",
               KV("err", (const char *)stats->last_error_text));
 }
@@ -189,10 +189,10 @@ void daemon_on_stored(const struct store_report *report, void *arg)
     if (report->result < 0 || report->recovered)
         store_stats(d->store, &stats);
     if (report->result < 0) {
-        on_failing(d, &stats);
+        on_store_failing(d, &stats);
     } else if (report->recovered) {
         d->store_failing = false;
-        tell_health(d);
+        report_health_now(d);
         log_warn("store works again", KV("refused_transactions", report->lost),
                  KV("last_err", (const char *)stats.last_error_text));
         if (must_stop(d, report)) {

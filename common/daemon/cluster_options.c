@@ -94,15 +94,15 @@ static void random_name(char ret[CLUSTER_NAME_MAX + 1])
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ", prefix[] = "edge-";
     char *ulid = ret + sizeof(prefix) - 1;
     uint64_t ms = (uint64_t)clock_wall_ms();
-    uint8_t noise[16];
+    uint8_t random_bytes[16];
 
     memcpy(ret, prefix, sizeof(prefix));
-    entropy_fill(noise, sizeof(noise));
+    entropy_fill(random_bytes, sizeof(random_bytes));
     for (size_t i = 10; i > 0; i--, ms >>= 5)
         ulid[i - 1] = digits[ms & 31];
-    for (size_t i = 0; i < sizeof(noise); i++)
-        ulid[10 + i] = digits[noise[i] & 31];
-    ulid[10 + sizeof(noise)] = '\0';
+    for (size_t i = 0; i < sizeof(random_bytes); i++)
+        ulid[10 + i] = digits[random_bytes[i] & 31];
+    ulid[10 + sizeof(random_bytes)] = '\0';
 }
 
 /* ---- Advertised address ---- */
@@ -168,7 +168,7 @@ static int resolve_advertised(const char *address, const char *port, struct clus
     return 0;
 }
 
-static bool is_any(const struct gossip_address *a)
+static bool is_wildcard(const struct gossip_address *a)
 {
     static const uint8_t zeros[sizeof(a->bytes)];
 
@@ -186,8 +186,8 @@ static struct gossip_address bound_address(int fd)
     return net_address_of((struct sockaddr *)&at);
 }
 
-static int settle_address(const struct cluster_settings *c, struct cluster_self *self,
-                          struct err *err)
+static int determine_address(const struct cluster_settings *c, struct cluster_self *self,
+                             struct err *err)
 {
     struct gossip_address bound = bound_address(self->sockets.tcp);
     char ip[INET6_ADDRSTRLEN] = "127.0.0.1", port[8];
@@ -195,7 +195,7 @@ static int settle_address(const struct cluster_settings *c, struct cluster_self 
     (void)snprintf(port, sizeof(port), "%u", self->sockets.port);
     if (c->advertise_address[0] != '\0')
         return resolve_advertised(c->advertise_address, port, self, err);
-    if (!is_any(&bound))
+    if (!is_wildcard(&bound))
         (void)inet_ntop(bound.n == 4 ? AF_INET : AF_INET6, bound.bytes, ip, sizeof(ip));
     else if (!find_address(c->allow_public_address, ip))
         log_warn("no private address to advertise, taking the loopback's",
@@ -204,7 +204,7 @@ static int settle_address(const struct cluster_settings *c, struct cluster_self 
     return 0;
 }
 
-static void warn_of_plain_text(const struct cluster_settings *c, const struct cluster_self *self)
+static void warn_if_unencrypted(const struct cluster_settings *c, const struct cluster_self *self)
 {
     if (c->tls_config[0] == '\0' && (self->at.n != 4 || self->at.bytes[0] != 127))
         log_warn("whoever reaches the cluster's port can read what is told there and take part: "
@@ -223,7 +223,8 @@ int cluster_self_settle(const struct cluster_settings *c, struct cluster_self *r
     }
     if (transport_bind(c->listen_address, udp, &self.sockets, err) < 0)
         return err_wrap(err, "--cluster.listen-address");
-    if (settle_address(c, &self, err) < 0 || net_address_parse(self.address, &self.at, err) < 0) {
+    if (determine_address(c, &self, err) < 0 ||
+        net_address_parse(self.address, &self.at, err) < 0) {
         transport_sockets_close(&self.sockets);
         return err->code;
     }
@@ -231,7 +232,7 @@ int cluster_self_settle(const struct cluster_settings *c, struct cluster_self *r
         (void)snprintf(self.name, sizeof(self.name), "%s", c->peer_name);
     else
         random_name(self.name);
-    warn_of_plain_text(c, &self);
+    warn_if_unencrypted(c, &self);
     *ret = self;
     return 0;
 }

@@ -12,25 +12,25 @@
 #define CONFIG_FILE_BYTES_MAX MIB(4)
 #define CERT_FILE_BYTES_MAX MIB(1)
 
-#define PLACE_MAX 512
+#define LOCATION_MAX 512
 
-static void write_place(char ret[PLACE_MAX], const char *file, int line)
+static void format_location(char ret[LOCATION_MAX], const char *file, int line)
 {
     if (line > 0)
-        (void)snprintf(ret, PLACE_MAX, "%s:%d", file, line);
+        (void)snprintf(ret, LOCATION_MAX, "%s:%d", file, line);
     else
-        (void)snprintf(ret, PLACE_MAX, "%s", file);
+        (void)snprintf(ret, LOCATION_MAX, "%s", file);
 }
 
 static void log_each(enum log_level level, const char *text, const char *file,
                      const struct mistakes *m)
 {
-    char place[PLACE_MAX];
+    char location[LOCATION_MAX];
 
     VEC_EACH (m, struct mistake, it) {
-        write_place(place, file, it->line);
+        format_location(location, file, it->line);
         LOG_OUT(it->note ? LOG_INFO : level, it->note ? "configuration note" : text,
-                KV("at", (const char *)place), KV("err", (const char *)it->text));
+                KV("at", (const char *)location), KV("err", (const char *)it->text));
     }
     if (m->left_out > 0)
         LOG_OUT(level, text, KV("at", file), KV("more", m->left_out));
@@ -52,17 +52,17 @@ void daemon_log_report(const struct config_report *r)
 
 void daemon_first_mistake(const char *file, const struct mistakes *m, int r, struct err *err)
 {
-    char place[PLACE_MAX];
+    char location[LOCATION_MAX];
 
     if (m->n == 0) {
         err_set(err, r, "%s cannot be used", file);
         return;
     }
-    write_place(place, file, m->v[0].line);
+    format_location(location, file, m->v[0].line);
     if (m->n == 1)
-        err_set(err, r, "%s: %s", place, m->v[0].text);
+        err_set(err, r, "%s: %s", location, m->v[0].text);
     else
-        err_set(err, r, "%s: %s (and %zu more mistakes)", place, m->v[0].text, m->n - 1);
+        err_set(err, r, "%s: %s (and %zu more mistakes)", location, m->v[0].text, m->n - 1);
 }
 
 int daemon_read_file(const char *path, struct arena *a, struct str *ret, struct err *err)
@@ -78,11 +78,11 @@ int daemon_read_file(const char *path, struct arena *a, struct str *ret, struct 
 const char *daemon_path_beside(struct arena *a, const char *config_file, struct str name)
 {
     const char *slash = strrchr(config_file, '/');
-    int folder = slash != NULL ? (int)(slash + 1 - config_file) : 0;
+    int dir_length = slash != NULL ? (int)(slash + 1 - config_file) : 0;
 
     if (name.n > 0 && name.p[0] == '/')
-        folder = 0;
-    return arena_fmt(a, "%.*s" STR_FMT, folder, config_file, STR_ARG(name)).p;
+        dir_length = 0;
+    return arena_fmt(a, "%.*s" STR_FMT, dir_length, config_file, STR_ARG(name)).p;
 }
 
 int daemon_read_identity(const char *cert_file, const char *trust_domain, struct identity *ret,

@@ -1,7 +1,7 @@
 #include "common/daemon/config_watch.h"
 
 /* Updates the recorded state of each file, and returns true if any file has changed. */
-static bool look(struct config_follow *f)
+static bool poll_files(struct config_follow *f)
 {
     bool changed = false;
 
@@ -22,7 +22,7 @@ static void on_timer(void *arg)
     struct config_follow *f = arg;
 
     loop_timer_set(&f->timer, loop_now(f->loop).mono_ms + CONFIG_FOLLOW_MS);
-    if (look(f))
+    if (poll_files(f))
         f->on_change(f->arg);
 }
 
@@ -37,7 +37,7 @@ void config_follow_start(struct config_follow *f, struct loop *loop, loop_fn on_
 
 void config_follow_mark(struct config_follow *f)
 {
-    (void)look(f);
+    (void)poll_files(f);
 }
 
 void config_follow_stop(struct config_follow *f)

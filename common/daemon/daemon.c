@@ -49,7 +49,7 @@ struct pending_input *daemon_later(struct daemon *d)
 /* Drops the queued input for a request whose client has disconnected, because the request's strings
  * are freed with the connection. The engine never sees the request. Returns false if it was not
  * queued. */
-static bool forget_waiting(struct daemon *d, uint64_t request_id)
+static bool drop_queued_request(struct daemon *d, uint64_t request_id)
 {
     struct pending_input *p;
 
@@ -78,7 +78,7 @@ void daemon_step(struct daemon *d, struct engine_input *in)
     if (d->tearing_down)
         return;
     if (d->stepping) {
-        if (in->kind != ENGINE_GONE || !forget_waiting(d, in->request_id))
+        if (in->kind != ENGINE_GONE || !drop_queued_request(d, in->request_id))
             daemon_later(d)->input = *in;
         return;
     }
@@ -165,7 +165,7 @@ static void on_watchdog(void *arg)
 
 /* ---- Configuration ---- */
 
-static void give_files(struct secret_files *files, void *arg)
+static void pass_files_to_engine(struct secret_files *files, void *arg)
 {
     struct engine_input in = {.kind = ENGINE_FILES, .files = files};
 
@@ -174,15 +174,15 @@ static void give_files(struct secret_files *files, void *arg)
 
 /* Passes a configuration to the engine. The secret files go first, because the new configuration
  * may immediately trigger sends that need them. */
-static void give_config(struct daemon *d, struct engine_input *config)
+static void pass_config_to_engine(struct daemon *d, struct engine_input *config)
 {
-    give_files(secret_watch_set(d->secrets, d->program->receivers(config)), d);
+    pass_files_to_engine(secret_watch_set(d->secrets, d->program->receivers(config)), d);
     daemon_step(d, config);
 }
 
 /* Reloads the revocation list, certificates and web configuration. Each is reloaded independently,
  * so valid files apply even if others fail. *err receives the first error. */
-static void reload_others(struct daemon *d, struct err *err)
+static void reload_tls_and_web(struct daemon *d, struct err *err)
 {
     struct err e;
 
@@ -207,8 +207,8 @@ static int reload_files(struct daemon *d, struct err *err)
     }
     load_state_taken(&d->config_load);
     d->config_taken_wall_ms = loop_now(d->loop).wall_ms;
-    reload_others(d, &other);
-    give_config(d, &in);
+    reload_tls_and_web(d, &other);
+    pass_config_to_engine(d, &in);
     if (other.code < 0) {
         *err = other;
         log_error("the configuration was reloaded, but certificates or web configuration stay",
@@ -250,7 +250,7 @@ static void on_config_change(void *arg)
 
 /* Records the state of the configuration files before they are first read, so that later changes
  * are detected. */
-static void mark_config(struct daemon *d)
+static void stamp_config_files(struct daemon *d)
 {
     const char *const *const *files = d->program->config_files;
 
@@ -284,7 +284,7 @@ static void post_wake_store(void *arg) /* Runs on the store's writer thread. */
     loop_post(d->loop, wake_store, d);
 }
 
-static void on_store_held(void *arg UNUSED)
+static void on_store_locked(void *arg UNUSED)
 {
     log_warn("the store is in use by another program, waiting");
     log_out_flush();
@@ -295,7 +295,7 @@ static int open_store(struct daemon *d, struct err *err)
     struct store_options options = {.path = d->settings->storage_path,
                                     .on_stored = daemon_on_stored,
                                     .wake = post_wake_store,
-                                    .on_held = on_store_held,
+                                    .on_held = on_store_locked,
                                     .arg = d};
 
     if (store_open(&d->store, &options, &d->opening, err) < 0)
@@ -359,7 +359,7 @@ static int listen_all(struct daemon *d, uint16_t *ret_port, struct err *err)
     return 0;
 }
 
-static int settle_external_url(struct daemon *d, uint16_t port, struct err *err)
+static int set_external_url(struct daemon *d, uint16_t port, struct err *err)
 {
     const char *given = d->settings->external_url;
     char host[256] = "localhost";
@@ -381,7 +381,7 @@ static int settle_external_url(struct daemon *d, uint16_t port, struct err *err)
 
 /* Sets the route prefix from --web.route-prefix, or else from the path of the external URL. The
  * prefix for the root is "". */
-static void settle_prefix(struct daemon *d)
+static void set_route_prefix(struct daemon *d)
 {
     struct str p = str_from(d->settings->route_prefix), rest;
 
@@ -400,9 +400,9 @@ static int listen_web(struct daemon *d, struct err *err)
 {
     uint16_t port = 0;
 
-    if (listen_all(d, &port, err) < 0 || settle_external_url(d, port, err) < 0)
+    if (listen_all(d, &port, err) < 0 || set_external_url(d, port, err) < 0)
         return err->code;
-    settle_prefix(d);
+    set_route_prefix(d);
     if (d->cluster_self != NULL)
         (void)snprintf(d->cluster_self->web, sizeof(d->cluster_self->web), "http%s:%u%s",
                        web_config_tls(d->web) != NULL ? "s" : "", port, d->prefix);
@@ -476,7 +476,7 @@ static void start_engine(struct daemon *d)
 }
 
 /* Opens the database, the HTTP client and the listeners. */
-static int open_parts(struct daemon *d, struct err *err)
+static int open_io(struct daemon *d, struct err *err)
 {
     struct http_server_options http_options = {0};
     struct client_options client_options = {.user_agent = d->program->user_agent,
@@ -504,17 +504,17 @@ static int start(struct daemon *d, struct err *err)
 {
     struct engine_input config = {.kind = ENGINE_CONFIG};
 
-    mark_config(d);
+    stamp_config_files(d);
     if (d->program->configure(d, true, &config, err, d->program->arg) < 0)
         return err->code;
     d->config_taken_wall_ms = d->start_wall_ms;
-    if (open_parts(d, err) < 0) {
+    if (open_io(d, err) < 0) {
         d->program->discard(&config);
         return err->code;
     }
     d->engine = d->program->make_engine(d, d->program->arg);
-    d->secrets = secret_watch_new(d->loop, give_files, d);
-    give_config(d, &config);
+    d->secrets = secret_watch_new(d->loop, pass_files_to_engine, d);
+    pass_config_to_engine(d, &config);
     if (load_rows(d, err) < 0)
         return err->code;
     /* Opened after loading, because the restored rows are already in the history. */
@@ -528,7 +528,7 @@ static int start(struct daemon *d, struct err *err)
 
 /* ---- Shutdown ---- */
 
-static void finish(void *arg)
+static void on_stop_deadline(void *arg)
 {
     struct daemon *d = arg;
 
@@ -645,7 +645,7 @@ int daemon_settings_check(struct daemon_settings *s, struct err *err)
 
 /* Raises the file descriptor limit to the hard limit, as Go programs do. The usual 1024 is only
  * enough for the connections of 250 edges. */
-static void allow_all_descriptors(void)
+static void raise_descriptor_limit(void)
 {
     struct rlimit limit;
 
@@ -662,7 +662,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
 
     if (set_up_log(settings, program->name) < 0)
         return 1;
-    allow_all_descriptors();
+    raise_descriptor_limit();
     if (loop_new(&d.loop) < 0) {
         log_error("no event loop");
         return 1;
@@ -674,7 +674,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
     d.start_wall_ms = clock_wall_ms();
     loop_timer_init(&d.wake, d.loop, on_wake, &d);
     loop_timer_init(&d.health, d.loop, on_health, &d);
-    loop_timer_init(&d.stop_deadline, d.loop, finish, &d);
+    loop_timer_init(&d.stop_deadline, d.loop, on_stop_deadline, &d);
     d.watchdog_ms = service_watchdog_ms();
     loop_timer_init(&d.watchdog, d.loop, on_watchdog, &d);
     loop_timer_init(&d.web_timeout, d.loop, daemon_on_web_timeout, &d);

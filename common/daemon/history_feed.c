@@ -7,25 +7,25 @@
 
 #include <errno.h>
 
-#define TOLD_MAX 100000 /* Maximum number of entries remembered for deduplication. */
+#define RECORDED_MAX 100000 /* Maximum number of entries remembered for deduplication. */
 #define CAUSE_BYTES_MAX 300
 /* Interval at which the configuration entry is repeated, because old entries expire. */
-#define CONFIG_MS MS_PER_DAY
+#define CONFIG_REPEAT_MS MS_PER_DAY
 /* Minimum interval between entries for the same sender and rejection reason. */
-#define REFUSED_POST_MS (10 * MS_PER_MIN)
+#define REJECTED_POST_REPEAT_MS (10 * MS_PER_MIN)
 
 /* Deduplicates recurring history entries. For example, an alert is muted at every flush of its
  * group, and rejected every time its sender repeats it. A new entry is written only if the reason
  * changes or the alert has started or stopped firing. */
-struct told {
+struct recorded {
     uint64_t key;
-    uint64_t why;
+    uint64_t reason_hash;
     UT_hash_handle hh;
 };
 
 struct history_notes {
     struct history *history;
-    struct told *told;
+    struct recorded *recorded;
     char config[17]; /* Hash of the active configuration. */
     int64_t config_wall_ms;
 };
@@ -45,12 +45,12 @@ struct history_notes *history_notes_new(struct loop *loop, const struct history_
     return n;
 }
 
-static void forget_told(struct history_notes *n)
+static void clear_recorded(struct history_notes *n)
 {
-    struct told *m, *next;
+    struct recorded *m, *next;
 
-    HASH_ITER (hh, n->told, m, next) {
-        HASH_DELETE(hh, n->told, m);
+    HASH_ITER (hh, n->recorded, m, next) {
+        HASH_DELETE(hh, n->recorded, m);
         free(m);
     }
 }
@@ -60,7 +60,7 @@ void history_notes_free(struct history_notes *n)
     if (n == NULL)
         return;
     history_free(n->history);
-    forget_told(n);
+    clear_recorded(n);
     free(n);
 }
 
@@ -69,23 +69,23 @@ static uint64_t hash_of(struct str text)
     return fnv1a_64(FNV1A_64_BASIS, text.p, text.n);
 }
 
-static bool is_told(struct history_notes *n, uint64_t key, uint64_t why)
+static bool already_recorded(struct history_notes *n, uint64_t key, uint64_t reason_hash)
 {
-    struct told *m;
-    bool told;
+    struct recorded *m;
+    bool recorded;
 
-    HASH_FIND(hh, n->told, &key, sizeof(key), m);
+    HASH_FIND(hh, n->recorded, &key, sizeof(key), m);
     if (m == NULL) {
-        if (HASH_COUNT(n->told) >= TOLD_MAX)
-            forget_told(n);
+        if (HASH_COUNT(n->recorded) >= RECORDED_MAX)
+            clear_recorded(n);
         m = xcalloc(1, sizeof(*m));
         m->key = key;
-        m->why = ~why;
-        HASH_ADD(hh, n->told, key, sizeof(key), m);
+        m->reason_hash = ~reason_hash;
+        HASH_ADD(hh, n->recorded, key, sizeof(key), m);
     }
-    told = m->why == why;
-    m->why = why;
-    return told;
+    recorded = m->reason_hash == reason_hash;
+    m->reason_hash = reason_hash;
+    return recorded;
 }
 
 static void add_alerts(struct json_writer *w, const char *key, const uint64_t *fps, size_t n)
@@ -99,7 +99,7 @@ static void add_alerts(struct json_writer *w, const char *key, const uint64_t *f
 }
 
 /* Converts a monotonic timestamp to wall-clock time and writes it. */
-static void put_moment(struct json_writer *w, const char *key, int64_t mono_ms, struct now now)
+static void put_wall_time(struct json_writer *w, const char *key, int64_t mono_ms, struct now now)
 {
     json_put_i64(w, key, now.wall_ms - (now.mono_ms - mono_ms));
 }
@@ -114,15 +114,15 @@ static struct json_writer *begin_alert(struct history_notes *n, const char *what
     return w;
 }
 
-static void note_sent(struct history_notes *n, const char *what, const struct ledger_row *r,
-                      struct now now)
+static void record_notification(struct history_notes *n, const char *what,
+                                const struct ledger_row *r, struct now now)
 {
     struct json_writer *w = history_begin(n->history, what, now);
 
     JSON_PUT(w, KV("to", r->target), KV("group", r->what), KV("cause", r->cause));
     if (r->sending.tries > 0) {
-        put_moment(w, "flushed_at_ms", r->sending.flushed_mono_ms, now);
-        put_moment(w, "begun_at_ms", r->sending.begun_mono_ms, now);
+        put_wall_time(w, "flushed_at_ms", r->sending.flushed_mono_ms, now);
+        put_wall_time(w, "begun_at_ms", r->sending.begun_mono_ms, now);
         json_put_u64(w, "tries", r->sending.tries);
     }
     if (r->reason.n > 0)
@@ -132,18 +132,18 @@ static void note_sent(struct history_notes *n, const char *what, const struct le
     history_end(n->history);
 }
 
-static void note_muted(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_muted(struct history_notes *n, const struct ledger_row *r, struct now now)
 {
     struct json_writer *w;
 
-    if (is_told(n, hash_mix(r->fp, hash_of(r->what)), hash_mix(r->ver, hash_of(r->cause))))
+    if (already_recorded(n, hash_mix(r->fp, hash_of(r->what)), hash_mix(r->ver, hash_of(r->cause))))
         return;
     w = begin_alert(n, "muted", r->fp, now);
     JSON_PUT(w, KV("group", r->what), KV("by", r->reason), KV("cause", r->cause));
     history_end(n->history);
 }
 
-static void note_taken(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_forwarded(struct history_notes *n, const struct ledger_row *r, struct now now)
 {
     struct json_writer *w;
 
@@ -156,7 +156,8 @@ static void note_taken(struct history_notes *n, const struct ledger_row *r, stru
     history_end(n->history);
 }
 
-static void note_not_taken(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_not_forwarded(struct history_notes *n, const struct ledger_row *r,
+                                 struct now now)
 {
     struct json_writer *w = history_begin(n->history, "not_forwarded", now);
 
@@ -166,15 +167,15 @@ static void note_not_taken(struct history_notes *n, const struct ledger_row *r, 
 }
 
 /* Records a rejected alert, or a rejected request whose alerts are unknown. */
-static void note_refused(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_rejected(struct history_notes *n, const struct ledger_row *r, struct now now)
 {
     struct str cause = str_sub(r->cause, 0, CAUSE_BYTES_MAX);
-    uint64_t key = hash_mix(r->fp, hash_of(r->target)), why = hash_of(cause);
+    uint64_t key = hash_mix(r->fp, hash_of(r->target)), reason_hash = hash_of(cause);
     struct json_writer *w;
 
     if (r->what.n == 0)
-        why = hash_mix(why, (uint64_t)(now.mono_ms / REFUSED_POST_MS));
-    if (is_told(n, ~key, why))
+        reason_hash = hash_mix(reason_hash, (uint64_t)(now.mono_ms / REJECTED_POST_REPEAT_MS));
+    if (already_recorded(n, ~key, reason_hash))
         return;
     w = r->what.n > 0 ? begin_alert(n, "alert", r->fp, now)
                       : history_begin(n->history, "refused", now);
@@ -187,25 +188,25 @@ static void note_refused(struct history_notes *n, const struct ledger_row *r, st
 /* Records a silence change, including the full silence from the database row written in the same
  * step. A step may change thousands of silences. Their rows are in the same order as their
  * verdicts, so each search starts after the previous match (*next_row). */
-static void note_silence(struct history_notes *n, const struct ledger_row *r,
-                         const struct engine_output *o, size_t *place, struct now now)
+static void record_silence(struct history_notes *n, const struct ledger_row *r,
+                           const struct engine_output *o, size_t *next_row, struct now now)
 {
     struct json_writer *w = history_begin(n->history, "silence", now);
 
     JSON_PUT(w, KV("id", r->what), KV("cause", r->cause), KV("by", r->target));
     for (size_t i = 0; i < o->rows_n; i++) {
-        size_t at = (*place + i) % o->rows_n;
+        size_t at = (*next_row + i) % o->rows_n;
 
         if (str_eq(o->rows[at].key, r->what) && !o->rows[at].remove) {
             json_put_raw(w, "row", o->rows[at].value);
-            *place = at + 1;
+            *next_row = at + 1;
             break;
         }
     }
     history_end(n->history);
 }
 
-static void note_config(struct history_notes *n, const char *cause, struct now now)
+static void record_config(struct history_notes *n, const char *cause, struct now now)
 {
     struct json_writer *w = history_begin(n->history, "configuration", now);
 
@@ -214,8 +215,8 @@ static void note_config(struct history_notes *n, const char *cause, struct now n
     history_end(n->history);
 }
 
-static void note_verdict(struct history_notes *n, const struct ledger_row *r,
-                         const struct engine_output *o, size_t *place, struct now now)
+static void record_verdict(struct history_notes *n, const struct ledger_row *r,
+                           const struct engine_output *o, size_t *next_row, struct now now)
 {
     struct json_writer *w;
 
@@ -225,35 +226,35 @@ static void note_verdict(struct history_notes *n, const struct ledger_row *r,
         history_end(n->history);
         break;
     case LEDGER_NOTIFIED:
-        note_sent(n, "notified", r, now);
+        record_notification(n, "notified", r, now);
         break;
     case LEDGER_NOTIFY_FAILED:
-        note_sent(n, "not_notified", r, now);
+        record_notification(n, "not_notified", r, now);
         break;
     case LEDGER_LEFT:
-        note_sent(n, "notified_by_another", r, now);
+        record_notification(n, "notified_by_another", r, now);
         break;
     case LEDGER_UNSAID:
-        note_sent(n, "no_notification", r, now);
+        record_notification(n, "no_notification", r, now);
         break;
     case LEDGER_SUPPRESSED:
-        note_muted(n, r, now);
+        record_muted(n, r, now);
         break;
     case LEDGER_RECEIPTED:
-        note_taken(n, r, now);
+        record_forwarded(n, r, now);
         break;
     case LEDGER_NOT_TAKEN:
-        note_not_taken(n, r, now);
+        record_not_forwarded(n, r, now);
         break;
     case LEDGER_REFUSED:
-        note_refused(n, r, now);
+        record_rejected(n, r, now);
         break;
     case LEDGER_SILENCE:
-        note_silence(n, r, o, place, now);
+        record_silence(n, r, o, next_row, now);
         break;
     case LEDGER_CONFIG:
         (void)snprintf(n->config, sizeof(n->config), STR_FMT, STR_ARG(r->what));
-        note_config(n, str_eq_c(r->cause, "start") ? "start" : "reload", now);
+        record_config(n, str_eq_c(r->cause, "start") ? "start" : "reload", now);
         break;
     case LEDGER_HOLDER:
         w = history_begin(n->history, "duty", now);
@@ -267,12 +268,12 @@ static void note_verdict(struct history_notes *n, const struct ledger_row *r,
 
 void history_notes_take(struct history_notes *n, const struct engine_output *o, struct now now)
 {
-    size_t place = 0;
+    size_t next_row = 0;
 
     for (size_t i = 0; i < o->ledger_n; i++)
-        note_verdict(n, &o->ledger[i], o, &place, now);
-    if (n->config[0] != '\0' && now.wall_ms - n->config_wall_ms >= CONFIG_MS)
-        note_config(n, "same", now);
+        record_verdict(n, &o->ledger[i], o, &next_row, now);
+    if (n->config[0] != '\0' && now.wall_ms - n->config_wall_ms >= CONFIG_REPEAT_MS)
+        record_config(n, "same", now);
 }
 
 struct history *history_notes_file(struct history_notes *n)
@@ -287,14 +288,14 @@ void history_notes_metrics(const struct history_notes *n, struct buf *b)
 
 /* ---- History queries ---- */
 
-struct question {
+struct pending_query {
     struct daemon *daemon;
     uint64_t request_id;
 };
 
-static void on_answer(struct str json, const struct err *err, void *arg)
+static void on_query_result(struct str json, const struct err *err, void *arg)
 {
-    struct question *q = arg;
+    struct pending_query *q = arg;
     struct exchange *e = exchange_find(&q->daemon->exchanges, q->request_id);
     struct http_reply reply = {
         .status = 200, .content_type = STR("application/json"), .body = json};
@@ -324,8 +325,8 @@ static int read_time(const struct http_params *params, const char *name, int64_t
 }
 
 /* Parses a history position of the form block.line, such as "57.12". */
-static int read_place(const struct http_params *params, const char *name, struct history_place *ret,
-                      struct err *err)
+static int read_position(const struct http_params *params, const char *name,
+                         struct history_place *ret, struct err *err)
 {
     struct str text = http_param_get(params, name);
     size_t dot = str_find_char(text, '.');
@@ -370,20 +371,20 @@ static int read_query(struct str text, struct history_query *q, struct err *err)
         q->id = arena_str(q->arena, http_param_get(&params, "incident"));
     if (read_time(&params, "since", &q->since_wall_ms, err) < 0 ||
         read_time(&params, "until", &q->until_wall_ms, err) < 0 ||
-        read_place(&params, "after", &q->after, err) < 0 ||
-        read_place(&params, "before", &q->before, err) < 0 ||
+        read_position(&params, "after", &q->after, err) < 0 ||
+        read_position(&params, "before", &q->before, err) < 0 ||
         read_number(&params, "limit", HISTORY_LINES_MAX, &q->limit, err) < 0)
         return err->code;
     return read_number(&params, "names", HISTORY_NAMES_MAX, &q->names, err);
 }
 
-static void refuse(struct daemon *d, struct exchange *e, int status, const char *why)
+static void reply_error(struct daemon *d, struct exchange *e, int status, const char *message)
 {
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
-    json_put_str(&w, "error", str_from(why));
+    json_put_str(&w, "error", str_from(message));
     daemon_answer(d, e,
                   &(struct http_reply){.status = status,
                                        .content_type = STR("application/json"),
@@ -394,24 +395,24 @@ static void refuse(struct daemon *d, struct exchange *e, int status, const char 
 void history_notes_request(struct daemon *d, const struct http_request *req, struct exchange *e)
 {
     struct history_query query = {.arena = arena_new(0)};
-    struct question *q;
+    struct pending_query *q;
     struct err err = {0};
 
     if (d->history == NULL) {
         history_query_free(&query);
-        refuse(d, e, 404, "this node keeps no history");
+        reply_error(d, e, 404, "this node keeps no history");
         return;
     }
     if (read_query(req->query, &query, &err) < 0) {
         history_query_free(&query);
-        refuse(d, e, 400, err.text);
+        reply_error(d, e, 400, err.text);
         return;
     }
     q = xcalloc(1, sizeof(*q));
-    *q = (struct question){d, req->id};
-    if (history_ask(d->history->history, &query, on_answer, q) < 0) {
+    *q = (struct pending_query){d, req->id};
+    if (history_ask(d->history->history, &query, on_query_result, q) < 0) {
         history_query_free(&query);
         free(q);
-        refuse(d, e, 503, "too many ask at once, try again");
+        reply_error(d, e, 503, "too many ask at once, try again");
     }
 }

@@ -11,12 +11,13 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-static void add(struct buf *b, const char *name, const char *type, const char *help, double value)
+static void add_metric(struct buf *b, const char *name, const char *type, const char *help,
+                       double value)
 {
     buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n%s %.17g\n", name, help, name, type, name, value);
 }
 
-static void head(struct buf *b, const char *name, const char *type, const char *help)
+static void add_metric_header(struct buf *b, const char *name, const char *type, const char *help)
 {
     buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
@@ -58,19 +59,20 @@ static void add_process(struct daemon *d, struct buf *b)
 
     read_pages(&pages, &resident);
     (void)getrusage(RUSAGE_SELF, &u);
-    add(b, "process_cpu_seconds_total", "counter", "User and system CPU time.",
-        (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
-            1e-6 * (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec));
-    add(b, "process_resident_memory_bytes", "gauge", "Resident memory.",
-        (double)resident * (double)sysconf(_SC_PAGESIZE));
-    add(b, "process_virtual_memory_bytes", "gauge", "Address space.",
-        (double)pages * (double)sysconf(_SC_PAGESIZE));
-    add(b, "process_open_fds", "gauge", "Open file descriptors.", open_descriptors());
+    add_metric(b, "process_cpu_seconds_total", "counter", "User and system CPU time.",
+               (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
+                   1e-6 * (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec));
+    add_metric(b, "process_resident_memory_bytes", "gauge", "Resident memory.",
+               (double)resident * (double)sysconf(_SC_PAGESIZE));
+    add_metric(b, "process_virtual_memory_bytes", "gauge", "Address space.",
+               (double)pages * (double)sysconf(_SC_PAGESIZE));
+    add_metric(b, "process_open_fds", "gauge", "Open file descriptors.", open_descriptors());
     (void)getrlimit(RLIMIT_NOFILE, &limit);
-    add(b, "process_max_fds", "gauge", "File descriptors allowed.", (double)limit.rlim_cur);
-    add(b, "process_start_time_seconds", "gauge", "Start of the process, Unix time.",
-        1e-3 * (double)d->start_wall_ms);
-    add(b, "tocsin_engine_steps_total", "counter", "Inputs given to the engine.", (double)d->steps);
+    add_metric(b, "process_max_fds", "gauge", "File descriptors allowed.", (double)limit.rlim_cur);
+    add_metric(b, "process_start_time_seconds", "gauge", "Start of the process, Unix time.",
+               1e-3 * (double)d->start_wall_ms);
+    add_metric(b, "tocsin_engine_steps_total", "counter", "Inputs given to the engine.",
+               (double)d->steps);
 }
 
 static void add_store(struct daemon *d, struct buf *b)
@@ -78,31 +80,33 @@ static void add_store(struct daemon *d, struct buf *b)
     struct store_stats s;
 
     store_stats(d->store, &s);
-    add(b, "tocsin_store_commits_total", "counter", "Group commits that succeeded.",
-        (double)s.commits);
-    add(b, "tocsin_store_commit_seconds_total", "counter", "Time spent in those commits.",
-        1e-6 * (double)s.commit_us_sum);
-    add(b, "tocsin_store_transactions_total", "counter", "Transactions made durable.",
-        (double)s.txns);
-    add(b, "tocsin_store_errors_total", "counter", "Commits, openings and checkpoints that failed.",
-        (double)s.errors);
-    add(b, "tocsin_store_refused_total", "counter", "Transactions that found the queue full.",
-        (double)s.refused);
-    add(b, "tocsin_store_mark_errors_total", "counter", "High-water marks that were not written.",
-        (double)s.hwm_errors);
-    add(b, "tocsin_store_set_aside_total", "counter", "Databases set aside as damaged.",
-        (double)s.set_aside);
-    add(b, "tocsin_store_busy_seconds", "gauge", "Age of the commit under way; 0 when none is.",
-        1e-3 * (double)s.busy_ms);
-    add(b, "tocsin_store_queue_bytes", "gauge", "Waiting for the writer.", (double)s.queue_bytes);
-    add(b, "tocsin_store_failing", "gauge", "1 while nothing can be made durable.", s.failing);
-    add(b, "tocsin_store_db_bytes", "gauge", "Size of the database.", (double)s.db_bytes);
-    add(b, "tocsin_store_free_bytes", "gauge", "Space left on its file system.",
-        (double)s.free_bytes);
-    add(b, "tocsin_store_last_backup_timestamp_seconds", "gauge",
-        "When it was last backed up; 0: never.", 1e-3 * (double)s.backup_wall_ms);
-    add(b, "tocsin_store_bad_rows", "gauge", "Rows set aside at start because of their checksum.",
-        (double)d->opening.bad_rows);
+    add_metric(b, "tocsin_store_commits_total", "counter", "Group commits that succeeded.",
+               (double)s.commits);
+    add_metric(b, "tocsin_store_commit_seconds_total", "counter", "Time spent in those commits.",
+               1e-6 * (double)s.commit_us_sum);
+    add_metric(b, "tocsin_store_transactions_total", "counter", "Transactions made durable.",
+               (double)s.txns);
+    add_metric(b, "tocsin_store_errors_total", "counter",
+               "Commits, openings and checkpoints that failed.", (double)s.errors);
+    add_metric(b, "tocsin_store_refused_total", "counter",
+               "Transactions that found the queue full.", (double)s.refused);
+    add_metric(b, "tocsin_store_mark_errors_total", "counter",
+               "High-water marks that were not written.", (double)s.hwm_errors);
+    add_metric(b, "tocsin_store_set_aside_total", "counter", "Databases set aside as damaged.",
+               (double)s.set_aside);
+    add_metric(b, "tocsin_store_busy_seconds", "gauge",
+               "Age of the commit under way; 0 when none is.", 1e-3 * (double)s.busy_ms);
+    add_metric(b, "tocsin_store_queue_bytes", "gauge", "Waiting for the writer.",
+               (double)s.queue_bytes);
+    add_metric(b, "tocsin_store_failing", "gauge", "1 while nothing can be made durable.",
+               s.failing);
+    add_metric(b, "tocsin_store_db_bytes", "gauge", "Size of the database.", (double)s.db_bytes);
+    add_metric(b, "tocsin_store_free_bytes", "gauge", "Space left on its file system.",
+               (double)s.free_bytes);
+    add_metric(b, "tocsin_store_last_backup_timestamp_seconds", "gauge",
+               "When it was last backed up; 0: never.", 1e-3 * (double)s.backup_wall_ms);
+    add_metric(b, "tocsin_store_bad_rows", "gauge",
+               "Rows set aside at start because of their checksum.", (double)d->opening.bad_rows);
 }
 
 static void add_http(struct daemon *d, struct buf *b)
@@ -120,15 +124,18 @@ static void add_http(struct daemon *d, struct buf *b)
                     {"body", s->timeouts_body},
                     {"drain", s->timeouts_drain}};
 
-    add(b, "tocsin_http_connections", "gauge", "Open connections.", (double)s->connections_open);
-    add(b, "tocsin_http_requests_total", "counter", "Requests read.", (double)s->requests);
-    add(b, "tocsin_http_accept_pauses_total", "counter",
-        "Times the listener paused because descriptors ran out.", (double)s->accept_pauses);
-    head(b, "tocsin_http_refused_total", "counter", "Connections and requests refused.");
+    add_metric(b, "tocsin_http_connections", "gauge", "Open connections.",
+               (double)s->connections_open);
+    add_metric(b, "tocsin_http_requests_total", "counter", "Requests read.", (double)s->requests);
+    add_metric(b, "tocsin_http_accept_pauses_total", "counter",
+               "Times the listener paused because descriptors ran out.", (double)s->accept_pauses);
+    add_metric_header(b, "tocsin_http_refused_total", "counter",
+                      "Connections and requests refused.");
     for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
         buf_add_fmt(b, "tocsin_http_refused_total{reason=\"%s\"} %lu\n", refused[i].reason,
                     refused[i].n);
-    head(b, "tocsin_http_timeouts_total", "counter", "Connections closed at a deadline.");
+    add_metric_header(b, "tocsin_http_timeouts_total", "counter",
+                      "Connections closed at a deadline.");
     for (size_t i = 0; i < ARRAY_SIZE(timeouts); i++)
         buf_add_fmt(b, "tocsin_http_timeouts_total{phase=\"%s\"} %lu\n", timeouts[i].reason,
                     timeouts[i].n);
@@ -139,14 +146,14 @@ static void add_logins(struct daemon *d, struct buf *b)
     struct web_config_stats s;
 
     web_config_stats_get(d->web, &s);
-    head(b, "tocsin_http_proxy_users_total", "counter",
-         "Requests in which a header names the user, by what came of it.");
+    add_metric_header(b, "tocsin_http_proxy_users_total", "counter",
+                      "Requests in which a header names the user, by what came of it.");
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"taken\"} %lu\n", s.proxy_named);
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"ignored\"} %lu\n", s.proxy_ignored);
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"refused\"} %lu\n", s.proxy_bad);
-    add(b, "tocsin_http_alert_posts_rejected_total", "counter",
-        "Alert posts that were rejected before they reached the API.",
-        (double)d->rejected_posts.total);
+    add_metric(b, "tocsin_http_alert_posts_rejected_total", "counter",
+               "Alert posts that were rejected before they reached the API.",
+               (double)d->rejected_posts.total);
 }
 
 static void add_client(struct daemon *d, struct buf *b)
@@ -154,19 +161,22 @@ static void add_client(struct daemon *d, struct buf *b)
     struct client_stats s;
 
     client_stats_get(d->client, &s);
-    add(b, "tocsin_client_in_flight", "gauge", "Outgoing requests under way.", (double)s.in_flight);
-    add(b, "tocsin_client_queued", "gauge", "Outgoing requests waiting.", (double)s.queued);
-    add(b, "tocsin_client_connections_total", "counter", "Outgoing connections opened.",
-        (double)s.connections);
-    add(b, "tocsin_client_redirects_total", "counter", "Redirects of receivers followed.",
-        (double)s.redirects);
-    add(b, "tocsin_client_refused_destinations_total", "counter",
-        "Requests to receivers whose address is not in the networks allowed.",
-        (double)s.refused_destinations);
-    head(b, "tocsin_client_tokens_total", "counter", "OAuth 2.0 tokens asked for, by outcome.");
+    add_metric(b, "tocsin_client_in_flight", "gauge", "Outgoing requests under way.",
+               (double)s.in_flight);
+    add_metric(b, "tocsin_client_queued", "gauge", "Outgoing requests waiting.", (double)s.queued);
+    add_metric(b, "tocsin_client_connections_total", "counter", "Outgoing connections opened.",
+               (double)s.connections);
+    add_metric(b, "tocsin_client_redirects_total", "counter", "Redirects of receivers followed.",
+               (double)s.redirects);
+    add_metric(b, "tocsin_client_refused_destinations_total", "counter",
+               "Requests to receivers whose address is not in the networks allowed.",
+               (double)s.refused_destinations);
+    add_metric_header(b, "tocsin_client_tokens_total", "counter",
+                      "OAuth 2.0 tokens asked for, by outcome.");
     buf_add_fmt(b, "tocsin_client_tokens_total{outcome=\"ok\"} %lu\n", s.tokens);
     buf_add_fmt(b, "tocsin_client_tokens_total{outcome=\"failed\"} %lu\n", s.tokens_failed);
-    head(b, "tocsin_client_requests_total", "counter", "Outgoing requests ended, by outcome.");
+    add_metric_header(b, "tocsin_client_requests_total", "counter",
+                      "Outgoing requests ended, by outcome.");
     for (int i = 0; i < CLIENT_OUTCOMES; i++)
         buf_add_fmt(b, "tocsin_client_requests_total{outcome=\"%s\"} %lu\n",
                     client_outcome_name((enum client_outcome)i), s.done[i]);
@@ -177,9 +187,9 @@ static void add_secrets(struct daemon *d, struct buf *b)
     struct secret_watch_stats s;
 
     secret_watch_stats_get(d->secrets, &s);
-    add(b, "tocsin_secret_files", "gauge", "Files that receivers name.", (double)s.files);
-    add(b, "tocsin_secret_files_failed", "gauge", "Of them those that can't be read.",
-        (double)s.failed);
+    add_metric(b, "tocsin_secret_files", "gauge", "Files that receivers name.", (double)s.files);
+    add_metric(b, "tocsin_secret_files_failed", "gauge", "Of them those that can't be read.",
+               (double)s.failed);
 }
 
 static void add_certificate(struct buf *b, const char *what, int64_t ends_wall_ms)
@@ -191,8 +201,8 @@ static void add_certificate(struct buf *b, const char *what, int64_t ends_wall_m
 
 static void add_tls(struct daemon *d, struct buf *b)
 {
-    head(b, "tocsin_tls_expiry_timestamp_seconds", "gauge",
-         "When certificate, CA and CRL of the federation end, Unix time.");
+    add_metric_header(b, "tocsin_tls_expiry_timestamp_seconds", "gauge",
+                      "When certificate, CA and CRL of the federation end, Unix time.");
     if (d->uplink_tls != NULL) {
         struct tls_client_info info;
 
@@ -200,8 +210,8 @@ static void add_tls(struct daemon *d, struct buf *b)
         add_certificate(b, "certificate", info.cert_ends_wall_ms);
         add_certificate(b, "ca", info.ca_ends_wall_ms);
         add_certificate(b, "crl", info.crl_ends_wall_ms);
-        add(b, "tocsin_tls_reload_failures_total", "counter", "Certificate sets that did not load.",
-            (double)info.reloads_failed);
+        add_metric(b, "tocsin_tls_reload_failures_total", "counter",
+                   "Certificate sets that did not load.", (double)info.reloads_failed);
     }
     if (d->federation_tls != NULL) {
         struct tls_server_info info;
@@ -210,14 +220,14 @@ static void add_tls(struct daemon *d, struct buf *b)
         add_certificate(b, "certificate", info.cert_ends_wall_ms);
         add_certificate(b, "ca", info.ca_ends_wall_ms);
         add_certificate(b, "crl", info.crl_ends_wall_ms);
-        add(b, "tocsin_tls_reload_failures_total", "counter", "Certificate sets that did not load.",
-            (double)info.reloads_failed);
+        add_metric(b, "tocsin_tls_reload_failures_total", "counter",
+                   "Certificate sets that did not load.", (double)info.reloads_failed);
     }
 }
 
 static void add_ledger(struct daemon *d, struct buf *b)
 {
-    head(b, "tocsin_ledger_rows_total", "counter", "Verdicts reached, by kind.");
+    add_metric_header(b, "tocsin_ledger_rows_total", "counter", "Verdicts reached, by kind.");
     for (int i = 0; i < LEDGER_VERDICTS; i++)
         buf_add_fmt(b, "tocsin_ledger_rows_total{verdict=\"%s\"} %lu\n",
                     ledger_verdict_name((enum ledger_verdict)i), d->ledger[i]);
@@ -226,17 +236,17 @@ static void add_ledger(struct daemon *d, struct buf *b)
 static void add_cluster_tls(const struct transport_stats *s, struct buf *b)
 {
 #define TLS "alertmanager_tls_transport_"
-    add(b, TLS "packet_bytes_sent_total", "counter", "Bytes of datagrams sent over TLS.",
-        (double)s->tls_bytes_out);
-    add(b, TLS "packet_bytes_received_total", "counter", "Bytes of datagrams received over TLS.",
-        (double)s->tls_bytes_in);
-    add(b, TLS "stream_connections_sent_total", "counter", "Streams opened over TLS.",
-        (double)s->tls_streams_out);
-    add(b, TLS "stream_connections_received_total", "counter", "Streams accepted over TLS.",
-        (double)s->tls_streams_in);
-    add(b, TLS "read_errors_total", "counter", "Connections of others that were no good.",
-        (double)s->tls_read_errors);
-    head(b, TLS "write_errors_total", "counter", "Connections to others that broke.");
+    add_metric(b, TLS "packet_bytes_sent_total", "counter", "Bytes of datagrams sent over TLS.",
+               (double)s->tls_bytes_out);
+    add_metric(b, TLS "packet_bytes_received_total", "counter",
+               "Bytes of datagrams received over TLS.", (double)s->tls_bytes_in);
+    add_metric(b, TLS "stream_connections_sent_total", "counter", "Streams opened over TLS.",
+               (double)s->tls_streams_out);
+    add_metric(b, TLS "stream_connections_received_total", "counter", "Streams accepted over TLS.",
+               (double)s->tls_streams_in);
+    add_metric(b, TLS "read_errors_total", "counter", "Connections of others that were no good.",
+               (double)s->tls_read_errors);
+    add_metric_header(b, TLS "write_errors_total", "counter", "Connections to others that broke.");
     buf_add_fmt(b, TLS "write_errors_total{connection_type=\"packet\"} %llu\n",
                 (unsigned long long)s->tls_write_errors_packet);
     buf_add_fmt(b, TLS "write_errors_total{connection_type=\"stream\"} %llu\n",
@@ -251,15 +261,15 @@ static void add_cluster(struct daemon *d, struct buf *b)
     if (d->transport == NULL)
         return;
     s = transport_stats(d->transport);
-    add(b, "tocsin_gossip_packets_dropped_total", "counter",
-        "Datagrams of ours that found no room or no way.", (double)s.packets_dropped);
-    add(b, "tocsin_gossip_connections_refused_total", "counter",
-        "Connections of others that were too many.", (double)s.refused);
-    add(b, "tocsin_gossip_dials_failed_total", "counter",
-        "Connections to others that could not be opened.", (double)s.dials_failed);
-    add(b, "tocsin_gossip_lookup_failures_total", "counter",
-        "Names of configured peers that were not found.",
-        (double)resolver_stats(d->resolver).failures);
+    add_metric(b, "tocsin_gossip_packets_dropped_total", "counter",
+               "Datagrams of ours that found no room or no way.", (double)s.packets_dropped);
+    add_metric(b, "tocsin_gossip_connections_refused_total", "counter",
+               "Connections of others that were too many.", (double)s.refused);
+    add_metric(b, "tocsin_gossip_dials_failed_total", "counter",
+               "Connections to others that could not be opened.", (double)s.dials_failed);
+    add_metric(b, "tocsin_gossip_lookup_failures_total", "counter",
+               "Names of configured peers that were not found.",
+               (double)resolver_stats(d->resolver).failures);
     if (transport_has_tls(d->transport))
         add_cluster_tls(&s, b);
 }
@@ -273,14 +283,14 @@ void io_metrics_add(struct daemon *d, struct buf *b)
 {
     struct log_out_stats logs;
 
-    add(b, "alertmanager_config_last_reload_successful", "gauge",
-        "Whether the last configuration load succeeded.", loads_in_force(d));
-    add(b, "alertmanager_config_last_reload_success_timestamp_seconds", "gauge",
-        "Unix time of the last successful load.", 1e-3 * (double)d->config_taken_wall_ms);
+    add_metric(b, "alertmanager_config_last_reload_successful", "gauge",
+               "Whether the last configuration load succeeded.", loads_in_force(d));
+    add_metric(b, "alertmanager_config_last_reload_success_timestamp_seconds", "gauge",
+               "Unix time of the last successful load.", 1e-3 * (double)d->config_taken_wall_ms);
     loads_metrics(d, b);
-    add(b, "tocsin_config_template_faults", "gauge",
-        "Templates of the configuration that fail, and doubts about their files.",
-        (double)d->template_faults);
+    add_metric(b, "tocsin_config_template_faults", "gauge",
+               "Templates of the configuration that fail, and doubts about their files.",
+               (double)d->template_faults);
     exchanges_metrics(&d->exchanges, b);
     if (d->history != NULL)
         history_notes_metrics(d->history, b);
@@ -296,6 +306,6 @@ void io_metrics_add(struct daemon *d, struct buf *b)
     add_cluster(d, b);
     add_ledger(d, b);
     log_out_stats(&logs);
-    add(b, "tocsin_log_dropped_total", "counter", "Log records dropped because stderr was full.",
-        (double)logs.dropped);
+    add_metric(b, "tocsin_log_dropped_total", "counter",
+               "Log records dropped because stderr was full.", (double)logs.dropped);
 }

@@ -44,7 +44,7 @@ struct principal login_principal(const struct daemon *d, const struct http_reque
     return (struct principal){.kind = PRINCIPAL_NONE};
 }
 
-static const char *how(const struct principal *who, const struct http_request *req)
+static const char *login_method(const struct principal *who, const struct http_request *req)
 {
     if (who->kind != PRINCIPAL_USER)
         return "";
@@ -60,7 +60,7 @@ void login_json(const struct daemon *d, const struct http_request *req, struct b
 
     json_open_object(&w);
     JSON_PUT(&w, KV("v", 1), KV("user", who.kind == PRINCIPAL_USER ? who.user : STR_EMPTY),
-             KV("by", how(&who, req)),
+             KV("by", login_method(&who, req)),
              KV("logout_url", who.by_proxy ? web_config_proxy(d->web)->logout_url : STR_EMPTY));
     json_close_object(&w);
 }
@@ -78,8 +78,8 @@ bool login_is_over(const struct http_request *req)
 
 void login_over_json(const struct http_request *req, struct buf *b)
 {
-    bool over = login_is_over(req) || http_request_header(req, "Authorization").n == 0;
+    bool logged_out = login_is_over(req) || http_request_header(req, "Authorization").n == 0;
     struct json_writer w = {.out = b};
 
-    JSON_OBJECT(&w, KV("v", 1), kv_bool("over", over));
+    JSON_OBJECT(&w, KV("v", 1), kv_bool("over", logged_out));
 }

@@ -75,7 +75,7 @@ static void print_help(const struct option_program *p)
     }
 }
 
-static enum options_result complain(const struct option_program *p, const char *text)
+static enum options_result usage_error(const struct option_program *p, const char *text)
 {
     fprintf(stderr, "%s: error: %s, try --help\n", p->name, text);
     return OPTIONS_BAD;
@@ -136,7 +136,7 @@ enum options_result options_parse(const struct option_program *p, int argc, char
             version_print(p->name, TOCSIN_VERSION, p->commit);
             result = OPTIONS_DONE;
         } else if (parse_one(p, argc, argv, &i, seen, &err) < 0) {
-            result = complain(p, err.text);
+            result = usage_error(p, err.text);
         }
     }
     free(seen);

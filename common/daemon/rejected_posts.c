@@ -54,7 +54,8 @@ void rejected_posts_add(struct rejected_posts *r, struct str address, struct str
 
 /* Returns true if an accepted post is probably a retry with credentials after a 401 challenge.
  * Prometheus never retries in this way. */
-static bool answers_challenge(const struct rejected_sender *s, struct str agent, int64_t mono_ms)
+static bool is_retry_after_challenge(const struct rejected_sender *s, struct str agent,
+                                     int64_t mono_ms)
 {
     return s->status == 401 && mono_ms - s->last_mono_ms < REJECTED_POSTS_GRACE_MS &&
            !s->alternates && !str_starts(agent, STR("Prometheus/"));
@@ -68,7 +69,7 @@ bool rejected_posts_accept(struct rejected_posts *r, struct str address, struct 
     if (i == r->n)
         return false;
     r->v[i].accepted = true;
-    if (answers_challenge(&r->v[i], agent, mono_ms))
+    if (is_retry_after_challenge(&r->v[i], agent, mono_ms))
         remove_at(r, i);
     return true;
 }

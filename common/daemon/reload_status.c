@@ -6,7 +6,7 @@
 
 struct row {
     const char *name;
-    bool apart; /* True if these files do not affect whether a reload counts as successful. */
+    bool independent; /* True if these files do not affect whether a reload counts as successful. */
     struct load_state load;
 };
 
@@ -36,7 +36,7 @@ static size_t collect(const struct daemon *d, struct row rows[ROWS_MAX])
         rows[n++] = (struct row){.name = "cluster", .load = transport_tls_state(d->transport)};
     secret_watch_stats_get(d->secrets, &secrets);
     if (secrets.files > 0)
-        rows[n++] = (struct row){.name = "receivers", .apart = true, .load = secrets.load};
+        rows[n++] = (struct row){.name = "receivers", .independent = true, .load = secrets.load};
     return n;
 }
 
@@ -47,7 +47,7 @@ bool loads_in_force(const struct daemon *d)
     bool good = true;
 
     for (size_t i = 0; i < n; i++)
-        good = good && (rows[i].apart || !load_state_fails(&rows[i].load));
+        good = good && (rows[i].independent || !load_state_fails(&rows[i].load));
     return good;
 }
 

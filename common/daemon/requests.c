@@ -20,19 +20,19 @@ static struct str method_for(const struct http_request *req, struct str path)
 
 /* Returns the path relative to the root that links in pages point to, which is / on a global node
  * and ACT_LINK_FOLDER on an edge. Returns "" if the path is outside that root. */
-static struct str below_links(const struct daemon *d, struct str path)
+static struct str strip_link_root(const struct daemon *d, struct str path)
 {
-    size_t folder = d->program->wants_credentials ? 0 : sizeof(ACT_LINK_FOLDER) - 1;
+    size_t root_length = d->program->wants_credentials ? 0 : sizeof(ACT_LINK_FOLDER) - 1;
 
-    return str_starts(path, str_sub(STR(ACT_LINK_FOLDER), 0, folder))
-               ? str_sub(path, folder, path.n)
+    return str_starts(path, str_sub(STR(ACT_LINK_FOLDER), 0, root_length))
+               ? str_sub(path, root_length, path.n)
                : STR_EMPTY;
 }
 
-static bool has_key(const struct daemon *d, const struct http_request *req, struct str path)
+static bool has_link_key(const struct daemon *d, const struct http_request *req, struct str path)
 {
     return http_request_header(req, ACT_LINK_HEADER).n > 0 &&
-           act_link_path(below_links(d, path), STR("/api/v1/incidents/"));
+           act_link_path(strip_link_root(d, path), STR("/api/v1/incidents/"));
 }
 
 /* Returns the query to pass to the engine. If the request has a page link's key in a header, the
@@ -40,7 +40,7 @@ static bool has_key(const struct daemon *d, const struct http_request *req, stru
 static struct str query_for(const struct daemon *d, const struct http_request *req, struct str path,
                             struct buf *b)
 {
-    if (!has_key(d, req, path))
+    if (!has_link_key(d, req, path))
         return req->query;
     buf_add_fmt(b, ACT_LINK_QUERY STR_FMT, STR_ARG(http_request_header(req, ACT_LINK_HEADER)));
     return buf_str(b);
@@ -51,8 +51,8 @@ static bool origin_allowed(const struct daemon *d, const struct http_request *re
     return cors_origin_allowed(d->settings->cors_origins, http_request_header(req, "origin"));
 }
 
-static void give(struct daemon *d, const struct http_request *req, enum engine_listener listener,
-                 struct principal who, struct str path)
+static void pass_to_engine(struct daemon *d, const struct http_request *req,
+                           enum engine_listener listener, struct principal who, struct str path)
 {
     struct buf key CLEARED = BUF_EMPTY;
     struct engine_input in = {
@@ -94,7 +94,7 @@ void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply
     http_reply(d->http, id, reply);
 }
 
-static void answer_text(struct daemon *d, struct exchange *e, int status, struct str text)
+static void reply_text(struct daemon *d, struct exchange *e, int status, struct str text)
 {
     daemon_answer(d, e,
                   &(struct http_reply){.status = status,
@@ -135,29 +135,29 @@ static void reload(struct daemon *d, const struct http_request *req, struct exch
         return;
     }
     buf_add_fmt(&b, "failed to reload config: %s\n", err.text);
-    answer_text(d, e, 500, buf_str(&b));
+    reply_text(d, e, 500, buf_str(&b));
 }
 
-static void answer_json(struct daemon *d, struct exchange *e, const struct buf *b)
+static void reply_json(struct daemon *d, struct exchange *e, const struct buf *b)
 {
-    static const struct http_header fresh = {STR_INIT("Cache-Control"), STR_INIT("no-store")};
+    static const struct http_header no_store = {STR_INIT("Cache-Control"), STR_INIT("no-store")};
 
     daemon_answer(d, e,
                   &(struct http_reply){.status = 200,
                                        .content_type = STR("application/json"),
-                                       .headers = &fresh,
+                                       .headers = &no_store,
                                        .headers_n = 1,
                                        .body = buf_str(b)});
 }
 
-static void answer_logout(struct daemon *d, const struct http_request *req, struct exchange *e)
+static void reply_logout(struct daemon *d, const struct http_request *req, struct exchange *e)
 {
     static const struct http_header basic = {STR_INIT("WWW-Authenticate"), STR_INIT("Basic")};
     struct buf b CLEARED = BUF_EMPTY;
 
     if (str_eq_c(req->query, LOGOUT_CHECK)) {
         login_over_json(req, &b);
-        answer_json(d, e, &b);
+        reply_json(d, e, &b);
     } else if (login_is_over(req)) {
         daemon_answer(d, e, &(struct http_reply){.status = 204});
     } else {
@@ -168,7 +168,7 @@ static void answer_logout(struct daemon *d, const struct http_request *req, stru
 /* Returns true for a path of Alertmanager's upcoming UI, which uses paths where the current UI uses
  * # fragments. These paths redirect to the matching view. The redirect is relative, because a proxy
  * may have stripped a path prefix. */
-static bool is_view(struct str path)
+static bool is_view_path(struct str path)
 {
     static const char *const views[] = {"/alerts", "/silences", "/status", "/config"};
     bool found = false;
@@ -178,8 +178,8 @@ static bool is_view(struct str path)
     return found;
 }
 
-static void answer_view(struct daemon *d, const struct http_request *req, struct exchange *e,
-                        struct str path)
+static void redirect_to_view(struct daemon *d, const struct http_request *req, struct exchange *e,
+                             struct str path)
 {
     struct buf location CLEARED = BUF_EMPTY;
     struct http_header header = {.name = STR("Location")};
@@ -192,7 +192,7 @@ static void answer_view(struct daemon *d, const struct http_request *req, struct
 
 /* A proxy that serves the web interface without a login still protects /login. The interface sends
  * the browser there to start the proxy's login, and this redirect brings it back. */
-static void answer_after_login(struct daemon *d, struct exchange *e)
+static void redirect_after_login(struct daemon *d, struct exchange *e)
 {
     static const struct http_header back = {STR_INIT("Location"), STR_INIT("./")};
 
@@ -201,7 +201,7 @@ static void answer_after_login(struct daemon *d, struct exchange *e)
 
 /* Returns true for the history endpoint. A global node serves it under its /api/v1 as well as at
  * the edge's path. */
-static bool is_history(const struct daemon *d, struct str path)
+static bool is_history_path(const struct daemon *d, struct str path)
 {
     return str_eq_c(path, HISTORY_PATH) ||
            (d->program->wants_credentials && str_eq_c(path, "/api/v1/history"));
@@ -209,49 +209,50 @@ static bool is_history(const struct daemon *d, struct str path)
 
 /* Handles the request if it is for one of the daemon's endpoints. Returns false if the engine must
  * handle it. */
-static bool answer_own(struct daemon *d, const struct http_request *req, struct exchange *e,
-                       struct str path, bool may)
+static bool handle_daemon_endpoint(struct daemon *d, const struct http_request *req,
+                                   struct exchange *e, struct str path, bool authorized)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (str_eq_c(path, "/-/reload") && may) {
+    if (str_eq_c(path, "/-/reload") && authorized) {
         reload(d, req, e);
-    } else if (str_eq_c(path, LOADS_PATH) && str_eq_c(req->method, "GET") && may) {
+    } else if (str_eq_c(path, LOADS_PATH) && str_eq_c(req->method, "GET") && authorized) {
         loads_json(d, &b);
-        answer_json(d, e, &b);
-    } else if (is_history(d, path) && str_eq_c(req->method, "GET") && may) {
+        reply_json(d, e, &b);
+    } else if (is_history_path(d, path) && str_eq_c(req->method, "GET") && authorized) {
         history_notes_request(d, req, e);
     } else if (str_eq_c(path, LOGIN_PATH) && str_eq_c(req->method, "GET")) {
         login_json(d, req, &b);
-        answer_json(d, e, &b);
+        reply_json(d, e, &b);
     } else if (str_eq_c(path, LOGOUT_PATH) && str_eq_c(req->method, "POST")) {
-        answer_logout(d, req, e);
-    } else if (str_eq_c(req->method, "GET") && is_view(path)) {
-        answer_view(d, req, e, path);
+        reply_logout(d, req, e);
+    } else if (str_eq_c(req->method, "GET") && is_view_path(path)) {
+        redirect_to_view(d, req, e, path);
     } else if (str_eq_c(req->method, "GET") && str_eq_c(path, "/login")) {
-        answer_after_login(d, e);
+        redirect_after_login(d, e);
     } else {
         return false;
     }
     return true;
 }
 
-static void refuse_get(struct daemon *d, const struct http_request *req)
+static void reject_over_get_limit(struct daemon *d, const struct http_request *req)
 {
-    static const struct http_header plain = {STR_INIT("X-Content-Type-Options"),
-                                             STR_INIT("nosniff")};
+    static const struct http_header nosniff = {STR_INIT("X-Content-Type-Options"),
+                                               STR_INIT("nosniff")};
     struct http_reply reply;
     struct buf text CLEARED = BUF_EMPTY, b CLEARED = BUF_EMPTY;
 
     buf_add_fmt(&text, "Limit of concurrent GET requests reached (%u), try again later.\n\n",
                 d->exchanges.reads_max);
     reply = http_error(req, 503, buf_str(&text), &b);
-    reply.headers = &plain;
+    reply.headers = &nosniff;
     reply.headers_n = 1;
     http_reply(d->http, req->id, &reply);
 }
 
-static void refuse_origin(struct daemon *d, const struct http_request *req, struct exchange *e)
+static void reject_cross_origin(struct daemon *d, const struct http_request *req,
+                                struct exchange *e)
 {
     struct http_reply reply;
     struct buf b CLEARED = BUF_EMPTY;
@@ -263,7 +264,7 @@ static void refuse_origin(struct daemon *d, const struct http_request *req, stru
 
 /* Strips the route prefix from the path. The result has p == NULL if the path is outside the
  * prefix. */
-static struct str below_prefix(const struct daemon *d, struct str path)
+static struct str strip_route_prefix(const struct daemon *d, struct str path)
 {
     struct str prefix = str_from(d->prefix);
 
@@ -285,32 +286,32 @@ static void set_timeout(struct daemon *d)
 void daemon_on_web_request(const struct http_request *req, void *arg)
 {
     struct daemon *d = arg;
-    struct str path = below_prefix(d, req->path);
+    struct str path = strip_route_prefix(d, req->path);
     struct exchange *e = exchange_begin(&d->exchanges, req->id, req->method, path);
     bool get = str_eq_c(req->method, "GET") || str_eq_c(req->method, "HEAD");
-    const char *meant = exchange_page_meant(path);
+    const char *canonical = exchange_page_meant(path);
     struct principal who = login_principal(d, req);
-    bool may = !d->program->wants_credentials || who.kind == PRINCIPAL_USER;
+    bool authorized = !d->program->wants_credentials || who.kind == PRINCIPAL_USER;
 
     if (e == NULL) {
-        refuse_get(d, req);
+        reject_over_get_limit(d, req);
         return;
     }
     web_health_admitted(d, req, path);
     if (cors_refuses(req->method, http_request_header(req, "origin"),
                      http_request_header(req, "host"), str_from(d->external_url),
                      d->settings->cors_allow_writes || origin_allowed(d, req)))
-        refuse_origin(d, req, e);
+        reject_cross_origin(d, req, e);
     else if (path.p == NULL && str_eq_c(req->path, "/") && get)
         redirect(d, e, 302, STR(""), STR_EMPTY);
     else if (path.p == NULL)
-        answer_text(d, e, 404, STR("404 page not found\n"));
+        reply_text(d, e, 404, STR("404 page not found\n"));
     else if (path.n == 0)
         redirect(d, e, get ? 301 : 308, STR("/"), req->query);
-    else if (meant != NULL)
-        redirect(d, e, get ? 301 : 308, str_from(meant), req->query);
-    else if (!answer_own(d, req, e, path, may))
-        give(d, req, LISTENER_WEB, who, path);
+    else if (canonical != NULL)
+        redirect(d, e, get ? 301 : 308, str_from(canonical), req->query);
+    else if (!handle_daemon_endpoint(d, req, e, path, authorized))
+        pass_to_engine(d, req, LISTENER_WEB, who, path);
     if (d->settings->web_timeout_ms > 0)
         set_timeout(d);
 }
@@ -320,7 +321,7 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
 void daemon_on_web_timeout(void *arg)
 {
     struct daemon *d = arg;
-    int64_t late_ms = loop_now(d->loop).mono_ms - d->settings->web_timeout_ms;
+    int64_t cutoff_ms = loop_now(d->loop).mono_ms - d->settings->web_timeout_ms;
     struct exchange *e, *next;
     struct buf text CLEARED = BUF_EMPTY;
 
@@ -330,14 +331,14 @@ void daemon_on_web_timeout(void *arg)
     HASH_ITER (hh, d->exchanges.by_id, e, next) {
         struct engine_input gone = {.kind = ENGINE_GONE, .request_id = e->id};
 
-        if (!e->web || e->started_ms > late_ms)
+        if (!e->web || e->started_ms > cutoff_ms)
             continue;
         d->exchanges.timed_out++;
-        if (e->slicing) {
+        if (e->streaming) {
             http_abort(d->http, e->id);
             exchange_forget(&d->exchanges, e);
         } else {
-            answer_text(d, e, 503, buf_str(&text));
+            reply_text(d, e, 503, buf_str(&text));
         }
         daemon_step(d, &gone);
         /* Restart the iteration, because the step may have ended other requests. */
@@ -356,7 +357,7 @@ void daemon_on_federation_request(const struct http_request *req, void *arg)
         who.identity = req->peer.cert->identity;
     }
     (void)exchange_follow(&d->exchanges, req->id);
-    give(d, req, LISTENER_FEDERATION, who, req->path);
+    pass_to_engine(d, req, LISTENER_FEDERATION, who, req->path);
 }
 
 void daemon_on_drain(struct http_server *server, uint64_t id, void *arg)
@@ -397,7 +398,7 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
 
     if (e == NULL) /* The client has disconnected or the request has timed out. */
         return;
-    if (e->slicing) {
+    if (e->streaming) {
         reply_slice(d, e, reply);
         return;
     }
@@ -413,7 +414,7 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
     }
     exchange_answered(e, reply->status);
     e->bytes = r.body.n;
-    e->slicing = reply->more;
+    e->streaming = reply->more;
     if (!reply->more)
         exchange_end(&d->exchanges, e);
     http_reply(d->http, reply->request_id, &r);
@@ -433,18 +434,18 @@ static bool has_login(const struct daemon *d, const struct http_request *req)
            web_proxy_user(web_config_proxy(d->web), req, &name, &why) > WEB_PROXY_IGNORED;
 }
 
-static bool is_open(const struct daemon *d, const struct http_request *req, struct str path)
+static bool is_public(const struct daemon *d, const struct http_request *req, struct str path)
 {
     static const char *const paths[] = {"/-/healthy", "/-/ready", "/calendar.ics",
                                         "/api/v1/pagerduty", "/api/v1/twilio"};
     /* Calendar requests carry a key, and PagerDuty and Twilio requests are signed. */
-    bool open = false;
+    bool listed = false;
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-        open |= str_eq_c(path, paths[i]);
-    return (open && d->program->wants_credentials) ||
-           web_asset_find(below_links(d, path)) != NULL ||
-           (has_key(d, req, path) && !has_login(d, req)) || str_eq_c(path, LOGOUT_PATH);
+        listed |= str_eq_c(path, paths[i]);
+    return (listed && d->program->wants_credentials) ||
+           web_asset_find(strip_link_root(d, path)) != NULL ||
+           (has_link_key(d, req, path) && !has_login(d, req)) || str_eq_c(path, LOGOUT_PATH);
 }
 
 static void authenticate(const struct http_request *req, void *arg)
@@ -452,7 +453,7 @@ static void authenticate(const struct http_request *req, void *arg)
     struct daemon *d = arg;
     const struct http_guard *inner = web_config_guard(d->web);
 
-    if (is_open(d, req, below_prefix(d, req->path)))
+    if (is_public(d, req, strip_route_prefix(d, req->path)))
         http_admit(d->http, req->id, STR_EMPTY);
     else
         inner->authenticate(req, inner->arg);

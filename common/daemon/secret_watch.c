@@ -40,7 +40,7 @@ struct paths {
     size_t n, cap;
 };
 
-static void on_text(const struct config_field *f, struct str text, void *arg)
+static void on_config_string(const struct config_field *f, struct str text, void *arg)
 {
     struct paths *paths = arg;
 
@@ -54,7 +54,8 @@ static void collect(const struct receivers *r, struct paths *ret)
         for (size_t j = 0; j < r->v[i].n; j++) {
             const struct receiver_integration *in = &r->v[i].v[j];
 
-            config_each_text(&in->integration->section, in->config, "http_config", on_text, ret);
+            config_each_text(&in->integration->section, in->config, "http_config", on_config_string,
+                             ret);
         }
     }
 }
@@ -76,7 +77,7 @@ static void free_all(struct secret_watch *w)
 }
 
 /* Updates the load status. If several files fail, it reports the first error. */
-static void settle_load(struct secret_watch *w)
+static void update_load_status(struct secret_watch *w)
 {
     const struct watched *f = w->by_path;
 
@@ -88,7 +89,8 @@ static void settle_load(struct secret_watch *w)
         load_state_taken(&w->load);
 }
 
-static void say(struct secret_watch *w, const struct watched *f, bool failed_before)
+static void log_readability_change(struct secret_watch *w, const struct watched *f,
+                                   bool failed_before)
 {
     if (f->error[0] != '\0' && !failed_before) {
         w->failed++;
@@ -102,26 +104,26 @@ static void say(struct secret_watch *w, const struct watched *f, bool failed_bef
 
 /* Rereads the file if necessary, and returns true if its contents or readability changed. A file
  * that failed is retried every time, because its recorded state does not include permissions. */
-static bool look(struct secret_watch *w, struct watched *f)
+static bool check_file(struct secret_watch *w, struct watched *f)
 {
     bool failed_before = f->error[0] != '\0', changed;
     struct file_mark mark;
     struct err err = {0};
-    struct buf now = BUF_UP_TO(SECRET_FILE_BYTES_MAX + 1);
+    struct buf content_read = BUF_UP_TO(SECRET_FILE_BYTES_MAX + 1);
 
     file_mark_take(f->path, &mark);
     if (!failed_before && file_mark_eq(&mark, &f->mark))
         return false;
     f->mark = mark;
-    if (file_read_regular(f->path, SECRET_FILE_BYTES_MAX, &now, &err) == 0)
+    if (file_read_regular(f->path, SECRET_FILE_BYTES_MAX, &content_read, &err) == 0)
         err.text[0] = '\0';
-    changed =
-        !str_eq(buf_str(&now), buf_str(&f->content)) || (err.text[0] != '\0') != failed_before;
+    changed = !str_eq(buf_str(&content_read), buf_str(&f->content)) ||
+              (err.text[0] != '\0') != failed_before;
     (void)snprintf(f->error, sizeof(f->error), "%s", err.text);
     buf_clear(&f->content);
-    f->content = now;
+    f->content = content_read;
     if ((err.text[0] != '\0') != failed_before)
-        say(w, f, failed_before);
+        log_readability_change(w, f, failed_before);
     return changed;
 }
 
@@ -142,10 +144,10 @@ static void add(struct secret_watch *w, struct str path, size_t *left_out)
     HASH_ADD_KEYPTR(hh, w->by_path, f->path, path.n, f);
     /* An impossible inode number forces the first check to read the file. */
     f->mark.inode = (ino_t)-1;
-    (void)look(w, f);
+    (void)check_file(w, f);
 }
 
-static struct secret_files *table(const struct secret_watch *w)
+static struct secret_files *build_table(const struct secret_watch *w)
 {
     struct secret_file *v = xcalloc(HASH_COUNT(w->by_path) + 1, sizeof(*v));
     struct secret_files *ret;
@@ -168,16 +170,16 @@ static void on_timer(void *arg)
     struct watched *f = w->next != NULL ? w->next : w->by_path;
 
     for (size_t i = 0; f != NULL && i < SECRET_WATCH_SLICE; i++, f = f->hh.next)
-        w->changed |= look(w, f);
+        w->changed |= check_file(w, f);
     w->next = f;
     loop_timer_set(&w->timer,
                    loop_now(w->loop).mono_ms + (f != NULL ? NEXT_SLICE_MS : SECRET_WATCH_MS));
     if (f != NULL || !w->changed)
         return;
     w->changed = false;
-    settle_load(w);
+    update_load_status(w);
     log_info("files of receivers have changed");
-    w->on_change(table(w), w->arg);
+    w->on_change(build_table(w), w->arg);
 }
 
 struct secret_watch *secret_watch_new(struct loop *loop, secret_watch_on_change on_change,
@@ -212,13 +214,13 @@ struct secret_files *secret_watch_set(struct secret_watch *w, const struct recei
     VEC_EACH (&paths, struct str, it)
         add(w, *it, &left_out);
     VEC_CLEAR(&paths);
-    settle_load(w);
+    update_load_status(w);
     if (left_out > 0)
         log_error("receivers name too many files, some are not read", KV("max", SECRET_FILES_MAX),
                   KV("left_out", left_out));
     loop_timer_set(&w->timer,
                    w->by_path != NULL ? loop_now(w->loop).mono_ms + SECRET_WATCH_MS : TIME_NEVER);
-    return table(w);
+    return build_table(w);
 }
 
 void secret_watch_stats_get(const struct secret_watch *w, struct secret_watch_stats *ret)

@@ -19,7 +19,7 @@ struct builder {
 
 static struct json_object *read_value(struct builder *b);
 
-static struct json_object *made(struct json_object *o)
+static struct json_object *abort_if_null(struct json_object *o)
 {
     if (o == NULL)
         abort(); /* Out of memory. Abort as xmalloc does. */
@@ -29,14 +29,14 @@ static struct json_object *made(struct json_object *o)
 static struct json_object *read_number(struct json_reader *r)
 {
     struct json_object *o;
-    bool whole;
+    bool is_integer;
     int64_t i;
-    struct str text = json_reader_number(r, &whole);
+    struct str text = json_reader_number(r, &is_integer);
 
     if (r->fault != NULL)
         return NULL;
-    if (whole && str_to_i64(text, &i))
-        return made(json_object_new_int64(i));
+    if (is_integer && str_to_i64(text, &i))
+        return abort_if_null(json_object_new_int64(i));
     buf_reset(&r->text); /* Fractions and very large numbers are rare, so let json-c parse them. */
     buf_add_str(&r->text, text);
     o = json_tokener_parse(r->text.p);
@@ -49,11 +49,11 @@ static struct json_object *read_string(struct json_reader *r)
 {
     struct str s = json_reader_str(r, NULL);
 
-    return r->fault == NULL ? made(json_object_new_string_len(s.p, (int)s.n)) : NULL;
+    return r->fault == NULL ? abort_if_null(json_object_new_string_len(s.p, (int)s.n)) : NULL;
 }
 
 /* Returns o, or frees it and returns NULL if parsing has failed. */
-static struct json_object *unless_fault(const struct builder *b, struct json_object *o)
+static struct json_object *discard_on_error(const struct builder *b, struct json_object *o)
 {
     if (b->r.fault == NULL)
         return o;
@@ -63,7 +63,7 @@ static struct json_object *unless_fault(const struct builder *b, struct json_obj
 
 static struct json_object *read_array(struct builder *b)
 {
-    struct json_object *array = made(json_object_new_array_ext(4));
+    struct json_object *array = abort_if_null(json_object_new_array_ext(4));
 
     json_reader_open(&b->r);
     while (json_reader_more(&b->r)) {
@@ -72,12 +72,12 @@ static struct json_object *read_array(struct builder *b)
         if (b->r.fault == NULL && json_object_array_add(array, v) != 0)
             abort();
     }
-    return unless_fault(b, array);
+    return discard_on_error(b, array);
 }
 
 static struct json_object *read_object(struct builder *b)
 {
-    struct json_object *object = made(json_object_new_object());
+    struct json_object *object = abort_if_null(json_object_new_object());
     struct str key;
 
     json_reader_open(&b->r);
@@ -92,13 +92,13 @@ static struct json_object *read_object(struct builder *b)
             abort();
         b->keys.n = offset;
     }
-    return unless_fault(b, object);
+    return discard_on_error(b, object);
 }
 
 /* Parses the next value. Returns NULL both for a JSON null and on error. */
 static struct json_object *read_value(struct builder *b)
 {
-    bool truth;
+    bool boolean;
 
     switch (json_reader_kind(&b->r)) {
     case JSON_STRING:
@@ -108,8 +108,8 @@ static struct json_object *read_value(struct builder *b)
     case JSON_ARRAY:
         return read_array(b);
     case JSON_BOOL:
-        truth = json_reader_bool(&b->r);
-        return b->r.fault == NULL ? made(json_object_new_boolean(truth)) : NULL;
+        boolean = json_reader_bool(&b->r);
+        return b->r.fault == NULL ? abort_if_null(json_object_new_boolean(boolean)) : NULL;
     case JSON_NUMBER:
         return read_number(&b->r);
     case JSON_NULL:
@@ -139,8 +139,8 @@ int json_check_text(struct str text, struct err *err)
                : err_set(err, -EILSEQ, "invalid JSON at byte %zu: invalid UTF-8", valid);
 }
 
-static int read_text(struct str text, struct json_opt opt, struct json_object **ret,
-                     struct err *err)
+static int parse_document(struct str text, struct json_opt opt, struct json_object **ret,
+                          struct err *err)
 {
     struct json_object *o;
     struct builder b;
@@ -167,14 +167,14 @@ int json_parse(struct str text, struct json_opt opt, struct json_object **ret, s
     int r = json_check_text(text, opt.repair_utf8 ? NULL : err);
 
     if (r == 0)
-        return read_text(text, opt, ret, err);
+        return parse_document(text, opt, ret, err);
     if (!opt.repair_utf8)
         return r;
     if (r != -EILSEQ)
         return json_check_text(text, err);
     buf_init(&repaired, 3 * text.n);
     utf8_add_repaired(&repaired, text);
-    r = read_text(buf_str(&repaired), opt, ret, err);
+    r = parse_document(buf_str(&repaired), opt, ret, err);
     buf_clear(&repaired);
     return r;
 }
@@ -211,8 +211,8 @@ struct json_object *json_find_nocase(struct json_object *o, const char *key)
 
 /* Returns 1 and sets *ret if the key has a value of this type, 0 if the key is missing or null, and
  * -EINVAL if the type is wrong. */
-static int get(struct json_object *o, const char *key, enum json_type type, const char *type_name,
-               struct json_object **ret, struct err *err)
+static int get_typed(struct json_object *o, const char *key, enum json_type type,
+                     const char *type_name, struct json_object **ret, struct err *err)
 {
     struct json_object *v = NULL;
 
@@ -227,7 +227,7 @@ static int get(struct json_object *o, const char *key, enum json_type type, cons
 int json_get_str(struct json_object *o, const char *key, struct str *ret, struct err *err)
 {
     struct json_object *v = NULL;
-    int r = get(o, key, json_type_string, "a string", &v, err);
+    int r = get_typed(o, key, json_type_string, "a string", &v, err);
 
     if (r == 1)
         *ret = json_str(v);
@@ -237,7 +237,7 @@ int json_get_str(struct json_object *o, const char *key, struct str *ret, struct
 int json_get_i64(struct json_object *o, const char *key, int64_t *ret, struct err *err)
 {
     struct json_object *v = NULL;
-    int r = get(o, key, json_type_int, "an integer", &v, err);
+    int r = get_typed(o, key, json_type_int, "an integer", &v, err);
     int64_t i;
 
     if (r != 1)
@@ -252,7 +252,7 @@ int json_get_i64(struct json_object *o, const char *key, int64_t *ret, struct er
 int json_get_u64(struct json_object *o, const char *key, uint64_t *ret, struct err *err)
 {
     struct json_object *v = NULL;
-    int r = get(o, key, json_type_int, "an integer", &v, err);
+    int r = get_typed(o, key, json_type_int, "an integer", &v, err);
     uint64_t u;
 
     if (r != 1)
@@ -267,7 +267,7 @@ int json_get_u64(struct json_object *o, const char *key, uint64_t *ret, struct e
 int json_get_bool(struct json_object *o, const char *key, bool *ret, struct err *err)
 {
     struct json_object *v = NULL;
-    int r = get(o, key, json_type_boolean, "true or false", &v, err);
+    int r = get_typed(o, key, json_type_boolean, "true or false", &v, err);
 
     if (r == 1)
         *ret = json_object_get_boolean(v) != 0;
@@ -277,7 +277,7 @@ int json_get_bool(struct json_object *o, const char *key, bool *ret, struct err 
 int json_get_array(struct json_object *o, const char *key, struct json_object **ret,
                    struct err *err)
 {
-    int r = get(o, key, json_type_array, "an array", ret, err);
+    int r = get_typed(o, key, json_type_array, "an array", ret, err);
 
     return r < 0 ? r : 0;
 }
@@ -285,7 +285,7 @@ int json_get_array(struct json_object *o, const char *key, struct json_object **
 int json_get_object(struct json_object *o, const char *key, struct json_object **ret,
                     struct err *err)
 {
-    int r = get(o, key, json_type_object, "an object", ret, err);
+    int r = get_typed(o, key, json_type_object, "an object", ret, err);
 
     return r < 0 ? r : 0;
 }

@@ -41,17 +41,17 @@ static bool copy_char(struct copy *c, char want)
     return true;
 }
 
-static bool copy_word(struct copy *c, struct str word)
+static bool copy_literal(struct copy *c, struct str literal)
 {
-    if (!str_starts(c->rest, word))
+    if (!str_starts(c->rest, literal))
         return false;
-    copy_bytes(c, word.n);
+    copy_bytes(c, literal.n);
     return true;
 }
 
 /* ---- Numbers ---- */
 
-static size_t digits(struct copy *c)
+static size_t copy_digits(struct copy *c)
 {
     size_t n = 0;
 
@@ -63,13 +63,13 @@ static size_t digits(struct copy *c)
 static bool copy_number(struct copy *c)
 {
     (void)copy_char(c, '-');
-    if (!copy_char(c, '0') && digits(c) == 0)
+    if (!copy_char(c, '0') && copy_digits(c) == 0)
         return false;
-    if (copy_char(c, '.') && digits(c) == 0)
+    if (copy_char(c, '.') && copy_digits(c) == 0)
         return false;
     if (copy_char(c, 'e') || copy_char(c, 'E')) {
         (void)(copy_char(c, '+') || copy_char(c, '-'));
-        return digits(c) > 0;
+        return copy_digits(c) > 0;
     }
     return true;
 }
@@ -166,11 +166,11 @@ static bool copy_value(struct copy *c)
     case '"':
         return copy_string(c);
     case 't':
-        return copy_word(c, STR("true"));
+        return copy_literal(c, STR("true"));
     case 'f':
-        return copy_word(c, STR("false"));
+        return copy_literal(c, STR("false"));
     case 'n':
-        return copy_word(c, STR("null"));
+        return copy_literal(c, STR("null"));
     default:
         return copy_number(c);
     }

@@ -85,7 +85,7 @@ static int get_field(struct json_object *o, const struct json_field *f, void *to
     abort();
 }
 
-static void *place_of(const struct json_field *f, void *to)
+static void *field_address(const struct json_field *f, void *to)
 {
     return f->into != NULL ? f->into : (char *)to + f->offset;
 }
@@ -96,7 +96,7 @@ int json_get_fields(struct json_object *o, const struct json_field *table, size_
     int r = 0;
 
     for (const struct json_field *f = table; r == 0 && f < table + n; f++)
-        r = get_field(o, f, place_of(f, to), err);
+        r = get_field(o, f, field_address(f, to), err);
     return r;
 }
 
@@ -120,8 +120,8 @@ static int set_number(const struct json_field *f, const struct json_view *v, voi
     return 0;
 }
 
-static int view_field(const struct json_view *o, const struct json_field *f, void *to,
-                      struct err *err)
+static int get_view_field(const struct json_view *o, const struct json_field *f, void *to,
+                          struct err *err)
 {
     static const enum json_kind kinds[] = {
         [FIELD_U64] = JSON_NUMBER,        [FIELD_I64] = JSON_NUMBER,
@@ -162,13 +162,13 @@ int json_view_get_fields(const struct json_view *o, const struct json_field *tab
     int r = 0;
 
     for (const struct json_field *f = table; r == 0 && f < table + n; f++)
-        r = view_field(o, f, place_of(f, to), err);
+        r = get_view_field(o, f, field_address(f, to), err);
     return r;
 }
 
 /* ---- Writing fields ---- */
 
-static struct kv value_of(const struct json_field *f, const void *at)
+static struct kv field_value(const struct json_field *f, const void *at)
 {
     switch (f->type) {
     case FIELD_U64:
@@ -202,7 +202,7 @@ void json_put_fields(struct json_writer *w, const struct json_field *table, size
                      const void *from)
 {
     for (const struct json_field *f = table; f < table + n; f++) {
-        struct kv kv = value_of(f, (const char *)from + f->offset);
+        struct kv kv = field_value(f, (const char *)from + f->offset);
         bool empty = kv.kind == KV_STR ? kv.s.n == 0 : kv.kind == KV_BOOL ? !kv.b : kv.u == 0;
 
         if (!empty || !f->optional)

@@ -7,13 +7,14 @@
 #include <emmintrin.h>
 #endif
 
-#define QUOTED_AT_ONCE 900
+#define QUOTED_CHUNK_BYTES 900
 
 const char json_too_deep[] = "nested too deeply";
 
-void json_reader_init(struct json_reader *r, struct str text, bool allow_lone)
+void json_reader_init(struct json_reader *r, struct str text, bool allow_lone_surrogates)
 {
-    *r = (struct json_reader){.at = text.p, .end = text.p + text.n, .allow_lone = allow_lone};
+    *r = (struct json_reader){
+        .at = text.p, .end = text.p + text.n, .allow_lone_surrogates = allow_lone_surrogates};
     buf_init(&r->text, text.n + 1);
     /* Skip the byte order mark that Windows editors add. */
     if (str_starts(text, STR("\xef\xbb\xbf")))
@@ -42,7 +43,7 @@ static inline void skip_space(struct json_reader *r)
 }
 
 /* Skips whitespace, then consumes the next byte if it equals `want`. */
-static inline bool take(struct json_reader *r, char want)
+static inline bool consume(struct json_reader *r, char want)
 {
     skip_space(r);
     if (r->at == r->end || *r->at != want)
@@ -51,7 +52,7 @@ static inline bool take(struct json_reader *r, char want)
     return true;
 }
 
-static size_t digits(const char *p, const char *end)
+static size_t count_digits(const char *p, const char *end)
 {
     size_t n = 0;
 
@@ -61,30 +62,30 @@ static size_t digits(const char *p, const char *end)
 }
 
 /* Returns the end of the number at p (RFC 8259 §6), or NULL if the number is malformed. */
-static const char *number_end(const char *p, const char *end, bool *ret_whole)
+static const char *number_end(const char *p, const char *end, bool *ret_is_integer)
 {
     size_t n;
 
-    *ret_whole = true;
+    *ret_is_integer = true;
     if (p < end && *p == '-')
         p++;
-    n = digits(p, end);
+    n = count_digits(p, end);
     if (n == 0 || (n > 1 && *p == '0'))
         return NULL;
     p += n;
     if (p < end && *p == '.') {
-        *ret_whole = false;
-        n = digits(p + 1, end);
+        *ret_is_integer = false;
+        n = count_digits(p + 1, end);
         if (n == 0)
             return NULL;
         p += 1 + n;
     }
     if (p < end && (*p == 'e' || *p == 'E')) {
-        *ret_whole = false;
+        *ret_is_integer = false;
         p++;
         if (p < end && (*p == '+' || *p == '-'))
             p++;
-        n = digits(p, end);
+        n = count_digits(p, end);
         if (n == 0)
             return NULL;
         p += n;
@@ -123,7 +124,7 @@ static void read_unicode_escape(struct json_reader *r)
         if (rune < 0xDC00 && low != UINT32_MAX && (low & 0xFC00) == 0xDC00) {
             rune = 0x10000 + ((rune & 0x3FF) << 10 | (low & 0x3FF));
             r->at += 6;
-        } else if (!r->allow_lone) {
+        } else if (!r->allow_lone_surrogates) {
             json_reader_fail(r, "lone surrogate in a string");
         }
     }
@@ -173,7 +174,7 @@ static inline const char *plain_end(const char *p, const char *end)
  * the end of the chunk, and returns the position reached. */
 static const char *copy_quoted(struct buf *b, const char *p, const char *end)
 {
-    const char *last = end - p > QUOTED_AT_ONCE + 32 ? p + QUOTED_AT_ONCE : end - 32;
+    const char *last = end - p > QUOTED_CHUNK_BYTES + 32 ? p + QUOTED_CHUNK_BYTES : end - 32;
     char *to = buf_room(b, (size_t)(last - p) + 32);
 
     while (p < last) {
@@ -243,14 +244,14 @@ struct str json_reader_str(struct json_reader *r, struct arena *a)
     return a != NULL && s.p == r->text.p ? arena_str(a, s) : s;
 }
 
-struct str json_reader_number(struct json_reader *r, bool *ret_whole)
+struct str json_reader_number(struct json_reader *r, bool *ret_is_integer)
 {
     const char *from = r->at, *end;
 
-    *ret_whole = false;
+    *ret_is_integer = false;
     if (r->fault != NULL)
         return STR_EMPTY;
-    end = number_end(r->at, r->end, ret_whole);
+    end = number_end(r->at, r->end, ret_is_integer);
     if (end == NULL) {
         json_reader_fail(r, "malformed number");
         return STR_EMPTY;
@@ -259,20 +260,20 @@ struct str json_reader_number(struct json_reader *r, bool *ret_whole)
     return (struct str){.p = from, .n = (size_t)(end - from)};
 }
 
-static bool take_word(struct json_reader *r, struct str word)
+static bool consume_literal(struct json_reader *r, struct str literal)
 {
     if (r->fault != NULL ||
-        !str_starts((struct str){.p = r->at, .n = (size_t)(r->end - r->at)}, word))
+        !str_starts((struct str){.p = r->at, .n = (size_t)(r->end - r->at)}, literal))
         return false;
-    r->at += word.n;
+    r->at += literal.n;
     return true;
 }
 
 bool json_reader_bool(struct json_reader *r)
 {
-    if (take_word(r, STR("true")))
+    if (consume_literal(r, STR("true")))
         return true;
-    if (!take_word(r, STR("false")))
+    if (!consume_literal(r, STR("false")))
         json_reader_fail(r, "unexpected character");
     return false;
 }
@@ -320,38 +321,38 @@ void json_reader_open(struct json_reader *r)
         return;
     r->depth++;
     r->at++;
-    r->fresh = true;
+    r->just_opened = true;
 }
 
 /* Returns true if another element follows in the array or object that ends with `close`. */
-static inline bool another(struct json_reader *r, char close, const char *fault)
+static inline bool next_element(struct json_reader *r, char close, const char *fault)
 {
-    bool fresh = r->fresh;
+    bool just_opened = r->just_opened;
 
-    r->fresh = false;
+    r->just_opened = false;
     if (r->fault != NULL)
         return false;
-    if (!fresh && take(r, ','))
+    if (!just_opened && consume(r, ','))
         return true;
-    if (take(r, close)) {
+    if (consume(r, close)) {
         r->depth--;
         return false;
     }
-    if (!fresh)
+    if (!just_opened)
         json_reader_fail(r, fault);
-    return fresh;
+    return just_opened;
 }
 
 bool json_reader_more(struct json_reader *r)
 {
-    return another(r, ']', "expected , or ] in an array");
+    return next_element(r, ']', "expected , or ] in an array");
 }
 
 bool json_reader_key(struct json_reader *r, struct str *ret)
 {
     struct str key;
 
-    if (!another(r, '}', "expected , or } in an object"))
+    if (!next_element(r, '}', "expected , or } in an object"))
         return false;
     skip_space(r);
     if (r->at == r->end || *r->at != '"') {
@@ -361,7 +362,7 @@ bool json_reader_key(struct json_reader *r, struct str *ret)
     key = read_string(r);
     if (r->fault == NULL && key.n != 0 && key.p == r->text.p && memchr(key.p, '\0', key.n) != NULL)
         json_reader_fail(r, "\\u0000 in a key"); /* json-c's keys are NUL-terminated. */
-    if (r->fault == NULL && !take(r, ':'))
+    if (r->fault == NULL && !consume(r, ':'))
         json_reader_fail(r, "expected : behind a key");
     *ret = key;
     return r->fault == NULL;
@@ -369,7 +370,7 @@ bool json_reader_key(struct json_reader *r, struct str *ret)
 
 /* Parses the string at p and returns the position after it. Returns NULL if p is not at a string or
  * the string contains an escape. */
-static inline const char *take_plain(const char *p, const char *end, struct str *ret)
+static inline const char *parse_plain_string(const char *p, const char *end, struct str *ret)
 {
     const char *quote;
 
@@ -382,46 +383,47 @@ static inline const char *take_plain(const char *p, const char *end, struct str 
     return quote + 1;
 }
 
-size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t most)
+size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t max_pairs)
 {
     const char *at = r->at, *end = r->end;
     size_t n = 0;
 
-    for (bool fresh = r->fresh; n < most && r->fault == NULL; n++, fresh = false) {
+    for (bool just_opened = r->just_opened; n < max_pairs && r->fault == NULL;
+         n++, just_opened = false) {
         const char *p = at;
 
-        if (!fresh && (p == end || *p++ != ','))
+        if (!just_opened && (p == end || *p++ != ','))
             break;
-        p = take_plain(p, end, &ret[2 * n]);
+        p = parse_plain_string(p, end, &ret[2 * n]);
         if (p == NULL || p == end || *p != ':')
             break;
-        p = take_plain(p + 1, end, &ret[2 * n + 1]);
+        p = parse_plain_string(p + 1, end, &ret[2 * n + 1]);
         if (p == NULL)
             break;
         at = p;
     }
     r->at = at;
-    r->fresh = r->fresh && n == 0;
+    r->just_opened = r->just_opened && n == 0;
     return n;
 }
 
 void json_reader_skip(struct json_reader *r)
 {
     struct str key;
-    bool whole;
+    bool is_integer;
 
     switch (json_reader_kind(r)) {
     case JSON_END:
         break;
     case JSON_NULL:
-        if (!take_word(r, STR("null")))
+        if (!consume_literal(r, STR("null")))
             json_reader_fail(r, "unexpected character");
         break;
     case JSON_BOOL:
         (void)json_reader_bool(r);
         break;
     case JSON_NUMBER:
-        (void)json_reader_number(r, &whole);
+        (void)json_reader_number(r, &is_integer);
         break;
     case JSON_STRING:
         (void)json_reader_str(r, NULL);
@@ -447,16 +449,18 @@ bool json_reader_get_str(struct json_reader *r, struct arena *a, struct str *ret
 
 bool json_reader_get_i64(struct json_reader *r, int64_t *ret)
 {
-    bool whole;
+    bool is_integer;
 
-    return json_reader_kind(r) == JSON_NUMBER && str_to_i64(json_reader_number(r, &whole), ret);
+    return json_reader_kind(r) == JSON_NUMBER &&
+           str_to_i64(json_reader_number(r, &is_integer), ret);
 }
 
 bool json_reader_get_u64(struct json_reader *r, uint64_t *ret)
 {
-    bool whole;
+    bool is_integer;
 
-    return json_reader_kind(r) == JSON_NUMBER && str_to_u64(json_reader_number(r, &whole), ret);
+    return json_reader_kind(r) == JSON_NUMBER &&
+           str_to_u64(json_reader_number(r, &is_integer), ret);
 }
 
 bool json_reader_get_bool(struct json_reader *r, bool *ret)

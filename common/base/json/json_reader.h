@@ -30,17 +30,17 @@ enum json_kind {
 struct json_reader {
     const char *at, *end;
     unsigned depth;
-    bool fresh;        /* True if an array or object has just been opened. */
-    bool allow_lone;   /* Accept lone surrogates and decode them as U+FFFD, as Go does. */
-    const char *fault; /* Static error message, or NULL if no error has occurred. */
-    struct buf text;   /* Decoded copy of the current string, if it contains escapes. */
+    bool just_opened;           /* True if an array or object has just been opened. */
+    bool allow_lone_surrogates; /* Accept lone surrogates and decode them as U+FFFD, as Go does. */
+    const char *fault;          /* Static error message, or NULL if no error has occurred. */
+    struct buf text;            /* Decoded copy of the current string, if it contains escapes. */
 };
 
 /* The value of `fault` when the nesting exceeds JSON_DEPTH_MAX. */
 extern const char json_too_deep[];
 
 /* Initializes the reader. `text` must be valid UTF-8 and must outlive the reader. */
-void json_reader_init(struct json_reader *r, struct str text, bool allow_lone);
+void json_reader_init(struct json_reader *r, struct str text, bool allow_lone_surrogates);
 void json_reader_clear(struct json_reader *r);
 void json_reader_fail(struct json_reader *r, const char *fault);
 
@@ -59,18 +59,18 @@ bool json_reader_more(struct json_reader *r);
  * until the next string is read. A NUL in a key is an error. */
 bool json_reader_key(struct json_reader *r, struct str *ret);
 
-/* Reads up to `most` object members whose key and value are both strings, with no escapes and no
- * surrounding whitespace. This is a fast path for machine-generated JSON, and can be called
+/* Reads up to `max_pairs` object members whose key and value are both strings, with no escapes and
+ * no surrounding whitespace. This is a fast path for machine-generated JSON, and can be called
  * wherever json_reader_key can. Stores keys and values alternately in `ret` and returns the number
  * of members. The caller reads any remaining members with the other functions. */
-size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t most);
+size_t json_reader_plain_pairs(struct json_reader *r, struct str *ret, size_t max_pairs);
 
 /* Reads the next value, which must be a string, and returns it as valid UTF-8. The result points
  * into the input unless the string contains escapes. In that case it is a copy in the arena or, if
  * `a` is NULL, a copy that is valid until the next string is read. */
 struct str json_reader_str(struct json_reader *r, struct arena *a);
 /* Reads a number and returns its text, which points into the input. */
-struct str json_reader_number(struct json_reader *r, bool *ret_whole);
+struct str json_reader_number(struct json_reader *r, bool *ret_is_integer);
 bool json_reader_bool(struct json_reader *r);
 /* Skips a value of any type, but still validates its syntax. */
 void json_reader_skip(struct json_reader *r);

@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define OPEN_FIRST 128
+#define STACK_INLINE_MAX 128
 
 /* Parser state. Elements are collected on a stack until their array or object is closed, and are
  * then copied to the arena as one contiguous array. */
@@ -15,11 +15,11 @@ struct builder {
     struct json_reader r;
     struct arena *arena;
     char *copy; /* Copy of the input, in which strings are decoded in place. */
-    struct json_view *open, first[OPEN_FIRST];
+    struct json_view *stack, inline_stack[STACK_INLINE_MAX];
     size_t n, cap;
 };
 
-static uint16_t tag_of(struct str key)
+static uint16_t key_tag(struct str key)
 {
     return key.n > 0 ? (uint16_t)(key.n << 11 ^ (size_t)(uint8_t)key.p[0] << 5 ^
                                   (uint8_t)key.p[key.n - 1])
@@ -28,7 +28,7 @@ static uint16_t tag_of(struct str key)
 
 /* Stores the string just read, with a NUL terminator, in the copy of the input. If it contained
  * escapes, the decoded string overwrites the original, which began at or after `from`. */
-static struct str keep(struct builder *b, struct str s, const char *from)
+static struct str store_string(struct builder *b, struct str s, const char *from)
 {
     char *to = b->copy + ((s.p == b->r.text.p ? from : s.p) - b->copy);
 
@@ -41,11 +41,11 @@ static struct str keep(struct builder *b, struct str s, const char *from)
 static void push(struct builder *b, const struct json_view *v)
 {
     if (b->n == b->cap) {
-        b->open = xrealloc(b->open != b->first ? b->open : NULL, b->cap *= 2, sizeof(*v));
-        if (b->n == OPEN_FIRST)
-            memcpy(b->open, b->first, sizeof(b->first));
+        b->stack = xrealloc(b->stack != b->inline_stack ? b->stack : NULL, b->cap *= 2, sizeof(*v));
+        if (b->n == STACK_INLINE_MAX)
+            memcpy(b->stack, b->inline_stack, sizeof(b->inline_stack));
     }
-    b->open[b->n++] = *v;
+    b->stack[b->n++] = *v;
 }
 
 static void read_value(struct builder *b, struct json_view *ret);
@@ -62,14 +62,14 @@ static void read_elements(struct builder *b, struct json_view *ret)
         if (ret->kind == JSON_ARRAY ? !json_reader_more(&b->r) : !json_reader_key(&b->r, &v.key))
             break;
         if (ret->kind == JSON_OBJECT) {
-            v.key = keep(b, v.key, at + 1);
-            v.tag = tag_of(v.key);
+            v.key = store_string(b, v.key, at + 1);
+            v.tag = key_tag(v.key);
         }
         read_value(b, &v);
         push(b, &v);
     }
     ret->n = b->n - from;
-    ret->v = memcpy(arena_alloc_raw(b->arena, ret->n * sizeof(*ret)), b->open + from,
+    ret->v = memcpy(arena_alloc_raw(b->arena, ret->n * sizeof(*ret)), b->stack + from,
                     ret->n * sizeof(*ret));
     b->n = from;
 }
@@ -84,7 +84,7 @@ static void read_value(struct builder *b, struct json_view *ret)
         at = b->r.at;
         ret->text = json_reader_str(&b->r, NULL);
         if (b->r.fault == NULL)
-            ret->text = keep(b, ret->text, at);
+            ret->text = store_string(b, ret->text, at);
         break;
     case JSON_ARRAY:
     case JSON_OBJECT:
@@ -114,17 +114,17 @@ int json_view_parse(struct str text, struct arena *a, const struct json_view **r
         return r;
     b.arena = a;
     b.copy = arena_alloc_raw(a, text.n);
-    b.open = b.first;
+    b.stack = b.inline_stack;
     b.n = 0;
-    b.cap = OPEN_FIRST;
+    b.cap = STACK_INLINE_MAX;
     (void)bytes_put(b.copy, text);
     json_reader_init(&b.r, (struct str){b.copy, text.n}, false);
     read_value(&b, root);
     if (b.r.fault == NULL && json_reader_has_more(&b.r))
         json_reader_fail(&b.r, "data behind the value");
     json_reader_clear(&b.r);
-    if (b.open != b.first)
-        free(b.open);
+    if (b.stack != b.inline_stack)
+        free(b.stack);
     if (b.r.fault != NULL)
         return json_fault(&b.r, b.copy, err);
     *ret = root;
@@ -147,7 +147,7 @@ int json_view_parse_object(struct str text, struct arena *a, const struct json_v
 
 const struct json_view *json_view_find(const struct json_view *o, struct str name)
 {
-    uint16_t tag = tag_of(name);
+    uint16_t tag = key_tag(name);
 
     if (!json_view_is(o, JSON_OBJECT))
         return NULL;

@@ -12,7 +12,7 @@
 #endif
 
 /* Initial buffer size. It is enough for most documents, and malloc caches blocks this small. */
-#define FIRST_BYTES 1000
+#define INITIAL_BYTES 1000
 #define BIT64(n) (UINT64_C(1) << (n))
 
 void json_writer_init(struct json_writer *w, struct buf *out)
@@ -38,10 +38,10 @@ static inline void before_value(struct json_writer *w)
         buf_add_char(w->out, ',');
 }
 
-static void open(struct json_writer *w, char bracket, bool object)
+static void open_container(struct json_writer *w, char bracket, bool object)
 {
     if (w->out->cap == 0)
-        buf_reserve(w->out, FIRST_BYTES);
+        buf_reserve(w->out, INITIAL_BYTES);
     before_value(w);
     assert(w->depth < JSON_WRITER_DEPTH_MAX);
     w->depth++;
@@ -50,7 +50,7 @@ static void open(struct json_writer *w, char bracket, bool object)
     buf_add_char(w->out, bracket);
 }
 
-static void close(struct json_writer *w, char bracket, bool object)
+static void close_container(struct json_writer *w, char bracket, bool object)
 {
     assert(w->depth > 0 && !w->after_key && (w->objects >> w->depth & 1) == object);
     w->depth--;
@@ -60,22 +60,22 @@ static void close(struct json_writer *w, char bracket, bool object)
 
 void json_open_object(struct json_writer *w)
 {
-    open(w, '{', true);
+    open_container(w, '{', true);
 }
 
 void json_close_object(struct json_writer *w)
 {
-    close(w, '}', true);
+    close_container(w, '}', true);
 }
 
 void json_open_array(struct json_writer *w)
 {
-    open(w, '[', false);
+    open_container(w, '[', false);
 }
 
 void json_close_array(struct json_writer *w)
 {
-    close(w, ']', false);
+    close_container(w, ']', false);
 }
 
 /* Returns true if the byte needs no escaping. Non-ASCII bytes return false, because the whole rune
@@ -97,25 +97,26 @@ static inline __m128i load16(const char *p)
 /* Returns a bit mask of the bytes that may need escaping. In a signed comparison, both control
  * characters and non-ASCII bytes are less than a space. '<' and '>' differ in only one bit, so one
  * comparison finds both. */
-static inline unsigned odd_bytes(__m128i v)
+static inline unsigned special_byte_mask(__m128i v)
 {
-    __m128i odd = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
+    __m128i special = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
 
-    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
-    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(v, _mm_set1_epi8('&')));
-    odd = _mm_or_si128(odd, _mm_cmpeq_epi8(_mm_or_si128(v, _mm_set1_epi8(2)), _mm_set1_epi8('>')));
-    return (unsigned)_mm_movemask_epi8(odd);
+    special = _mm_or_si128(special, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
+    special = _mm_or_si128(special, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
+    special = _mm_or_si128(special, _mm_cmpeq_epi8(v, _mm_set1_epi8('&')));
+    special = _mm_or_si128(special,
+                           _mm_cmpeq_epi8(_mm_or_si128(v, _mm_set1_epi8(2)), _mm_set1_epi8('>')));
+    return (unsigned)_mm_movemask_epi8(special);
 }
 
 /* Returns true if a string of 4 to 16 bytes needs no escaping. Checks a head and a tail, which may
  * overlap. */
-static inline bool few_are_plain(const char *p, size_t n)
+static inline bool short_is_plain(const char *p, size_t n)
 {
     if (n >= 8)
-        return odd_bytes(
+        return special_byte_mask(
                    _mm_set_epi64x((int64_t)bytes_load8(p), (int64_t)bytes_load8(p + n - 8))) == 0;
-    return odd_bytes(_mm_set1_epi64x(
+    return special_byte_mask(_mm_set1_epi64x(
                (int64_t)((uint64_t)bytes_load4(p) << 32 | bytes_load4(p + n - 4)))) == 0;
 }
 #endif
@@ -126,12 +127,12 @@ static inline size_t plain_run(const char *p, size_t n)
 
 #ifdef __SSE2__
     for (; n - i >= 16; i += 16) {
-        unsigned odd = odd_bytes(load16(p + i));
+        unsigned special = special_byte_mask(load16(p + i));
 
-        if (odd != 0)
-            return i + (size_t)__builtin_ctz(odd);
+        if (special != 0)
+            return i + (size_t)__builtin_ctz(special);
     }
-    if (n >= 16 ? odd_bytes(load16(p + n - 16)) == 0 : n >= 4 && few_are_plain(p, n))
+    if (n >= 16 ? special_byte_mask(load16(p + n - 16)) == 0 : n >= 4 && short_is_plain(p, n))
         return n;
 #endif
     while (i < n && is_plain((uint8_t)p[i]))
@@ -164,7 +165,7 @@ static char *put_escape(char *to, uint32_t rune)
 
 /* Writes the rune at index *i, escaped if necessary, and advances *i. Called for bytes that fail
  * is_plain. */
-static inline char *put_odd(char *to, struct str s, size_t *i)
+static inline char *put_special_rune(char *to, struct str s, size_t *i)
 {
     uint32_t rune;
     size_t length;
@@ -183,15 +184,15 @@ static inline char *put_odd(char *to, struct str s, size_t *i)
 
 static void add_escaped(struct buf *b, struct str s)
 {
-    char piece[1024];
+    char chunk[1024];
 
     for (size_t i = 0; i < s.n;) {
-        char *to = piece;
+        char *to = chunk;
 
-        while (i < s.n && to < piece + sizeof(piece) - 32) {
+        while (i < s.n && to < chunk + sizeof(chunk) - 32) {
 #ifdef __SSE2__
             if (s.n - i >= 16) {
-                size_t plain = (size_t)__builtin_ctz(odd_bytes(load16(s.p + i)) | 1U << 16);
+                size_t plain = (size_t)__builtin_ctz(special_byte_mask(load16(s.p + i)) | 1U << 16);
 
                 memcpy(to, s.p + i, 16);
                 to += plain;
@@ -203,9 +204,9 @@ static void add_escaped(struct buf *b, struct str s)
             if (is_plain((uint8_t)s.p[i]))
                 *to++ = s.p[i++];
             else
-                to = put_odd(to, s, &i);
+                to = put_special_rune(to, s, &i);
         }
-        buf_add(b, piece, (size_t)(to - piece));
+        buf_add(b, chunk, (size_t)(to - chunk));
     }
 }
 

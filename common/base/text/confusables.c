@@ -5,7 +5,7 @@
 static const struct {
     uint32_t rune;
     const char *name;
-} odd[] = {
+} confusables[] = {
     {0xa0, "a no-break space (U+00A0)"},         {0x202f, "a narrow no-break space (U+202F)"},
     {0x200b, "a zero-width space (U+200B)"},     {0x200c, "a zero-width character (U+200C)"},
     {0x200d, "a zero-width character (U+200D)"}, {0x2060, "a zero-width character (U+2060)"},
@@ -20,9 +20,9 @@ const char *odd_char_name(struct str s)
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
 
-        for (size_t i = 0; rune >= 0x80 && i < ARRAY_SIZE(odd); i++) {
-            if (odd[i].rune == rune)
-                return odd[i].name;
+        for (size_t i = 0; rune >= 0x80 && i < ARRAY_SIZE(confusables); i++) {
+            if (confusables[i].rune == rune)
+                return confusables[i].name;
         }
         s = str_sub(s, n, s.n);
     }

@@ -21,14 +21,14 @@ void float_add_decimal(struct buf *b, const char *digits, size_t n, int point)
 
 void float_add_json(struct buf *b, double v)
 {
-    double size = v < 0 ? -v : v;
+    double magnitude = v < 0 ? -v : v;
     char digits[32];
     int point;
     size_t n = float_digits(v, digits, &point);
 
     if (signbit(v))
         buf_add_char(b, '-');
-    if (size == 0 || (size >= 1e-6 && size < 1e21)) {
+    if (magnitude == 0 || (magnitude >= 1e-6 && magnitude < 1e21)) {
         float_add_decimal(b, digits, n, point);
         return;
     }

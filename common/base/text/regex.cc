@@ -30,13 +30,13 @@ struct regex {
     /* Compiled pattern. Empty before lazy compilation, and has several pieces if the pattern was
      * split. */
     mutable std::vector<std::unique_ptr<re2::RE2>> pieces;
-    std::string plain; /* Pattern source, if it is compiled lazily. */
-    bool plain_empty;  /* True if `plain` matches the empty string. */
-    bool anchored;     /* True if there is a single piece and all its alternatives are anchored. */
+    std::string lazy_pattern; /* Pattern source, if it is compiled lazily. */
+    bool lazy_matches_empty;  /* True if `lazy_pattern` matches the empty string. */
+    bool anchored; /* True if there is a single piece and all its alternatives are anchored. */
 
     const std::vector<std::unique_ptr<re2::RE2>> &compiled() const;
 
-    const re2::RE2 &only() const
+    const re2::RE2 &single_piece() const
     {
         return *compiled()[0];
     }
@@ -59,7 +59,7 @@ struct translation {
 
 /* Returns the length of the group at index i if it only sets flags, such as (?i). Otherwise returns
  * 0. */
-static size_t flags_group(struct str pattern, size_t i)
+static size_t flags_group_length(struct str pattern, size_t i)
 {
     size_t end = i + 2;
 
@@ -73,7 +73,7 @@ static size_t flags_group(struct str pattern, size_t i)
 
 /* Translates a \p{name} or \P{name} at the start of rest. Returns its length, or 0 if there is
  * none. */
-static size_t unicode_class(struct str rest, bool in_class, std::string &out)
+static size_t translate_unicode_class(struct str rest, bool in_class, std::string &out)
 {
     size_t end;
     struct buf b;
@@ -107,7 +107,7 @@ static bool translate(struct str pattern, struct translation *t)
         char c = pattern.p[i], next = i + 1 < pattern.n ? pattern.p[i + 1] : '\0';
 
         if (!quoted && !in_class) {
-            size_t flags = c == '(' && depth == 0 ? flags_group(pattern, i) : 0;
+            size_t flags = c == '(' && depth == 0 ? flags_group_length(pattern, i) : 0;
 
             if (flags > 0)
                 t->flags.push_back({out.size(), std::string(pattern.p + i, flags)});
@@ -124,7 +124,7 @@ static bool translate(struct str pattern, struct translation *t)
             if (!quoted)
                 out += pattern.p[++i];
         } else if (c == '\\' && i + 1 < pattern.n) {
-            size_t named = unicode_class(str_sub(pattern, i, pattern.n), in_class, out);
+            size_t named = translate_unicode_class(str_sub(pattern, i, pattern.n), in_class, out);
 
             if (named > 0) {
                 i += named - 1;
@@ -169,14 +169,14 @@ static bool translate(struct str pattern, struct translation *t)
 
 /* Anchors the pattern exactly as Alertmanager does, so that even a pattern that closes the group
  * early behaves the same in both. */
-static std::string whole_match(const std::string &text)
+static std::string anchor_pattern(const std::string &text)
 {
     return "^(?:" + text + ")$";
 }
 
 /* Splits a pattern between top-level alternatives into pieces of about PIECE_BYTES. Each piece is
  * prefixed with the flags that apply to it. */
-static std::vector<std::string> cut(const struct translation &t)
+static std::vector<std::string> split_alternatives(const struct translation &t)
 {
     std::vector<std::string> pieces;
     std::string flags;
@@ -187,7 +187,7 @@ static std::vector<std::string> cut(const struct translation &t)
 
         if (i < t.bars.size() && t.bars[i] - from < PIECE_BYTES)
             continue;
-        pieces.push_back(whole_match(flags + t.text.substr(from, to - from)));
+        pieces.push_back(anchor_pattern(flags + t.text.substr(from, to - from)));
         for (; flag < t.flags.size() && t.flags[flag].at < to; flag++)
             flags += t.flags[flag].text;
         from = to + 1;
@@ -209,7 +209,7 @@ const std::vector<std::unique_ptr<re2::RE2>> &regex::compiled() const
 {
     if (pieces.empty()) {
         pieces.reserve(1);
-        pieces.push_back(piece_new(whole_match(plain)));
+        pieces.push_back(piece_new(anchor_pattern(lazy_pattern)));
         assert(pieces[0]->ok());
     }
     return pieces;
@@ -217,21 +217,21 @@ const std::vector<std::unique_ptr<re2::RE2>> &regex::compiled() const
 
 std::string regex::text() const
 {
-    return pieces.empty() ? whole_match(plain) : pieces[0]->pattern();
+    return pieces.empty() ? anchor_pattern(lazy_pattern) : pieces[0]->pattern();
 }
 
-static struct regex *make_plain(struct str pattern, bool empty)
+static struct regex *regex_new_lazy(struct str pattern, bool empty)
 {
     std::unique_ptr<struct regex> r = std::make_unique<struct regex>();
 
-    r->plain.assign(pattern.n > 0 ? pattern.p : "", pattern.n);
-    r->plain_empty = empty;
+    r->lazy_pattern.assign(pattern.n > 0 ? pattern.p : "", pattern.n);
+    r->lazy_matches_empty = empty;
     r->anchored = true;
     return r.release();
 }
 
-static int make(const std::vector<std::string> &pieces, bool whole, struct regex **ret,
-                struct err *err)
+static int regex_from_pieces(const std::vector<std::string> &pieces, bool whole, struct regex **ret,
+                             struct err *err)
 {
     std::unique_ptr<struct regex> r = std::make_unique<struct regex>();
 
@@ -252,7 +252,7 @@ static int compile(struct str pattern, bool anchored, struct regex **ret, struct
     bool empty;
 
     if (anchored && regex_plain(pattern, &empty)) {
-        *ret = make_plain(pattern, empty);
+        *ret = regex_new_lazy(pattern, empty);
         return 0;
     }
     if (pattern.n > REGEX_BYTES_MAX)
@@ -261,10 +261,10 @@ static int compile(struct str pattern, bool anchored, struct regex **ret, struct
     if (!translate(pattern, &t))
         return err_set(err, -EINVAL, "regular expression: \\C is not supported");
     if (!anchored)
-        return make({t.text}, false, ret, err);
+        return regex_from_pieces({t.text}, false, ret, err);
     if (t.text.size() > LONG_BYTES && !t.closed_early)
-        return make(cut(t), true, ret, err);
-    return make({whole_match(t.text)}, !t.closed_early, ret, err);
+        return regex_from_pieces(split_alternatives(t), true, ret, err);
+    return regex_from_pieces({anchor_pattern(t.text)}, !t.closed_early, ret, err);
 }
 
 extern "C" int regex_new(struct str pattern, struct regex **ret, struct err *err)
@@ -282,7 +282,7 @@ extern "C" bool regex_escapes_anchors(struct str pattern)
     struct translation t;
 
     return pattern.n <= REGEX_BYTES_MAX && translate(pattern, &t) && t.closed_early &&
-           piece_new(whole_match(t.text))->ok();
+           piece_new(anchor_pattern(t.text))->ok();
 }
 
 extern "C" void regex_free(struct regex *r)
@@ -293,7 +293,7 @@ extern "C" void regex_free(struct regex *r)
 extern "C" bool regex_match(const struct regex *r, struct str text)
 {
     if (r->pieces.empty() && text.n == 0)
-        return r->plain_empty;
+        return r->lazy_matches_empty;
     for (const std::unique_ptr<re2::RE2> &re : r->compiled()) {
         if (re2::RE2::PartialMatch(re2::StringPiece(text.p, text.n), *re))
             return true;
@@ -301,13 +301,13 @@ extern "C" bool regex_match(const struct regex *r, struct str text)
     return false;
 }
 
-static bool is_name(char c)
+static bool is_name_char(char c)
 {
     return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_';
 }
 
 /* Returns the index of the group with this name or number, or -1 if the name is unknown. */
-static int group_of(const re2::RE2 &re, const std::string &name)
+static int group_index(const re2::RE2 &re, const std::string &name)
 {
     const std::map<std::string, int> &names = re.NamedCapturingGroups();
     std::map<std::string, int>::const_iterator it;
@@ -325,12 +325,12 @@ static int group_of(const re2::RE2 &re, const std::string &name)
 
 /* Parses the group reference that starts with the $ at t[i] and sets `name`. Returns the length of
  * the reference, or 0 if the $ is a literal. */
-static size_t reference(struct str t, size_t i, std::string &name)
+static size_t parse_reference(struct str t, size_t i, std::string &name)
 {
     bool brace = i + 1 < t.n && t.p[i + 1] == '{';
     size_t from = i + (brace ? 2 : 1), end = from;
 
-    while (end < t.n && is_name(t.p[end]))
+    while (end < t.n && is_name_char(t.p[end]))
         end++;
     if (end == from || (brace && (end == t.n || t.p[end] != '}')))
         return 0;
@@ -355,12 +355,12 @@ static void expand(const re2::RE2 &re, struct str t, const std::vector<re2::Stri
             i += 2;
             continue;
         }
-        n = reference(t, i, name);
+        n = parse_reference(t, i, name);
         if (n == 0) {
             buf_add(b, t.p + i++, 1);
             continue;
         }
-        group = group_of(re, name);
+        group = group_index(re, name);
         if (group >= 0 && (size_t)group < groups.size() && groups[(size_t)group].data() != nullptr)
             buf_add(b, groups[(size_t)group].data(), groups[(size_t)group].size());
         i += n;
@@ -371,19 +371,19 @@ extern "C" void regex_replace_all(const struct regex *r, struct str text, struct
                                   struct buf *b)
 {
     re2::StringPiece whole(text.n > 0 ? text.p : "", text.n);
-    std::vector<re2::StringPiece> groups((size_t)r->only().NumberOfCapturingGroups() + 1);
+    std::vector<re2::StringPiece> groups((size_t)r->single_piece().NumberOfCapturingGroups() + 1);
     size_t at = 0, copied = 0;
     bool after_match = false; /* True if a match ended at offset `copied`. */
 
     while (at <= text.n && !b->overflow &&
-           r->only().Match(whole, at, text.n, re2::RE2::UNANCHORED, groups.data(),
-                           (int)groups.size())) {
+           r->single_piece().Match(whole, at, text.n, re2::RE2::UNANCHORED, groups.data(),
+                                   (int)groups.size())) {
         size_t from = (size_t)(groups[0].data() - whole.data()), n = groups[0].size();
         uint32_t rune;
 
         if (n > 0 || from > copied || !after_match) {
             buf_add(b, whole.data() + copied, from - copied);
-            expand(r->only(), replacement, groups, b);
+            expand(r->single_piece(), replacement, groups, b);
             copied = from + n;
             after_match = true;
         }
@@ -399,12 +399,12 @@ extern "C" void regex_replace_all(const struct regex *r, struct str text, struct
 struct regex_set {
     const struct regex *const *all;
     re2::RE2::Set *automaton; /* NULL if all regexes are matched individually. */
-    std::vector<size_t> together, singly;
+    std::vector<size_t> combined, individual;
 };
 
 /* Returns the memory limit for an automaton of n patterns. The limit grows with n because more
  * patterns make each state larger. */
-static int64_t set_memory(size_t n)
+static int64_t set_memory_limit(size_t n)
 {
     return std::min((int64_t)32 << 20, ((int64_t)256 << 10) + (int64_t)n * 4096);
 }
@@ -415,12 +415,12 @@ static re2::RE2::Set *automaton_new(const struct regex_set *s)
     re2::RE2::Set *set;
 
     options.set_log_errors(false);
-    options.set_max_mem(set_memory(s->together.size()));
+    options.set_max_mem(set_memory_limit(s->combined.size()));
     options.set_dot_nl(false);
     set = new (std::nothrow) re2::RE2::Set(options, re2::RE2::ANCHOR_START);
     if (set == nullptr)
         abort();
-    for (size_t i : s->together) {
+    for (size_t i : s->combined) {
         if (set->Add(s->all[i]->text(), nullptr) < 0) {
             delete set;
             return nullptr;
@@ -441,8 +441,8 @@ extern "C" struct regex_set *regex_set_new(const struct regex *const *v, size_t 
     s->all = v;
     s->automaton = nullptr;
     for (size_t i = 0; i < n; i++)
-        (v[i]->anchored ? s->together : s->singly).push_back(i);
-    if (s->together.size() > 1)
+        (v[i]->anchored ? s->combined : s->individual).push_back(i);
+    if (s->combined.size() > 1)
         s->automaton = automaton_new(s);
     return s;
 }
@@ -455,8 +455,8 @@ extern "C" void regex_set_free(struct regex_set *s)
     delete s;
 }
 
-static void match_singly(const struct regex_set *s, const std::vector<size_t> &which,
-                         struct str text, std::vector<size_t> &out)
+static void match_individually(const struct regex_set *s, const std::vector<size_t> &which,
+                               struct str text, std::vector<size_t> &out)
 {
     for (size_t i : which) {
         if (regex_match(s->all[i], text))
@@ -475,11 +475,11 @@ extern "C" size_t regex_set_match(const struct regex_set *s, struct str text, st
     if (s->automaton != nullptr &&
         (s->automaton->Match(piece, &hits, &error) || error.kind == re2::RE2::Set::kNoError)) {
         for (int hit : hits)
-            found.push_back(s->together[(size_t)hit]);
+            found.push_back(s->combined[(size_t)hit]);
     } else {
-        match_singly(s, s->together, text, found);
+        match_individually(s, s->combined, text, found);
     }
-    match_singly(s, s->singly, text, found);
+    match_individually(s, s->individual, text, found);
     std::sort(found.begin(), found.end());
     *ret = (size_t *)arena_alloc_array(a, found.size(), sizeof(**ret));
     std::copy(found.begin(), found.end(), *ret);

@@ -60,7 +60,7 @@ static const struct {
 };
 
 /* Compares class names as Go does, ignoring case, spaces, underscores and hyphens. */
-static bool is_named(struct str text, const char *name)
+static bool name_matches(struct str text, const char *name)
 {
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] == ' ' || text.p[i] == '_' || text.p[i] == '-')
@@ -101,7 +101,7 @@ void regex_class_add(struct buf *b, struct str name, bool negated, bool in_class
     for (size_t i = 0; i < ARRAY_SIZE(unions); i++) {
         bool complement = negated != unions[i].negated;
 
-        if (!is_named(name, unions[i].name) || (in_class && complement))
+        if (!name_matches(name, unions[i].name) || (in_class && complement))
             continue; /* RE2 cannot nest a complement in a bracket expression */
         if (in_class)
             buf_add_str(b, str_from(unions[i].members));
@@ -110,7 +110,7 @@ void regex_class_add(struct buf *b, struct str name, bool negated, bool in_class
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(aliases); i++) {
-        if (is_named(name, aliases[i].name))
+        if (name_matches(name, aliases[i].name))
             name = str_from(aliases[i].category);
     }
     buf_add_str(b, negated ? STR("\\P{") : STR("\\p{"));

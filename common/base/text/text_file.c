@@ -4,23 +4,23 @@
 
 #include <errno.h>
 
-static uint32_t unit_at(struct str s, size_t i, bool big)
+static uint32_t unit_at(struct str s, size_t i, bool big_endian)
 {
     uint32_t first = (uint8_t)s.p[i], second = (uint8_t)s.p[i + 1];
 
-    return big ? first << 8 | second : second << 8 | first;
+    return big_endian ? first << 8 | second : second << 8 | first;
 }
 
 /* Converts UTF-16 to UTF-8. Lone surrogates become U+FFFD. */
-static struct str from_utf16(struct str s, bool big, struct arena *a)
+static struct str from_utf16(struct str s, bool big_endian, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
     for (size_t i = 0; i + 1 < s.n; i += 2) {
-        uint32_t rune = unit_at(s, i, big);
+        uint32_t rune = unit_at(s, i, big_endian);
 
         if (rune >= 0xd800 && rune < 0xdc00 && i + 3 < s.n) {
-            uint32_t low = unit_at(s, i + 2, big);
+            uint32_t low = unit_at(s, i + 2, big_endian);
 
             if (low >= 0xdc00 && low < 0xe000) {
                 rune = 0x10000 + ((rune - 0xd800) << 10) + (low - 0xdc00);
@@ -33,14 +33,14 @@ static struct str from_utf16(struct str s, bool big, struct arena *a)
 }
 
 /* Guesses the encoding for an error message. ASCII text in UTF-16 has a NUL in every other byte. */
-static const char *looks_like(struct str s)
+static const char *guess_encoding(struct str s)
 {
-    size_t nuls = 0, looked = s.n < 256 ? s.n : 256;
+    size_t nuls = 0, sampled = s.n < 256 ? s.n : 256;
 
-    for (size_t i = 0; i < looked; i++)
+    for (size_t i = 0; i < sampled; i++)
         nuls += s.p[i] == '\0';
-    return nuls > looked / 4 ? "UTF-16 without a byte order mark"
-                             : "Windows-1252 or another old code page";
+    return nuls > sampled / 4 ? "UTF-16 without a byte order mark"
+                              : "Windows-1252 or another old code page";
 }
 
 int text_file_decode(struct str text, struct arena *a, struct str *ret, int *ret_line,
@@ -58,7 +58,7 @@ int text_file_decode(struct str text, struct arena *a, struct str *ret, int *ret
         for (size_t i = 0; i < valid; i++)
             *ret_line += text.p[i] == '\n';
         return err_set(err, -EILSEQ, "no UTF-8, it looks like %s: save the file as UTF-8",
-                       looks_like(text));
+                       guess_encoding(text));
     }
     *ret = str_starts(text, STR("\xef\xbb\xbf")) ? str_sub(text, 3, text.n) : text;
     return 0;

@@ -54,7 +54,7 @@ struct cursor {
     struct str left;
 };
 
-static bool take_char(struct cursor *c, char want)
+static bool consume_char(struct cursor *c, char want)
 {
     if (c->left.n == 0 || c->left.p[0] != want)
         return false;
@@ -62,7 +62,7 @@ static bool take_char(struct cursor *c, char want)
     return true;
 }
 
-static bool take_digits(struct cursor *c, size_t count, unsigned *ret)
+static bool parse_digits(struct cursor *c, size_t count, unsigned *ret)
 {
     unsigned v = 0;
 
@@ -78,12 +78,12 @@ static bool take_digits(struct cursor *c, size_t count, unsigned *ret)
     return true;
 }
 
-static bool take_date(struct cursor *c, int64_t *ret_days)
+static bool parse_date(struct cursor *c, int64_t *ret_days)
 {
     unsigned y, m, d;
 
-    if (!take_digits(c, 4, &y) || !take_char(c, '-') || !take_digits(c, 2, &m) ||
-        !take_char(c, '-') || !take_digits(c, 2, &d))
+    if (!parse_digits(c, 4, &y) || !consume_char(c, '-') || !parse_digits(c, 2, &m) ||
+        !consume_char(c, '-') || !parse_digits(c, 2, &d))
         return false;
     if (m < 1 || m > 12 || d < 1 || d > days_in_month(y, m))
         return false;
@@ -92,37 +92,37 @@ static bool take_date(struct cursor *c, int64_t *ret_days)
 }
 
 /* Parses an optional fraction of a second, such as ".123456". Like Go, it also accepts a comma. */
-static bool take_fraction(struct cursor *c, int64_t *ret_ms)
+static bool parse_fraction(struct cursor *c, int64_t *ret_ms)
 {
     int64_t ms = 0, weight = 100;
     size_t digits = 0;
     unsigned digit;
 
     *ret_ms = 0;
-    if (!take_char(c, '.') && !take_char(c, ','))
+    if (!consume_char(c, '.') && !consume_char(c, ','))
         return true;
-    for (; take_digits(c, 1, &digit); digits++, weight /= 10)
+    for (; parse_digits(c, 1, &digit); digits++, weight /= 10)
         ms += digit * weight;
     *ret_ms = ms;
     return digits != 0;
 }
 
 /* Parses Z, ±hh:mm or ±hhmm. Like Go, it accepts offsets of up to 24 hours and 60 minutes. */
-static bool take_zone(struct cursor *c, int64_t *ret_ms)
+static bool parse_zone(struct cursor *c, int64_t *ret_ms)
 {
     unsigned h, m;
     bool west;
 
     *ret_ms = 0;
-    if (take_char(c, 'Z'))
+    if (consume_char(c, 'Z'))
         return true;
-    west = take_char(c, '-');
-    if (!west && !take_char(c, '+'))
+    west = consume_char(c, '-');
+    if (!west && !consume_char(c, '+'))
         return false;
-    if (!take_digits(c, 2, &h))
+    if (!parse_digits(c, 2, &h))
         return false;
-    (void)take_char(c, ':');
-    if (!take_digits(c, 2, &m) || h > 24 || m > 60)
+    (void)consume_char(c, ':');
+    if (!parse_digits(c, 2, &m) || h > 24 || m > 60)
         return false;
     *ret_ms = (west ? -1 : 1) * (h * MS_PER_H + m * MS_PER_MIN);
     return true;
@@ -130,25 +130,25 @@ static bool take_zone(struct cursor *c, int64_t *ret_ms)
 
 /* Parses the part after the date, which is either a T and a time with an optional zone, or a space
  * and a time without a zone. */
-static bool take_time(struct cursor *c, int64_t *ret_ms)
+static bool parse_time_of_day(struct cursor *c, int64_t *ret_ms)
 {
-    bool blank = take_char(c, ' ');
+    bool space = consume_char(c, ' ');
     unsigned h, m, s = 0;
     int64_t fraction = 0, zone = 0;
     bool with_seconds;
 
-    if (!blank && !take_char(c, 'T'))
+    if (!space && !consume_char(c, 'T'))
         return false;
-    if (!take_digits(c, 2, &h) && !take_digits(c, 1, &h)) /* Go accepts a single-digit hour. */
+    if (!parse_digits(c, 2, &h) && !parse_digits(c, 1, &h)) /* Go accepts a single-digit hour. */
         return false;
-    if (!take_char(c, ':') || !take_digits(c, 2, &m))
+    if (!consume_char(c, ':') || !parse_digits(c, 2, &m))
         return false;
-    with_seconds = take_char(c, ':');
-    if (with_seconds && (!take_digits(c, 2, &s) || !take_fraction(c, &fraction)))
+    with_seconds = consume_char(c, ':');
+    if (with_seconds && (!parse_digits(c, 2, &s) || !parse_fraction(c, &fraction)))
         return false;
-    if (h > 23 || m > 59 || s > 59 || (blank && (!with_seconds || c->left.n != 0)))
+    if (h > 23 || m > 59 || s > 59 || (space && (!with_seconds || c->left.n != 0)))
         return false;
-    if (c->left.n != 0 && (with_seconds ? !take_zone(c, &zone) : !take_char(c, 'Z')))
+    if (c->left.n != 0 && (with_seconds ? !parse_zone(c, &zone) : !consume_char(c, 'Z')))
         return false;
     *ret_ms = h * MS_PER_H + m * MS_PER_MIN + s * MS_PER_S + fraction - zone;
     return true;
@@ -163,7 +163,7 @@ int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
         *ret_wall_ms = 0;
         return 0;
     }
-    if (!take_date(&c, &days) || (c.left.n != 0 && !take_time(&c, &ms)) || c.left.n != 0)
+    if (!parse_date(&c, &days) || (c.left.n != 0 && !parse_time_of_day(&c, &ms)) || c.left.n != 0)
         return err_set(err, -EINVAL, "\"%.*s\" is no RFC 3339 time",
                        (int)(text.n < 64 ? text.n : 64), text.p);
     ms += days * MS_PER_DAY;
@@ -173,7 +173,7 @@ int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
 
 /* ---- Formatting timestamps ---- */
 
-static inline void put_two(char *at, unsigned v)
+static inline void put_two_digits(char *at, unsigned v)
 {
     at[0] = (char)('0' + v / 10);
     at[1] = (char)('0' + v % 10);
@@ -190,15 +190,15 @@ void time_add_rfc3339_ms(struct buf *b, int64_t wall_ms)
 
     civil_from_days((int64_t)(since / MS_PER_DAY) + WALL_YEAR_1 / MS_PER_DAY, &year, &month, &day);
     memcpy(text, "0000-00-00T00:00:00.000Z", sizeof(spare));
-    put_two(text, (unsigned)year / 100);
-    put_two(text + 2, (unsigned)year % 100);
-    put_two(text + 5, month);
-    put_two(text + 8, day);
-    put_two(text + 11, s / 3600);
-    put_two(text + 14, s / 60 % 60);
-    put_two(text + 17, s % 60);
+    put_two_digits(text, (unsigned)year / 100);
+    put_two_digits(text + 2, (unsigned)year % 100);
+    put_two_digits(text + 5, month);
+    put_two_digits(text + 8, day);
+    put_two_digits(text + 11, s / 3600);
+    put_two_digits(text + 14, s / 60 % 60);
+    put_two_digits(text + 17, s % 60);
     text[20] = (char)('0' + ms % 1000 / 100);
-    put_two(text + 21, ms % 100);
+    put_two_digits(text + 21, ms % 100);
     if (fits)
         b->n += sizeof(spare) - 1;
     else
@@ -247,7 +247,7 @@ static void split_unit(struct str *rest, struct str *ret_number, struct str *ret
 }
 
 /* Truncates user input so that it can be quoted in an error message. */
-static struct str shown(struct str text)
+static struct str excerpt(struct str text)
 {
     return str_sub(text, 0, 128);
 }
@@ -263,10 +263,10 @@ static bool is_number(struct str s)
 
 static int not_a_duration(struct str text, struct err *err)
 {
-    const char *cure = is_number(text) ? ": its unit is missing, such as s, m or h" : "";
+    const char *hint = is_number(text) ? ": its unit is missing, such as s, m or h" : "";
 
     return err_set(err, -EINVAL, "not a valid duration string: \"" STR_FMT "\"%s",
-                   STR_ARG(shown(text)), cure);
+                   STR_ARG(excerpt(text)), hint);
 }
 
 /* Reports an unknown unit. For a fraction such as 1.5h, the error suggests 1h30m instead. */
@@ -275,7 +275,7 @@ static int unknown_unit(struct str text, struct str unit, struct err *err)
     struct buf hint CLEARED = BUF_EMPTY, as_hours CLEARED = BUF_EMPTY;
     int64_t hours = str_ends(text, STR("w")) ? 7 * 24 : str_ends(text, STR("d")) ? 24 : 1, ms;
 
-    buf_add_str(&as_hours, shown(text));
+    buf_add_str(&as_hours, excerpt(text));
     if (hours > 1)
         as_hours.p[as_hours.n - 1] = 'h';
     if (str_eq_c(unit, ".") && go_duration_parse(buf_str(&as_hours), &ms, NULL) == 0 && ms > 0) {
@@ -283,7 +283,7 @@ static int unknown_unit(struct str text, struct str unit, struct err *err)
         duration_add(&hint, ms * hours);
     }
     return err_set(err, -EINVAL, "unknown unit \"" STR_FMT "\" in duration \"" STR_FMT "\"" STR_FMT,
-                   STR_ARG(shown(unit)), STR_ARG(shown(text)), STR_ARG(buf_str(&hint)));
+                   STR_ARG(excerpt(unit)), STR_ARG(excerpt(text)), STR_ARG(buf_str(&hint)));
 }
 
 int duration_parse(struct str text, int64_t *ret_ms, struct err *err)
@@ -355,12 +355,13 @@ static const struct {
 
 static int bad_go_duration(struct str text, struct err *err)
 {
-    text = shown(text);
+    text = excerpt(text);
     return err_set(err, -EINVAL, "time: invalid duration \"" STR_FMT "\"", STR_ARG(text));
 }
 
 /* Parses one number and unit, such as "1.5h", from the front of *rest and adds it to *total_ns. */
-static int take_go_part(struct str *rest, struct str text, uint64_t *total_ns, struct err *err)
+static int parse_go_component(struct str *rest, struct str text, uint64_t *total_ns,
+                              struct err *err)
 {
     struct str whole, part = STR_EMPTY, unit;
     uint64_t v = 0, ns, fraction = 0, scale = 1;
@@ -383,13 +384,13 @@ static int take_go_part(struct str *rest, struct str text, uint64_t *total_ns, s
     *rest = str_sub(*rest, j, rest->n);
     if (unit.n == 0)
         return err_set(err, -EINVAL, "time: missing unit in duration \"" STR_FMT "\"",
-                       STR_ARG(shown(text)));
+                       STR_ARG(excerpt(text)));
     for (i = 0; i < ARRAY_SIZE(go_units) && !str_eq_c(unit, go_units[i].name); i++)
         ;
     if (i == ARRAY_SIZE(go_units))
         return err_set(err, -EINVAL,
                        "time: unknown unit \"" STR_FMT "\" in duration \"" STR_FMT "\"",
-                       STR_ARG(shown(unit)), STR_ARG(shown(text)));
+                       STR_ARG(excerpt(unit)), STR_ARG(excerpt(text)));
     if (__builtin_mul_overflow(v, go_units[i].ns, &ns))
         return bad_go_duration(text, err);
     for (j = 0; j < part.n && j < 15; j++, scale *= 10)
@@ -419,7 +420,7 @@ int go_duration_parse(struct str text, int64_t *ret_ms, struct err *err)
     if (rest.n == 0)
         return bad_go_duration(text, err);
     while (rest.n != 0) {
-        int r = take_go_part(&rest, text, &total_ns, err);
+        int r = parse_go_component(&rest, text, &total_ns, err);
 
         if (r < 0)
             return r;
@@ -449,12 +450,12 @@ int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
                 continue;
             if (__builtin_mul_overflow(v, units[i].bytes, &v))
                 return err_set(err, -ERANGE, "size \"" STR_FMT "\" is out of range",
-                               STR_ARG(shown(text)));
+                               STR_ARG(excerpt(text)));
             *ret_bytes = v;
             return 0;
         }
     }
     return err_set(err, -EINVAL,
                    "\"" STR_FMT "\" is no size: digits and one of B, KB, MB, GB, KiB, MiB, GiB",
-                   STR_ARG(shown(text)));
+                   STR_ARG(excerpt(text)));
 }

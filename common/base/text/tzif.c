@@ -27,16 +27,16 @@ struct rule {
     struct rule_date begin, end;
 };
 
-struct kind { /* One entry in the TZif table of local time types. */
+struct time_type { /* One entry in the TZif table of local time types. */
     int offset_s;
     struct str name;
 };
 
 struct tzif {
-    const int64_t *at_s;       /* Transition times in ascending order. */
-    const struct kind **kinds; /* Entry i is the time type that applies from at_s[i]. */
+    const int64_t *at_s;            /* Transition times in ascending order. */
+    const struct time_type **kinds; /* Entry i is the time type that applies from at_s[i]. */
     size_t n;
-    const struct kind *first; /* Time type before the first transition. */
+    const struct time_type *first; /* Time type before the first transition. */
     struct rule rule;
 };
 
@@ -72,7 +72,7 @@ static int64_t year_of(int64_t days)
 }
 
 /* Returns the rule's date in the given year, in days since the epoch. */
-static int64_t date_day(const struct rule_date *d, int64_t year)
+static int64_t rule_date_to_days(const struct rule_date *d, int64_t year)
 {
     static const int16_t before[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
     int64_t first = days_before_year(year), day, weekday;
@@ -99,8 +99,8 @@ static bool rule_is_summer(const struct rule *r, int64_t t)
     if (!r->has_summer)
         return false;
     year = year_of(floor_div(t + r->standard_s, S_PER_DAY));
-    begin = date_day(&r->begin, year) * S_PER_DAY + r->begin.time_s - r->standard_s;
-    end = date_day(&r->end, year) * S_PER_DAY + r->end.time_s - r->summer_s;
+    begin = rule_date_to_days(&r->begin, year) * S_PER_DAY + r->begin.time_s - r->standard_s;
+    end = rule_date_to_days(&r->end, year) * S_PER_DAY + r->end.time_s - r->summer_s;
     if (begin < end)
         return t >= begin && t < end;
     return t < end || t >= begin; /* In the southern hemisphere, summer spans the new year. */
@@ -108,7 +108,7 @@ static bool rule_is_summer(const struct rule *r, int64_t t)
 
 /* ---- Parsing POSIX TZ rules ---- */
 
-static bool take_char(struct str *s, char c)
+static bool consume_char(struct str *s, char c)
 {
     if (s->n == 0 || s->p[0] != c)
         return false;
@@ -116,19 +116,19 @@ static bool take_char(struct str *s, char c)
     return true;
 }
 
-static bool take_name(struct str *s, struct str *ret)
+static bool parse_name(struct str *s, struct str *ret)
 {
-    bool quoted = take_char(s, '<');
+    bool quoted = consume_char(s, '<');
     size_t n = 0;
 
     while (n < s->n && (quoted ? s->p[n] != '>' : ascii_is_letter(s->p[n])))
         n++;
     *ret = str_sub(*s, 0, n);
     *s = str_sub(*s, n, s->n);
-    return (!quoted || take_char(s, '>')) && n >= 3;
+    return (!quoted || consume_char(s, '>')) && n >= 3;
 }
 
-static bool take_number(struct str *s, int min, int max, int *ret)
+static bool parse_number(struct str *s, int min, int max, int *ret)
 {
     int v = 0;
     size_t n = 0;
@@ -143,63 +143,63 @@ static bool take_number(struct str *s, int min, int max, int *ret)
 }
 
 /* Parses [+-]h[hh][:mm[:ss]] into seconds. */
-static bool take_time(struct str *s, int hours_max, int *ret)
+static bool parse_time(struct str *s, int hours_max, int *ret)
 {
     int h, m = 0, sec = 0;
-    bool negative = take_char(s, '-');
+    bool negative = consume_char(s, '-');
 
     if (!negative)
-        (void)take_char(s, '+');
-    if (!take_number(s, 0, hours_max, &h))
+        (void)consume_char(s, '+');
+    if (!parse_number(s, 0, hours_max, &h))
         return false;
-    if (take_char(s, ':') && !take_number(s, 0, 59, &m))
+    if (consume_char(s, ':') && !parse_number(s, 0, 59, &m))
         return false;
-    if (take_char(s, ':') && !take_number(s, 0, 59, &sec))
+    if (consume_char(s, ':') && !parse_number(s, 0, 59, &sec))
         return false;
     *ret = (h * S_PER_H + m * 60 + sec) * (negative ? -1 : 1);
     return true;
 }
 
-static bool take_date(struct str *s, struct rule_date *ret)
+static bool parse_date(struct str *s, struct rule_date *ret)
 {
     *ret = (struct rule_date){.kind = RULE_DAY, .time_s = 2 * S_PER_H};
-    if (!take_char(s, ','))
+    if (!consume_char(s, ','))
         return false;
-    if (take_char(s, 'M')) {
+    if (consume_char(s, 'M')) {
         ret->kind = RULE_MONTH;
-        if (!take_number(s, 1, 12, &ret->month) || !take_char(s, '.') ||
-            !take_number(s, 1, 5, &ret->week) || !take_char(s, '.') ||
-            !take_number(s, 0, 6, &ret->day))
+        if (!parse_number(s, 1, 12, &ret->month) || !consume_char(s, '.') ||
+            !parse_number(s, 1, 5, &ret->week) || !consume_char(s, '.') ||
+            !parse_number(s, 0, 6, &ret->day))
             return false;
-    } else if (take_char(s, 'J')) {
+    } else if (consume_char(s, 'J')) {
         ret->kind = RULE_JULIAN;
-        if (!take_number(s, 1, 365, &ret->day))
+        if (!parse_number(s, 1, 365, &ret->day))
             return false;
-    } else if (!take_number(s, 0, 365, &ret->day)) {
+    } else if (!parse_number(s, 0, 365, &ret->day)) {
         return false;
     }
-    return !take_char(s, '/') || take_time(s, 167, &ret->time_s);
+    return !consume_char(s, '/') || parse_time(s, 167, &ret->time_s);
 }
 
 /* Parses a POSIX TZ rule. The abbreviations in *ret point into s. */
 static bool rule_parse(struct str s, struct rule *ret)
 {
     struct rule r = {.present = true};
-    struct str usual = STR(",M3.2.0,M11.1.0");
+    struct str default_dates = STR(",M3.2.0,M11.1.0");
 
-    if (!take_name(&s, &r.standard) || !take_time(&s, 24, &r.standard_s))
+    if (!parse_name(&s, &r.standard) || !parse_time(&s, 24, &r.standard_s))
         return false;
     r.standard_s = -r.standard_s; /* POSIX offsets are positive west of Greenwich. */
     r.has_summer = s.n > 0;
     if (r.has_summer) {
         r.summer_s = -r.standard_s - S_PER_H;
-        if (!take_name(&s, &r.summer) ||
-            (s.n > 0 && s.p[0] != ',' && !take_time(&s, 24, &r.summer_s)))
+        if (!parse_name(&s, &r.summer) ||
+            (s.n > 0 && s.p[0] != ',' && !parse_time(&s, 24, &r.summer_s)))
             return false;
         r.summer_s = -r.summer_s;
         if (s.n == 0)
-            s = usual;
-        if (!take_date(&s, &r.begin) || !take_date(&s, &r.end) || s.n > 0)
+            s = default_dates;
+        if (!parse_date(&s, &r.begin) || !parse_date(&s, &r.end) || s.n > 0)
             return false;
     }
     *ret = r;
@@ -236,7 +236,7 @@ static int64_t be64(const char *p)
 }
 
 /* Parses a TZif header. The version byte is NUL for version 1, and '2' or higher otherwise. */
-static bool take_header(struct str *s, char *ret_version, struct counts *ret)
+static bool parse_header(struct str *s, char *ret_version, struct counts *ret)
 {
     if (s->n < HEADER_BYTES || !str_starts(*s, STR("TZif")))
         return false;
@@ -258,12 +258,12 @@ static uint64_t block_bytes(const struct counts *c, size_t time_bytes)
            (uint64_t)c->leap * (time_bytes + 4) + c->std + c->utc;
 }
 
-static const char *read_kinds(const char *types, const struct counts *c, struct arena *a,
-                              struct kind **ret)
+static const char *read_time_types(const char *types, const struct counts *c, struct arena *a,
+                                   struct time_type **ret)
 {
     struct str chars =
         arena_str(a, (struct str){.p = types + c->types * TYPE_BYTES, .n = c->chars});
-    struct kind *kinds = ARENA_ARRAY(a, struct kind, c->types);
+    struct time_type *kinds = ARENA_ARRAY(a, struct time_type, c->types);
 
     for (size_t i = 0; i < c->types; i++) {
         const char *row = types + i * TYPE_BYTES;
@@ -281,16 +281,16 @@ static const char *read_kinds(const char *types, const struct counts *c, struct 
 static const char *read_block(struct str block, const struct counts *c, struct arena *a,
                               struct tzif *z)
 {
-    const char *index = block.p + c->times * 8, *wrong;
+    const char *index = block.p + c->times * 8, *error;
     int64_t *at = ARENA_ARRAY(a, int64_t, c->times);
-    struct kind *kinds;
+    struct time_type *kinds;
 
     if (c->types == 0)
         return "it has no types";
-    wrong = read_kinds(index + c->times, c, a, &kinds);
-    if (wrong != NULL)
-        return wrong;
-    z->kinds = ARENA_ARRAY(a, const struct kind *, c->times);
+    error = read_time_types(index + c->times, c, a, &kinds);
+    if (error != NULL)
+        return error;
+    z->kinds = ARENA_ARRAY(a, const struct time_type *, c->times);
     for (size_t i = 0; i < c->times; i++) {
         uint8_t type = (uint8_t)index[i];
 
@@ -311,9 +311,9 @@ static const char *read_all(struct str s, struct arena *a, struct tzif *z)
 {
     struct counts c;
     char version;
-    const char *wrong;
+    const char *error;
 
-    if (!take_header(&s, &version, &c))
+    if (!parse_header(&s, &version, &c))
         return "it does not begin as TZif data do";
     if (version < '2')
         return "version 1 is too old";
@@ -321,13 +321,13 @@ static const char *read_all(struct str s, struct arena *a, struct tzif *z)
         return "it is cut off";
     /* Skip the version 1 block, which holds the same data with 32-bit times. */
     s = str_sub(s, block_bytes(&c, 4), s.n);
-    if (!take_header(&s, &version, &c))
+    if (!parse_header(&s, &version, &c))
         return "its second part does not begin as TZif data do";
     if (block_bytes(&c, 8) > s.n)
         return "it is cut off";
-    wrong = read_block(s, &c, a, z);
-    if (wrong != NULL)
-        return wrong;
+    error = read_block(s, &c, a, z);
+    if (error != NULL)
+        return error;
     s = str_sub(s, block_bytes(&c, 8), s.n);
     if (s.n < 2 || s.p[0] != '\n' || s.p[s.n - 1] != '\n')
         return "it has no footer";
@@ -340,10 +340,10 @@ static const char *read_all(struct str s, struct arena *a, struct tzif *z)
 int tzif_parse(struct str bytes, struct arena *a, struct tzif **ret, struct err *err)
 {
     struct tzif *z = ARENA_NEW(a, struct tzif);
-    const char *wrong = bytes.n <= TZIF_BYTES_MAX ? read_all(bytes, a, z) : "it is too large";
+    const char *error = bytes.n <= TZIF_BYTES_MAX ? read_all(bytes, a, z) : "it is too large";
 
-    if (wrong != NULL)
-        return err_set(err, -EBADMSG, "no time zone data: %s", wrong);
+    if (error != NULL)
+        return err_set(err, -EBADMSG, "no time zone data: %s", error);
     *ret = z;
     return 0;
 }
@@ -354,7 +354,7 @@ int tzif_at(const struct tzif *z, int64_t epoch_s, struct str *ret_abbreviation)
 {
     size_t from = 0, to = z->n;
     int64_t t = max_i64(-EPOCH_S_MAX, min_i64(epoch_s, EPOCH_S_MAX));
-    const struct kind *kind;
+    const struct time_type *kind;
 
     while (from < to) { /* Binary search for the first transition after t. */
         size_t middle = from + (to - from) / 2;

@@ -19,7 +19,7 @@
 
 struct entry { /* Index entry for one key of the map being parsed. */
     struct str key;
-    size_t place;
+    size_t index;
     bool merged; /* True if the key came from <<, so an explicit key may replace it. */
     UT_hash_handle hh;
 };
@@ -53,17 +53,17 @@ struct frame {
     bool flow;             /* True for flow style (brackets or braces). */
 };
 
-enum manner {
-    MANNER_GO,   /* Used by yaml_parse. */
-    MANNER_OWN,  /* Used by yaml_parse_own. */
-    MANNER_LOOSE /* Used by yaml_parse_loose. */
+enum mode {
+    MODE_GO,       /* Used by yaml_parse. */
+    MODE_STANDARD, /* Used by yaml_parse_own. */
+    MODE_LOOSE     /* Used by yaml_parse_loose. */
 };
 
 struct loader {
     struct arena *arena;
     struct arena *scratch; /* Holds map entries and anchors until parsing ends. */
     struct mistakes *mistakes;
-    enum manner manner;
+    enum mode mode;
     size_t depth_max, nodes_max;
     struct frame stack[YAML_DEPTH_MAX];
     size_t depth;
@@ -72,7 +72,7 @@ struct loader {
     struct yaml_node *root;
 };
 
-static int mistake_count(const struct loader *l)
+static int error_count(const struct loader *l)
 {
     return (int)(l->mistakes->n + l->mistakes->left_out);
 }
@@ -200,16 +200,16 @@ static void pair_add(struct loader *l, struct frame *f, struct pair pair, bool m
 {
     struct entry *entry = ARENA_NEW(l->scratch, struct entry);
 
-    *entry = (struct entry){.key = pair.key, .place = f->pairs.n, .merged = merged};
+    *entry = (struct entry){.key = pair.key, .index = f->pairs.n, .merged = merged};
     HASH_ADD_KEYPTR(hh, f->entries, entry->key.p, entry->key.n, entry);
     *VEC_PUSH(&f->pairs) = pair;
 }
 
-static void pair_replace(struct loader *l, struct frame *f, size_t place, struct pair pair)
+static void pair_replace(struct loader *l, struct frame *f, size_t index, struct pair pair)
 {
-    if (l->manner == MANNER_GO)
-        *VEC_PUSH(&f->replaced) = f->pairs.v[place];
-    f->pairs.v[place] = pair;
+    if (l->mode == MODE_GO)
+        *VEC_PUSH(&f->replaced) = f->pairs.v[index];
+    f->pairs.v[index] = pair;
 }
 
 static void pair_set(struct loader *l, struct frame *f, struct pair pair)
@@ -218,12 +218,12 @@ static void pair_set(struct loader *l, struct frame *f, struct pair pair)
 
     if (entry == NULL) {
         pair_add(l, f, pair, false);
-    } else if (entry->merged || l->manner == MANNER_LOOSE) {
-        pair_replace(l, f, entry->place, pair);
+    } else if (entry->merged || l->mode == MODE_LOOSE) {
+        pair_replace(l, f, entry->index, pair);
         entry->merged = false;
     } else {
         mistakes_add(l->mistakes, pair.line, "key \"" STR_FMT "\" already set in map, on line %d",
-                     STR_ARG(str_sub(pair.key, 0, 128)), f->pairs.v[entry->place].line);
+                     STR_ARG(str_sub(pair.key, 0, 128)), f->pairs.v[entry->index].line);
     }
 }
 
@@ -240,8 +240,8 @@ static void merge_map(struct loader *l, struct frame *f, const struct yaml_node 
 
         if (entry == NULL)
             pair_add(l, f, pair, true);
-        else if (entry->merged || l->manner != MANNER_OWN)
-            pair_replace(l, f, entry->place, pair);
+        else if (entry->merged || l->mode != MODE_STANDARD)
+            pair_replace(l, f, entry->index, pair);
     }
 }
 
@@ -262,9 +262,9 @@ static void merge(struct loader *l, struct frame *f, const struct yaml_node *sou
 }
 
 /* Adds a completed node to the enclosing list or map, or makes it the root. */
-static void place(struct loader *l, struct yaml_node *node)
+static void attach_node(struct loader *l, struct yaml_node *node)
 {
-    struct yaml_value meaning;
+    struct yaml_value resolved;
     struct frame *f;
     struct yaml_node *key;
     bool text;
@@ -292,8 +292,8 @@ static void place(struct loader *l, struct yaml_node *node)
         merge(l, f, node, key->line);
         return;
     }
-    text = !yaml_resolve(key, &meaning) || meaning.type == YAML_IS_TEXT;
-    if (text || l->manner != MANNER_LOOSE)
+    text = !yaml_resolve(key, &resolved) || resolved.type == YAML_IS_TEXT;
+    if (text || l->mode != MODE_LOOSE)
         pair_set(l, f,
                  (struct pair){.key = key->text, .value = node, .line = key->line, .text = text});
 }
@@ -312,7 +312,7 @@ static void decode_binary(struct loader *l, struct yaml_node *node)
 {
     if (!yaml_decode_binary(node->text, l->arena, &node->text))
         mistakes_add(l->mistakes, node->line, "!!binary value contains invalid base64 data");
-    else if (l->manner != MANNER_LOOSE && !utf8_valid(node->text))
+    else if (l->mode != MODE_LOOSE && !utf8_valid(node->text))
         mistakes_add(l->mistakes, node->line, "a !!binary value must be UTF-8 text");
     node->kind = YAML_SCALAR;
     node->quoted = true;
@@ -323,9 +323,9 @@ static void decode_binary(struct loader *l, struct yaml_node *node)
  * Go's library does, and it does not check values against their tags. */
 static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool plain)
 {
-    struct yaml_value meaning;
+    struct yaml_value resolved;
 
-    if (!yaml_resolve(node, &meaning))
+    if (!yaml_resolve(node, &resolved))
         mistakes_add(l->mistakes, node->line, "a value contradicts its tag %s", node->tag);
     if (plain && l->depth > 0 && l->stack[l->depth - 1].flow &&
         str_find_char(node->text, '?') < node->text.n)
@@ -347,10 +347,10 @@ static bool on_scalar(struct loader *l, const yaml_event_t *e, int line)
     node->tag = tag != NULL ? arena_str(l->arena, str_from(tag)).p : NULL;
     if (node->tag != NULL && strcmp(node->tag, YAML_BINARY_TAG) == 0)
         decode_binary(l, node);
-    if (l->manner == MANNER_LOOSE)
+    if (l->mode == MODE_LOOSE)
         check_loose_scalar(l, node, plain);
     (void)anchor_set(l, e->data.scalar.anchor, node);
-    place(l, node);
+    attach_node(l, node);
     return true;
 }
 
@@ -415,7 +415,7 @@ static void on_end(struct loader *l)
         f->anchor->open = false;
     frame_clear(f);
     l->depth--;
-    place(l, node);
+    attach_node(l, node);
 }
 
 /* Handles one libyaml event. Returns false at the end of the document or after a fatal error. */
@@ -441,7 +441,7 @@ static bool on_event(struct loader *l, const yaml_event_t *e)
         node = alias_resolve(l, str_from((const char *)e->data.alias.anchor), line);
         if (node == NULL)
             return false;
-        place(l, node);
+        attach_node(l, node);
         return true;
     case YAML_DOCUMENT_END_EVENT:
     case YAML_STREAM_END_EVENT:
@@ -492,7 +492,7 @@ static size_t indent_of(struct str line)
 /* Returns a hint for a value that unexpectedly continues on the next line. This happens if the line
  * above is not a valid key, or if the next line's key is indented deeper. Returns NULL if neither
  * applies. */
-static const char *advice_above(struct str above, struct str line)
+static const char *previous_line_hint(struct str above, struct str line)
 {
     if (odd_char_name(above) != NULL)
         return odd_char_name(above);
@@ -504,7 +504,7 @@ static const char *advice_above(struct str above, struct str line)
 
 /* Returns a hint that explains a common syntax error better than libyaml's message does, or NULL if
  * there is none. Updates *ret_line if the hint refers to a different line. */
-static const char *advice(const yaml_parser_t *p, struct str text, int *ret_line)
+static const char *syntax_hint(const yaml_parser_t *p, struct str text, int *ret_line)
 {
     int number = (int)p->problem_mark.line + 1, above = number - 1;
     struct str line = line_of(text, number), rest = line;
@@ -528,29 +528,29 @@ static const char *advice(const yaml_parser_t *p, struct str text, int *ret_line
     while (above > 1 && str_trim(line_of(text, above)).n == 0)
         above--;
     *ret_line = above;
-    return above > 0 ? advice_above(line_of(text, above), line) : NULL;
+    return above > 0 ? previous_line_hint(line_of(text, above), line) : NULL;
 }
 
-static void add_syntax_mistake(struct loader *l, const yaml_parser_t *p, struct str text)
+static void add_syntax_error(struct loader *l, const yaml_parser_t *p, struct str text)
 {
     int line = p->error == YAML_READER_ERROR ? line_at(text, p->problem_offset)
                                              : (int)p->problem_mark.line + 1;
     const char *problem = p->problem != NULL ? p->problem : "cannot be read";
     int at = line;
-    const char *cure = l->manner != MANNER_LOOSE ? advice(p, text, &at) : NULL;
-    char there[40] = "";
+    const char *hint = l->mode != MODE_LOOSE ? syntax_hint(p, text, &at) : NULL;
+    char hint_prefix[40] = "";
 
-    if (cure == NULL)
-        cure = "";
+    if (hint == NULL)
+        hint = "";
     else if (at == line)
-        (void)snprintf(there, sizeof(there), ": there is ");
+        (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is ");
     else
-        (void)snprintf(there, sizeof(there), ": there is, in line %d, ", at);
+        (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is, in line %d, ", at);
     if (p->context != NULL)
         mistakes_add(l->mistakes, line, "%s %s (line %d)%s%s", problem, p->context,
-                     (int)p->context_mark.line + 1, there, cure);
+                     (int)p->context_mark.line + 1, hint_prefix, hint);
     else
-        mistakes_add(l->mistakes, line, "%s%s%s", problem, there, cure);
+        mistakes_add(l->mistakes, line, "%s%s%s", problem, hint_prefix, hint);
 }
 
 /* Input is passed to libyaml in chunks of the size that Go's library reads. Invalid bytes after the
@@ -559,7 +559,7 @@ static void add_syntax_mistake(struct loader *l, const yaml_parser_t *p, struct 
 #define LIBYAML_BUFFER_BYTES KIB(16)
 #define GO_BUFFER_BYTES 512
 
-static int read_piece(void *arg, unsigned char *to, size_t room, size_t *ret_read)
+static int read_chunk(void *arg, unsigned char *to, size_t room, size_t *ret_read)
 {
     struct str *rest = arg;
     size_t n = GO_BUFFER_BYTES;
@@ -578,7 +578,7 @@ static int read_piece(void *arg, unsigned char *to, size_t room, size_t *ret_rea
 }
 
 /* Finds the next document that is not empty. Errors in it are not reported. */
-static void look_behind(struct loader *l, yaml_parser_t *parser)
+static void find_next_document(struct loader *l, yaml_parser_t *parser)
 {
     yaml_event_t event;
     bool empty = l->root != NULL;
@@ -605,25 +605,25 @@ static void run_parser(struct loader *l, struct str text)
         abort();
     /* Let libyaml detect the encoding. If the encoding is set explicitly, libyaml counts a byte
      * order mark as the first column. */
-    if (l->manner == MANNER_LOOSE)
-        yaml_parser_set_input(&parser, read_piece, &rest);
+    if (l->mode == MODE_LOOSE)
+        yaml_parser_set_input(&parser, read_chunk, &rest);
     else
         yaml_parser_set_input_string(&parser, (const unsigned char *)text.p, text.n);
     while (more) {
         if (yaml_parser_parse(&parser, &event) == 0) {
-            add_syntax_mistake(l, &parser, text);
+            add_syntax_error(l, &parser, text);
             break;
         }
         more = on_event(l, &event);
-        if (event.type == YAML_DOCUMENT_END_EVENT && l->manner != MANNER_LOOSE)
-            look_behind(l, &parser);
+        if (event.type == YAML_DOCUMENT_END_EVENT && l->mode != MODE_LOOSE)
+            find_next_document(l, &parser);
         yaml_event_delete(&event);
     }
     yaml_parser_delete(&parser);
 }
 
 /* Checks the limits on size and %TAG directives before the text is passed to libyaml. */
-static bool acceptable(struct str text, struct mistakes *m)
+static bool check_input_limits(struct str text, struct mistakes *m)
 {
     size_t directives = 0;
 
@@ -638,29 +638,29 @@ static bool acceptable(struct str text, struct mistakes *m)
     return directives <= DIRECTIVES_MAX;
 }
 
-static int parse(struct str text, enum manner manner, size_t depth_max, struct arena *a,
+static int parse(struct str text, enum mode mode, size_t depth_max, struct arena *a,
                  struct yaml_node **ret, struct mistakes *m)
 {
     struct loader *l;
     int before, found;
 
     assert(depth_max <= YAML_DEPTH_MAX);
-    if (!acceptable(text, m))
+    if (!check_input_limits(text, m))
         return -EINVAL;
     l = xcalloc(1, sizeof(*l));
     l->arena = a;
     l->scratch = arena_new(0);
     l->mistakes = m;
-    l->manner = manner;
+    l->mode = mode;
     l->depth_max = depth_max;
-    l->nodes_max = manner == MANNER_LOOSE ? YAML_LOOSE_NODES_MAX : YAML_NODES_MAX;
-    before = mistake_count(l);
+    l->nodes_max = mode == MODE_LOOSE ? YAML_LOOSE_NODES_MAX : YAML_NODES_MAX;
+    before = error_count(l);
     if (text.n != 0)
         run_parser(l, text);
     while (l->depth > 0)
         frame_clear(&l->stack[--l->depth]);
     HASH_CLEAR(hh, l->anchors);
-    found = mistake_count(l) - before;
+    found = error_count(l) - before;
     if (found == 0)
         *ret = l->root != NULL ? l->root : node_new(l, YAML_NULL, 1);
     arena_free(l->scratch);
@@ -668,7 +668,7 @@ static int parse(struct str text, enum manner manner, size_t depth_max, struct a
     return found == 0 ? 0 : -EINVAL;
 }
 
-static int parse_file(struct str text, enum manner manner, struct arena *a, struct yaml_node **ret,
+static int parse_file(struct str text, enum mode mode, struct arena *a, struct yaml_node **ret,
                       struct mistakes *m)
 {
     struct err err;
@@ -678,17 +678,17 @@ static int parse_file(struct str text, enum manner manner, struct arena *a, stru
         mistakes_add(m, line, "%s", err.text);
         return -EINVAL;
     }
-    return parse(yaml_unescape_quotes(text, a), manner, YAML_DEPTH_MAX, a, ret, m);
+    return parse(yaml_unescape_quotes(text, a), mode, YAML_DEPTH_MAX, a, ret, m);
 }
 
 int yaml_parse(struct str text, struct arena *a, struct yaml_node **ret, struct mistakes *m)
 {
-    return parse_file(text, MANNER_GO, a, ret, m);
+    return parse_file(text, MODE_GO, a, ret, m);
 }
 
 int yaml_parse_own(struct str text, struct arena *a, struct yaml_node **ret, struct mistakes *m)
 {
-    return parse_file(text, MANNER_OWN, a, ret, m);
+    return parse_file(text, MODE_STANDARD, a, ret, m);
 }
 
 int yaml_parse_loose(struct str text, size_t depth_max, struct arena *a, struct yaml_node **ret)
@@ -697,7 +697,7 @@ int yaml_parse_loose(struct str text, size_t depth_max, struct arena *a, struct 
     int r;
 
     mistakes_init(&m);
-    r = parse(text, MANNER_LOOSE, depth_max, a, ret, &m);
+    r = parse(text, MODE_LOOSE, depth_max, a, ret, &m);
     mistakes_clear(&m);
     return r;
 }

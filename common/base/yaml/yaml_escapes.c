@@ -5,11 +5,11 @@
 #include <yaml.h>
 
 /* Limit on strings that contain \', because each one requires another parse from the start. */
-#define TEXTS_MAX 300
+#define STRINGS_MAX 300
 
 /* Converts a libyaml character index to a byte offset. libyaml does not count the byte order
  * mark. */
-static size_t offset_of(struct str text, size_t index)
+static size_t char_to_byte_offset(struct str text, size_t index)
 {
     size_t i = str_starts(text, STR("\xEF\xBB\xBF")) ? 3 : 0;
 
@@ -22,7 +22,7 @@ static size_t offset_of(struct str text, size_t index)
 
 /* Returns the offset of the first \' that libyaml rejects, or text.n if there is none. Running the
  * parser is the only reliable way to know whether the escape is inside double quotes. */
-static size_t find_refused(struct str text)
+static size_t find_rejected_escape(struct str text)
 {
     yaml_parser_t parser;
     yaml_event_t event;
@@ -40,29 +40,29 @@ static size_t find_refused(struct str text)
         yaml_event_delete(&event);
     }
     if (parser.error == YAML_SCANNER_ERROR)
-        at = offset_of(text, parser.problem_mark.index);
+        at = char_to_byte_offset(text, parser.problem_mark.index);
     yaml_parser_delete(&parser);
     return str_starts(str_sub(text, at, text.n), STR("\\'")) ? at : text.n;
 }
 
 struct str yaml_unescape_quotes(struct str text, struct arena *a)
 {
-    struct str now = text;
-    size_t texts = 0, at;
+    struct str current = text;
+    size_t strings = 0, at;
     char *p;
 
     if (!str_contains(text, STR("\\'")))
         return text;
     p = arena_alloc(a, text.n + 1);
     memcpy(p, text.p, text.n);
-    now.p = p;
-    while ((at = find_refused(now)) < now.n) {
+    current.p = p;
+    while ((at = find_rejected_escape(current)) < current.n) {
         size_t to = at;
 
-        if (++texts > TEXTS_MAX)
+        if (++strings > STRINGS_MAX)
             return text;
-        while (at < now.n && p[at] != '"') { /* Rewrite the rest of this quoted string. */
-            bool escape = p[at] == '\\' && at + 1 < now.n;
+        while (at < current.n && p[at] != '"') { /* Rewrite the rest of this quoted string. */
+            bool escape = p[at] == '\\' && at + 1 < current.n;
 
             if (escape && p[at + 1] == '\'')
                 at++;
@@ -70,8 +70,8 @@ struct str yaml_unescape_quotes(struct str text, struct arena *a)
                 p[to++] = p[at++];
             p[to++] = p[at++];
         }
-        memmove(p + to, p + at, now.n - at);
-        now.n -= at - to;
+        memmove(p + to, p + at, current.n - at);
+        current.n -= at - to;
     }
-    return now;
+    return current;
 }

@@ -62,7 +62,7 @@ static bool is_sign(char c)
 
 /* ---- Integers ---- */
 
-static unsigned take_base(struct str *s)
+static unsigned parse_base(struct str *s)
 {
     char c = s->n > 1 ? (char)(s->p[1] | 0x20) : '\0';
 
@@ -100,7 +100,7 @@ static bool to_integer(struct str s, struct yaml_value *ret)
 
     if (sign)
         s = str_sub(s, 1, s.n);
-    base = take_base(&s);
+    base = parse_base(&s);
     if (!to_magnitude(s, base, &v))
         return false;
     if (v <= INT64_MAX)
@@ -152,7 +152,7 @@ static bool has_float_form(struct str s)
 #define EXPONENT_MAX 1000000
 
 /* Returns true if an out-of-range float is too small to represent, and false if it is too large. */
-static bool is_tiny(struct str s)
+static bool underflows(struct str s)
 {
     int64_t place = 0, exponent = 0;
     bool point = false, nonzero = false, minus = false;
@@ -186,7 +186,7 @@ static bool to_float(struct str s, struct yaml_value *ret)
         return false;
     if (!float_parse(s, &v)) {
         /* The value is out of range. Go rounds an underflow to zero, but rejects an overflow. */
-        if (!is_tiny(s))
+        if (!underflows(s))
             return false;
         v = s.p[0] == '-' ? -0.0 : 0.0;
     }
@@ -196,7 +196,7 @@ static bool to_float(struct str s, struct yaml_value *ret)
 
 /* If a number starts with a decimal point, Go requires each underscore to be between two digits. In
  * other numbers, it ignores underscores. */
-static bool underscores_fit(struct str s)
+static bool underscores_valid(struct str s)
 {
     if (s.p[0] != '.')
         return true;
@@ -217,7 +217,7 @@ static struct yaml_value number_or_text(struct str text)
         if (text.p[i] != '_')
             buf_add_char(&plain, text.p[i]);
     }
-    if (underscores_fit(text) && (text.p[0] == '.' || !to_integer(buf_str(&plain), &ret)))
+    if (underscores_valid(text) && (text.p[0] == '.' || !to_integer(buf_str(&plain), &ret)))
         (void)to_float(buf_str(&plain), &ret);
     return ret;
 }

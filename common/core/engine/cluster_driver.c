@@ -203,14 +203,14 @@ int64_t cluster_end(struct cluster *m, struct out *out)
 bool cluster_send_all(struct cluster *m, struct str key, struct str data)
 {
     struct buf part CLEARED = BUF_EMPTY;
-    bool said;
+    bool sent;
 
     part_add(&part, key, data);
-    said = part.n <= GOSSIP_ALONE_MAX && gossip_send_all(m->gossip, buf_str(&part), &m->out);
-    if (!said)
-        said =
+    sent = part.n <= GOSSIP_ALONE_MAX && gossip_send_all(m->gossip, buf_str(&part), &m->out);
+    if (!sent)
+        sent =
             gossip_broadcast(m->gossip, m->now, GOSSIP_TO_OURS, STR_EMPTY, buf_str(&part), &m->out);
-    return said;
+    return sent;
 }
 
 bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str data)
@@ -256,7 +256,7 @@ static unsigned fan_out(size_t peers)
 
 /* Builds the discovery options. A node does not wait for peers if none are configured, none are
  * expected, and it had none in its previous run. */
-static struct discovery_options peers_options_of(const struct cluster_options *o)
+static struct discovery_options discovery_options_from(const struct cluster_options *o)
 {
     return (struct discovery_options){
         .reconnect_interval_ms = o->reconnect_interval_ms,
@@ -288,7 +288,7 @@ bool cluster_start(struct cluster *m, const struct cluster_options *options, str
         return false;
     }
     m->gossip = gossip_new(&o, now);
-    m->discovery = discovery_new(peers_options_of(options), now);
+    m->discovery = discovery_new(discovery_options_from(options), now);
     discovery_expect(m->discovery, options->expected);
     return true;
 }

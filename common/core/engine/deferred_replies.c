@@ -110,7 +110,7 @@ void deferred_gone(struct deferred *d, uint64_t request_id)
     }
 }
 
-static void refuse(struct out *out, uint64_t request_id)
+static void reply_not_stored(struct out *out, uint64_t request_id)
 {
     struct engine_reply r = {
         .request_id = request_id,
@@ -143,7 +143,7 @@ void deferred_stored(struct deferred *d, struct out *out, uint64_t txn, enum sto
 
             out_reply(out, &r);
         } else {
-            refuse(out, w->reply.request_id);
+            reply_not_stored(out, w->reply.request_id);
         }
         drop(d, w);
     }

@@ -16,7 +16,7 @@ struct out {
     size_t replies_cap, sends_cap, rows_cap, logs_cap, ledger_cap, events_cap;
 };
 
-static void *slot(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
+static void *grow_array(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
 {
     void *grown;
 
@@ -34,17 +34,17 @@ static void *slot(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
 static void *writable(const void *p)
 {
     union {
-        const void *shown;
-        void *ours;
+        const void *as_const;
+        void *as_mutable;
     } u = {p};
 
-    return u.ours;
+    return u.as_mutable;
 }
 
 /* Appends a zeroed element to one of the output's arrays and returns a pointer to it. */
 #define APPEND(out, type, field) \
-    (((out)->o.field = slot((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
-                            &(out)->field##_cap, sizeof(type))), \
+    (((out)->o.field = grow_array((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
+                                  &(out)->field##_cap, sizeof(type))), \
      (type *)writable(&(out)->o.field[(out)->o.field##_n++]))
 
 struct engine_output engine_step(struct engine *e, const struct engine_input *in,
@@ -111,18 +111,19 @@ void out_reply_error(struct out *out, uint64_t request_id, int status, const cha
 
 size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_reply **ret)
 {
-    struct engine_reply *taken = ARENA_ARRAY(out->arena, struct engine_reply, out->o.replies_n + 1);
+    struct engine_reply *removed =
+        ARENA_ARRAY(out->arena, struct engine_reply, out->o.replies_n + 1);
     struct engine_reply *v = writable(out->o.replies);
-    size_t n = 0, left = 0;
+    size_t n = 0, kept = 0;
 
     for (size_t i = 0; i < out->o.replies_n; i++) {
         if (v[i].request_id >= first_id)
-            taken[n++] = v[i];
+            removed[n++] = v[i];
         else
-            v[left++] = v[i];
+            v[kept++] = v[i];
     }
-    out->o.replies_n = left;
-    *ret = taken;
+    out->o.replies_n = kept;
+    *ret = removed;
     return n;
 }
 
@@ -198,14 +199,14 @@ void out_log(struct out *out, enum log_level level, const char *component, const
 void out_ledger(struct out *out, const struct ledger_row *row)
 {
     struct ledger_row *r = APPEND(out, struct ledger_row, ledger);
-    struct str *texts[] = {&r->site,   &r->stream, &r->node,  &r->incident,
-                           &r->target, &r->reason, &r->cause, &r->what};
+    struct str *strings[] = {&r->site,   &r->stream, &r->node,  &r->incident,
+                             &r->target, &r->reason, &r->cause, &r->what};
 
     assert(row->verdict < LEDGER_VERDICTS);
     *r = *row;
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-        if (texts[i]->n > 0)
-            *texts[i] = arena_str(out->arena, *texts[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++) {
+        if (strings[i]->n > 0)
+            *strings[i] = arena_str(out->arena, *strings[i]);
     }
 }
 

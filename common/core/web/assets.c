@@ -76,7 +76,7 @@ static const struct web_asset {
     {"/web/tier.js", JS, web_tier, web_tier_end},
 };
 
-static const struct web_asset tier_of_edge = {"/web/tier.js", JS, web_edge, web_edge_end};
+static const struct web_asset edge_tier_asset = {"/web/tier.js", JS, web_edge, web_edge_end};
 
 const struct web_asset *web_asset_find(struct str path)
 {
@@ -89,18 +89,18 @@ const struct web_asset *web_asset_find(struct str path)
 
 const struct web_asset *web_asset_find_edge(struct str path)
 {
-    return str_eq_c(path, tier_of_edge.path) ? &tier_of_edge : web_asset_find(path);
+    return str_eq_c(path, edge_tier_asset.path) ? &edge_tier_asset : web_asset_find(path);
 }
 
 void web_asset_reply(const struct web_asset *asset, const struct engine_request *r, struct out *out)
 {
     struct str body = {asset->begin, (size_t)(asset->end - asset->begin)};
     struct str tag = arena_fmt(out_arena(out), "\"%016lx\"", xxh64(body.p, body.n, 0));
-    bool known = str_eq(r->if_none_match, tag);
+    bool not_modified = str_eq(r->if_none_match, tag);
 
     out_reply(out, &(struct engine_reply){
                        .request_id = r->id,
-                       .status = known ? 304 : 200,
+                       .status = not_modified ? 304 : 200,
                        .content_type = asset->type,
                        /* Revalidate using the ETag. */
                        .headers = {{"Cache-Control", STR("no-cache")},
@@ -111,5 +111,5 @@ void web_asset_reply(const struct web_asset *asset, const struct engine_request 
                                         "frame-ancestors 'none'")},
                                    {"X-Content-Type-Options", STR("nosniff")},
                                    {"Referrer-Policy", STR("no-referrer")}},
-                       .body = known ? STR_EMPTY : body});
+                       .body = not_modified ? STR_EMPTY : body});
 }
