@@ -5,9 +5,8 @@
 #define FRACTION_BITS 24           /* Number of fractional bits. */
 #define LOG2_10 UINT64_C(55732705) /* log2(10) in fixed point, rounded. */
 #define LN_2 UINT64_C(11629080)    /* ln(2) in fixed point, rounded. */
-#define SEND_LIMIT_BASE \
-    8 /* 7, because e^-7 is about 0.001, plus 1 because ln n is rounded down. \
-       */
+/* 7, because e^-7 is about 0.001, plus 1 because ln n is rounded down. */
+#define SEND_LIMIT_BASE 8
 
 /* Returns log2(v) in fixed point, rounded down. Each squaring of the mantissa yields the next
  * fractional bit. */
