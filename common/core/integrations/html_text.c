@@ -5,14 +5,14 @@
 #include "common/base/utf8.h"
 
 /* Maximum tag nesting depth. The text is truncated before a tag that exceeds it. */
-#define OPEN_MAX 32
+#define OPEN_TAGS_MAX 32
 #define TAG_MAX 4096  /* Maximum length of a tag in bytes. */
 #define ENTITY_MAX 12 /* Maximum length in bytes, enough for "&#x10FFFF;". */
 #define ELLIPSIS "\xe2\x80\xa6"
 
-enum kind { SEEN, OPENS, CLOSES };
+enum kind { TOKEN_TEXT, TOKEN_OPEN_TAG, TOKEN_CLOSE_TAG };
 
-struct piece {
+struct token {
     enum kind kind;
     struct str text; /* The complete source text of the token. */
     struct str name; /* Tag name, if the token is a tag. */
@@ -28,14 +28,14 @@ static struct str tag_name(struct str s)
     return str_sub(s, 0, n);
 }
 
-static bool read_tag(struct str s, struct piece *ret)
+static bool read_tag(struct str s, struct token *ret)
 {
     size_t end = s.p[0] == '<' ? str_find_char(str_sub(s, 0, TAG_MAX), '>') : TAG_MAX;
     bool closes = s.n > 1 && s.p[1] == '/';
 
     if (end >= TAG_MAX || end >= s.n)
         return false;
-    *ret = (struct piece){.kind = closes ? CLOSES : OPENS,
+    *ret = (struct token){.kind = closes ? TOKEN_CLOSE_TAG : TOKEN_OPEN_TAG,
                           .text = str_sub(s, 0, end + 1),
                           .name = tag_name(str_sub(s, closes ? 2 : 1, end))};
     return ret->name.n > 0;
@@ -43,7 +43,7 @@ static bool read_tag(struct str s, struct piece *ret)
 
 /* Returns true if Telegram decodes this entity. It supports numeric entities and four named ones,
  * and displays all others literally. */
-static bool is_known(struct str name)
+static bool is_supported_entity(struct str name)
 {
     static const char *const names[] = {"lt", "gt", "amp", "quot"};
     size_t i = 1;
@@ -62,34 +62,34 @@ static bool is_known(struct str name)
 
 /* Reads the entity at the start of `s`, if there is one. Every entity counts as one code unit,
  * because entities for characters above U+FFFF are rare. */
-static bool read_entity(struct str s, struct piece *ret)
+static bool read_entity(struct str s, struct token *ret)
 {
     size_t end = s.p[0] == '&' ? str_find_char(str_sub(s, 0, ENTITY_MAX), ';') : ENTITY_MAX;
 
-    if (end < 2 || end >= ENTITY_MAX || end >= s.n || !is_known(str_sub(s, 1, end)))
+    if (end < 2 || end >= ENTITY_MAX || end >= s.n || !is_supported_entity(str_sub(s, 1, end)))
         return false;
-    *ret = (struct piece){.text = str_sub(s, 0, end + 1), .size = 1};
+    *ret = (struct token){.text = str_sub(s, 0, end + 1), .size = 1};
     return true;
 }
 
-static struct piece next_piece(struct str s)
+static struct token next_token(struct str s)
 {
-    struct piece p;
+    struct token p;
     uint32_t rune;
     size_t n;
 
     if (read_tag(s, &p) || read_entity(s, &p))
         return p;
     n = utf8_decode(s, &rune);
-    return (struct piece){.text = str_sub(s, 0, n), .size = rune > 0xFFFF ? 2 : 1};
+    return (struct token){.text = str_sub(s, 0, n), .size = rune > 0xFFFF ? 2 : 1};
 }
 
 size_t html_text_size(struct str html)
 {
     size_t ret = 0;
 
-    for (struct piece p; html.n > 0; html = str_sub(html, p.text.n, html.n)) {
-        p = next_piece(html);
+    for (struct token p; html.n > 0; html = str_sub(html, p.text.n, html.n)) {
+        p = next_token(html);
         ret += p.size;
     }
     return ret;
@@ -97,18 +97,18 @@ size_t html_text_size(struct str html)
 
 struct str html_text_cut(struct str html, size_t max, struct arena *a)
 {
-    struct str open[OPEN_MAX];
-    size_t open_n = 0, seen = 1;
+    struct str open[OPEN_TAGS_MAX];
+    size_t open_n = 0, visible = 1;
     struct buf b = BUF_EMPTY;
 
-    for (struct piece p; html.n > 0; html = str_sub(html, p.text.n, html.n)) {
-        p = next_piece(html);
-        seen += p.size;
-        if (seen > max || (p.kind == OPENS && open_n == OPEN_MAX))
+    for (struct token p; html.n > 0; html = str_sub(html, p.text.n, html.n)) {
+        p = next_token(html);
+        visible += p.size;
+        if (visible > max || (p.kind == TOKEN_OPEN_TAG && open_n == OPEN_TAGS_MAX))
             break;
-        if (p.kind == OPENS)
+        if (p.kind == TOKEN_OPEN_TAG)
             open[open_n++] = p.name;
-        else if (p.kind == CLOSES && open_n > 0)
+        else if (p.kind == TOKEN_CLOSE_TAG && open_n > 0)
             open_n--;
         buf_add_str(&b, p.text);
     }

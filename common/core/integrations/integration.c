@@ -6,12 +6,13 @@
 #include <errno.h>
 
 /* Maximum number of alerts kept if a message with all alerts is too large. */
-#define ALERTS_ABRIDGED 1000
+#define REDUCED_ALERTS_MAX 1000
 #define BODY_BYTES_CHEAP MIB(1)
 #define FEW_ALERTS 5
-#define BODY_BYTES_READ KIB(64) /* Above this size, a body is assumed not to be read by people. */
+/* Above this size, a body is assumed not to be read by people. */
+#define HUMAN_BODY_BYTES_MAX KIB(64)
 #define LONG_TEXT 512
-#define SPREAD_LEAST_MS 2000
+#define JITTER_RANGE_MIN_MS 2000
 
 /* ---- service table lookup (see service_limits.h) ---- */
 
@@ -32,16 +33,16 @@ const struct service *service_find(const char *name)
     return ret != NULL ? ret : &unknown;
 }
 
-struct str service_word(const struct integration_call *c, const char *name, struct str said)
+struct str service_word(const struct integration_call *c, const char *name, struct str rendered)
 {
     const struct service_word *w = c->service->words;
 
     for (; w != NULL && w->name != NULL; w++) {
         if (strcmp(w->name, name) == 0 &&
-            (w->said == NULL || str_eq_nocase(said, str_from(w->said))))
-            return str_from(w->taken);
+            (w->rendered == NULL || str_eq_nocase(rendered, str_from(w->rendered))))
+            return str_from(w->accepted);
     }
-    return said;
+    return rendered;
 }
 
 /* ---- request headers ---- */
@@ -101,7 +102,7 @@ static bool make_smaller(struct part *p)
     static const size_t texts[] = {4096, 1024, 256};
 
     if (p->alerts_n > 1) {
-        p->alerts_n = p->alerts_n > ALERTS_ABRIDGED ? ALERTS_ABRIDGED : (p->alerts_n + 1) / 2;
+        p->alerts_n = p->alerts_n > REDUCED_ALERTS_MAX ? REDUCED_ALERTS_MAX : (p->alerts_n + 1) / 2;
         return true;
     }
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -149,7 +150,7 @@ static int build_largest(const struct integration *in, struct integration_call *
 
     while ((r = build_part(in, c, p, ret, err)) == -E2BIG) {
         too_many = p.alerts_n;
-        if (listed && c->unlisted) {
+        if (listed && c->list_never_shrinks) {
             listed = false;
             p = whole;
         } else if (!make_smaller(&p)) {
@@ -164,7 +165,7 @@ static int build_largest(const struct integration *in, struct integration_call *
     return r;
 }
 
-static bool has_longer_text(const struct notice *n, size_t bytes)
+static bool has_longer_annotation(const struct notice *n, size_t bytes)
 {
     for (size_t i = 0; i < n->alerts_n; i++) {
         LABELS_EACH (&n->alerts[i].annotations, it) {
@@ -177,15 +178,15 @@ static bool has_longer_text(const struct notice *n, size_t bytes)
 
 /* Rebuilds the message with truncated labels and annotations if only a few alerts fit, and keeps
  * the result if it has more alerts. This stops one verbose alert from crowding out the others. */
-static void cut_for_more(const struct integration *in, struct integration_call *c,
-                         struct engine_send *ret)
+static void truncate_to_fit_more_alerts(const struct integration *in, struct integration_call *c,
+                                        struct engine_send *ret)
 {
     struct integration_call before = *c;
     struct engine_send s;
     struct err err;
 
     if (c->whole->alerts_n - c->left_out >= FEW_ALERTS || c->text_max > 0 ||
-        c->body_bytes > BODY_BYTES_READ || !has_longer_text(c->whole, LONG_TEXT))
+        c->body_bytes > HUMAN_BODY_BYTES_MAX || !has_longer_annotation(c->whole, LONG_TEXT))
         return;
     if (build_largest(in, c, (struct part){c->whole->alerts_n, LONG_TEXT}, &s, &err) == 0 &&
         c->left_out < before.left_out)
@@ -197,20 +198,20 @@ static void cut_for_more(const struct integration *in, struct integration_call *
 /* Rebuilds the message with fallback text after a template has failed, so that the recipient still
  * gets the alerts and also sees the template error. `r` and *err are the result of the build
  * without fallback text. */
-static int build_mended(const struct integration *in, struct integration_call *c, struct part p,
-                        int r, struct engine_send *ret, struct err *err)
+static int build_with_fallbacks(const struct integration *in, struct integration_call *c,
+                                struct part p, int r, struct engine_send *ret, struct err *err)
 {
     struct err other;
-    int mended;
+    int fallback_rc;
 
-    c->mends = true;
-    mended = build_largest(in, c, p, ret, &other);
-    if (mended < 0 && r == 0)
+    c->use_fallbacks = true;
+    fallback_rc = build_largest(in, c, p, ret, &other);
+    if (fallback_rc < 0 && r == 0)
         *err = other;
-    else if (mended < 0)
+    else if (fallback_rc < 0)
         return r; /* Keep the first error, because the failed template is the root cause. */
     c->ignored = c->fault;
-    return mended;
+    return fallback_rc;
 }
 
 static int build_notice(const struct integration *in, struct integration_call *c,
@@ -220,20 +221,20 @@ static int build_notice(const struct integration *in, struct integration_call *c
     int r;
 
     c->integration = in;
-    c->fault = c->astray = c->address = STR_EMPTY;
+    c->fault = c->address_error = c->address = STR_EMPTY;
     c->escalates_ms = in->keeps_pages ? TIME_NEVER : 0;
-    c->mends = c->to_former_key = false;
+    c->use_fallbacks = c->to_former_key = false;
     c->service = service_find(in->name);
     c->whole = c->notice;
-    c->overlong = 0;
-    c->unlisted = false;
+    c->oversized_list_bytes = 0;
+    c->list_never_shrinks = false;
     r = build_largest(in, c, p, ret, err);
     if (c->fault.n > 0)
-        r = build_mended(in, c, p, r, ret, err);
+        r = build_with_fallbacks(in, c, p, r, ret, err);
     else if (r == 0 && c->left_out > 0)
-        cut_for_more(in, c, ret);
-    if (r >= 0 && c->astray.n > 0)
-        r = err_set(err, -ENXIO, STR_FMT, STR_ARG(c->astray));
+        truncate_to_fit_more_alerts(in, c, ret);
+    if (r >= 0 && c->address_error.n > 0)
+        r = err_set(err, -ENXIO, STR_FMT, STR_ARG(c->address_error));
     if (r != 0)
         c->left_out = 0;
     if (r == 0)
@@ -268,47 +269,48 @@ int integration_build(const struct integration *in, struct integration_call *c,
 
 /* Default meanings of HTTP status codes, used if no rule of the service matches (RFC 9110 §15.5,
  * RFC 6585 §4). */
-static const struct service_answer usual[] = {
-    {.status = 408, .means = SERVICE_PASSING},
-    {.status = 413, .means = SERVICE_TOO_LARGE},
-    {.status = 429, .means = SERVICE_PASSING},
+static const struct service_answer default_rules[] = {
+    {.status = 408, .meaning = SERVICE_PASSING},
+    {.status = 413, .meaning = SERVICE_TOO_LARGE},
+    {.status = 429, .meaning = SERVICE_PASSING},
 };
 
-static bool is_of_number(struct str s, size_t at)
+static bool is_number_char(struct str s, size_t at)
 {
     return at < s.n && (s.p[at] == '.' || ascii_is_digit(s.p[at]));
 }
 
 /* Returns true if `body` contains `words`. A numeric code must not be part of a longer number, so
  * that 5.3.4 does not match the address 10.5.3.4. */
-static bool says(struct str body, struct str words)
+static bool body_contains(struct str body, struct str words)
 {
-    bool number = is_of_number(words, 0);
+    bool number = is_number_char(words, 0);
 
     for (size_t i = 0; i + words.n <= body.n; i++) {
         if (str_starts(str_sub(body, i, body.n), words) &&
-            !(number && (is_of_number(body, i + words.n) || (i > 0 && is_of_number(body, i - 1)))))
+            !(number &&
+              (is_number_char(body, i + words.n) || (i > 0 && is_number_char(body, i - 1)))))
             return true;
     }
     return false;
 }
 
-static bool fits(const struct service_answer *a, const struct engine_delivery *d)
+static bool rule_matches(const struct service_answer *a, const struct engine_delivery *d)
 {
     return (a->status == 0 || a->status == d->status) &&
-           (a->words == NULL || says(d->body, str_from(a->words)));
+           (a->words == NULL || body_contains(d->body, str_from(a->words)));
 }
 
 enum service_meaning service_meaning(const struct service *s, const struct engine_delivery *d)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(s->answers) && s->answers[i].means != SERVICE_AS_JUDGED;
+    for (size_t i = 0; i < ARRAY_SIZE(s->answers) && s->answers[i].meaning != SERVICE_AS_JUDGED;
          i++) {
-        if (fits(&s->answers[i], d))
-            return s->answers[i].means;
+        if (rule_matches(&s->answers[i], d))
+            return s->answers[i].meaning;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(usual); i++) {
-        if (fits(&usual[i], d))
-            return usual[i].means;
+    for (size_t i = 0; i < ARRAY_SIZE(default_rules); i++) {
+        if (rule_matches(&default_rules[i], d))
+            return default_rules[i].meaning;
     }
     return SERVICE_AS_JUDGED;
 }
@@ -353,10 +355,10 @@ int64_t service_wait_ms(const struct service *s, const struct engine_delivery *d
 {
     const struct service_wait *w = &s->wait;
     double n = -1;
-    bool said = (w->member != NULL && number_in_json(d, str_from(w->member), &n)) ||
-                (w->after != NULL && number_after(d->body, str_from(w->after), &n));
+    bool found = (w->member != NULL && number_in_json(d, str_from(w->member), &n)) ||
+                 (w->after != NULL && number_after(d->body, str_from(w->after), &n));
 
-    if (!said || !(n >= 0))
+    if (!found || !(n >= 0))
         return max_i64(d->retry_after_ms, w->least_ms);
     if (w->whole_ms_above == 0 || n <= (double)w->whole_ms_above || n > (double)(int64_t)n)
         n *= (double)w->unit_ms;
@@ -367,16 +369,16 @@ int64_t service_wait_ms(const struct service *s, const struct engine_delivery *d
 
 /* Builds a smaller version of the rejected message into *next, as the next request of this attempt.
  * Returns false if the message cannot be made smaller. */
-static bool answer_smaller(const struct integration *in, struct integration_call *c,
-                           struct engine_send *next)
+static bool build_smaller_request(const struct integration *in, struct integration_call *c,
+                                  struct engine_send *next)
 {
     struct part p = {.alerts_n = c->whole->alerts_n - c->left_out, .text_max = c->text_max};
-    size_t refused = c->body_bytes;
+    size_t rejected_bytes = c->body_bytes;
     struct err err = {0};
 
     while (make_smaller(&p)) {
         c->flow = NULL;
-        if (build_part(in, c, p, next, &err) == 0 && c->body_bytes < refused)
+        if (build_part(in, c, p, next, &err) == 0 && c->body_bytes < rejected_bytes)
             return true;
     }
     return false;
@@ -384,22 +386,22 @@ static bool answer_smaller(const struct integration *in, struct integration_call
 
 /* Adds random jitter to a retry delay, so that requests waiting for the same service are not all
  * retried at the same moment. */
-static int64_t spread(const struct integration_call *c, int64_t delay_ms)
+static int64_t add_jitter(const struct integration_call *c, int64_t delay_ms)
 {
     if (delay_ms <= 0 || c->env->rand == NULL)
         return max_i64(delay_ms, 0);
-    return delay_ms + rand_between(c->env->rand, 0, max_i64(delay_ms / 2, SPREAD_LEAST_MS));
+    return delay_ms + rand_between(c->env->rand, 0, max_i64(delay_ms / 2, JITTER_RANGE_MIN_MS));
 }
 
 /* Applies the service's error rules to the result `j` of a rejected request, and returns the
  * adjusted result. */
-static struct judgement refused(const struct integration *in, struct integration_call *c,
-                                const struct engine_delivery *d, struct judgement j,
-                                struct engine_send *next)
+static struct judgement apply_error_rules(const struct integration *in, struct integration_call *c,
+                                          const struct engine_delivery *d, struct judgement j,
+                                          struct engine_send *next)
 {
     switch (service_meaning(c->service, d)) {
     case SERVICE_TOO_LARGE:
-        if (answer_smaller(in, c, next))
+        if (build_smaller_request(in, c, next))
             return (struct judgement){.verdict = VERDICT_NEXT};
         j.verdict = VERDICT_GIVE_UP;
         break;
@@ -416,7 +418,7 @@ static struct judgement refused(const struct integration *in, struct integration
         break;
     }
     if (j.verdict == VERDICT_RETRY)
-        j.delay_ms = spread(c, max_i64(service_wait_ms(c->service, d), j.delay_ms));
+        j.delay_ms = add_jitter(c, max_i64(service_wait_ms(c->service, d), j.delay_ms));
     if (j.error.n == 0)
         j.error = arena_fmt(c->arena, "unexpected status code %d", d->status);
     return j;
@@ -436,13 +438,13 @@ static bool is_web_page(const struct engine_delivery *d)
     return false;
 }
 
-static struct judgement judge_delivery(const struct integration *in, struct integration_call *c,
-                                       const struct engine_delivery *d, struct engine_send *next)
+static struct judgement classify_delivery(const struct integration *in, struct integration_call *c,
+                                          const struct engine_delivery *d, struct engine_send *next)
 {
     bool is_final = in->is_final_unanswered != NULL && in->is_final_unanswered(c);
-    bool broke_off = d->outcome == SEND_AMBIGUOUS && d->status / 100 == 2;
+    bool incomplete_2xx = d->outcome == SEND_AMBIGUOUS && d->status / 100 == 2;
     struct judgement unanswered = {.verdict = is_final ? VERDICT_GIVE_UP : VERDICT_RETRY,
-                                   .delay_ms = spread(c, c->service->wait.least_ms),
+                                   .delay_ms = add_jitter(c, c->service->wait.least_ms),
                                    .reason = "other",
                                    .error = d->error};
     struct judgement j;
@@ -450,17 +452,17 @@ static struct judgement judge_delivery(const struct integration *in, struct inte
     *next = (struct engine_send){0};
     /* For a 413, the status is enough even if the response is incomplete, because the server may
      * stop reading and close the connection. */
-    if (d->outcome != SEND_ANSWERED && !broke_off && d->status != 413)
+    if (d->outcome != SEND_ANSWERED && !incomplete_2xx && d->status != 413)
         return unanswered;
     if (d->elsewhere && d->status / 100 == 2 && is_web_page(d))
         return message_refused(c->arena, VERDICT_GIVE_UP, message_reason(401),
                                "redirected to a web page, perhaps to log in, which does not take "
                                "the message");
     j = in->judge(c, d, next);
-    if (broke_off && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
+    if (incomplete_2xx && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
         return unanswered; /* The incomplete body was not enough to confirm success. */
     if (j.verdict == VERDICT_RETRY || j.verdict == VERDICT_GIVE_UP)
-        j = refused(in, c, d, j, next);
+        j = apply_error_rules(in, c, d, j, next);
     if (j.verdict == VERDICT_NEXT) {
         c->body_bytes = next->body.n;
         add_user_agent(c, next);
@@ -471,7 +473,7 @@ static struct judgement judge_delivery(const struct integration *in, struct inte
 struct judgement integration_judge(const struct integration *in, struct integration_call *c,
                                    const struct engine_delivery *d, struct engine_send *next)
 {
-    struct judgement j = judge_delivery(in, c, d, next);
+    struct judgement j = classify_delivery(in, c, d, next);
 
     j.error = secrets_redact(in, c, j.error);
     j.partly = secrets_redact(in, c, j.partly);

@@ -73,8 +73,9 @@ struct integration_call {
     struct str fault; /* Error from the first template that failed. */
     /* Error from a destination template that uses a contact the user does not have. If set, the
      * message is not sent. */
-    struct str astray;
-    bool mends; /* If true, failed templates are replaced with fallback text (see message.h). */
+    struct str address_error;
+    /* If true, failed templates are replaced with fallback text (see message.h). */
+    bool use_fallbacks;
     const struct service *service; /* The service's limits (see service_limits.h). */
     /* The complete notice. `notice` may have fewer alerts and shorter labels and annotations. */
     const struct notice *whole;
@@ -83,10 +84,11 @@ struct integration_call {
      * itself. */
     bool counted;
     size_t body_bytes; /* Body size of the most recent request. */
-    size_t overlong; /* Size in bytes of the last alert list that was too long, or 0 if none was. */
+    /* Size in bytes of the last alert list that was too long, or 0 if none was. */
+    size_t oversized_list_bytes;
     /* True if the oversized text does not shrink with fewer alerts. It is then rendered from all
      * alerts and truncated. */
-    bool unlisted;
+    bool list_never_shrinks;
 };
 
 enum verdict { VERDICT_SENT, VERDICT_RETRY, VERDICT_GIVE_UP, VERDICT_NEXT };

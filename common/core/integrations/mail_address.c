@@ -41,7 +41,7 @@ static void skip(struct parser *p, size_t n)
     p->rest = str_sub(p->rest, n, p->rest.n);
 }
 
-static bool take(struct parser *p, char c)
+static bool consume(struct parser *p, char c)
 {
     if (peek(p) != c)
         return false;
@@ -87,7 +87,7 @@ static int decode(struct parser *p, const char *where, uint32_t *ret_rune, size_
  * display name allows them anywhere. */
 enum dots { DOTS_BETWEEN, DOTS_ANYWHERE };
 
-static int take_atom(struct parser *p, enum dots dots, struct str *ret)
+static int parse_atom(struct parser *p, enum dots dots, struct str *ret)
 {
     struct str whole = p->rest;
     uint32_t r;
@@ -113,7 +113,7 @@ static int take_atom(struct parser *p, enum dots dots, struct str *ret)
 }
 
 /* Parses a quoted string and returns its unescaped content in *ret. */
-static int take_quoted(struct parser *p, struct str *ret)
+static int parse_quoted(struct parser *p, struct str *ret)
 {
     char *text = arena_alloc(p->arena, p->rest.n);
     bool escaped = false;
@@ -145,7 +145,7 @@ static int take_quoted(struct parser *p, struct str *ret)
 
 /* Parses a comment whose opening "(" has already been consumed. Comments may nest, and a backslash
  * escapes the next character. Returns false if the comment is not closed. */
-static bool take_comment(struct parser *p, struct str *ret)
+static bool parse_comment(struct parser *p, struct str *ret)
 {
     struct str whole = p->rest;
     unsigned depth = 1;
@@ -168,8 +168,8 @@ static int skip_comments(struct parser *p)
     struct str comment;
 
     skip_space(p);
-    while (take(p, '(')) {
-        if (!take_comment(p, &comment))
+    while (consume(p, '(')) {
+        if (!parse_comment(p, &comment))
             return fail(p, "misformatted parenthetical comment");
         skip_space(p);
     }
@@ -187,7 +187,7 @@ static bool is_dot_atom_text(struct str s)
 
 /* Parses a display name and joins its words with single spaces. Sets *ret_bare if the name is a
  * single word, which may have been intended as an address. */
-static int take_phrase(struct parser *p, struct str *ret, bool *ret_bare)
+static int parse_phrase(struct parser *p, struct str *ret, bool *ret_bare)
 {
     size_t words = 0;
     struct str word = STR_EMPTY;
@@ -201,7 +201,7 @@ static int take_phrase(struct parser *p, struct str *ret, bool *ret_bare)
         skip_space(p);
         if (p->rest.n == 0)
             break;
-        r = peek(p) == '"' ? take_quoted(p, &word) : take_atom(p, DOTS_ANYWHERE, &word);
+        r = peek(p) == '"' ? parse_quoted(p, &word) : parse_atom(p, DOTS_ANYWHERE, &word);
         if (r < 0 && words > 0)
             break;
         if (r < 0) {
@@ -221,7 +221,7 @@ static int take_phrase(struct parser *p, struct str *ret, bool *ret_bare)
 
 /* Parses a domain literal such as [192.0.2.1]. Checking that it is a valid IP address is left to
  * the mail server. */
-static int take_literal(struct parser *p, struct str *ret)
+static int parse_literal(struct parser *p, struct str *ret)
 {
     struct str whole = p->rest;
 
@@ -231,7 +231,7 @@ static int take_literal(struct parser *p, struct str *ret)
             return fail_quoting(p, "bad character in domain-literal", str_sub(p->rest, 0, 1));
         skip(p, 1);
     }
-    if (!take(p, ']'))
+    if (!consume(p, ']'))
         return fail(p, "unclosed domain-literal");
     *ret = str_sub(whole, 0, whole.n - p->rest.n);
     return 0;
@@ -244,7 +244,7 @@ static struct str local_part(struct parser *p, struct str text)
     struct str atom;
     struct buf b = BUF_EMPTY;
 
-    if (take_atom(&plain, DOTS_BETWEEN, &atom) == 0 && plain.rest.n == 0)
+    if (parse_atom(&plain, DOTS_BETWEEN, &atom) == 0 && plain.rest.n == 0)
         return text;
     buf_add_char(&b, '"');
     for (size_t i = 0; i < text.n; i++) {
@@ -256,7 +256,7 @@ static struct str local_part(struct parser *p, struct str text)
     return buf_take(&b, p->arena);
 }
 
-static int take_spec(struct parser *p, struct str *ret)
+static int parse_spec(struct parser *p, struct str *ret)
 {
     struct str local = STR_EMPTY, domain = STR_EMPTY;
     int r;
@@ -264,17 +264,17 @@ static int take_spec(struct parser *p, struct str *ret)
     skip_space(p);
     if (p->rest.n == 0)
         return fail(p, "no addr-spec");
-    r = peek(p) == '"' ? take_quoted(p, &local) : take_atom(p, DOTS_BETWEEN, &local);
+    r = peek(p) == '"' ? parse_quoted(p, &local) : parse_atom(p, DOTS_BETWEEN, &local);
     if (r < 0)
         return r;
     if (local.n == 0)
         return fail(p, "empty quoted string in addr-spec");
-    if (!take(p, '@'))
+    if (!consume(p, '@'))
         return fail(p, "missing @ in addr-spec");
     skip_space(p);
     if (p->rest.n == 0)
         return fail(p, "no domain in addr-spec");
-    r = peek(p) == '[' ? take_literal(p, &domain) : take_atom(p, DOTS_BETWEEN, &domain);
+    r = peek(p) == '[' ? parse_literal(p, &domain) : parse_atom(p, DOTS_BETWEEN, &domain);
     if (r < 0)
         return r;
     local = local_part(p, local);
@@ -282,18 +282,18 @@ static int take_spec(struct parser *p, struct str *ret)
     return 0;
 }
 
-static int take_name_comment(struct parser *p, struct str *ret)
+static int parse_name_comment(struct parser *p, struct str *ret)
 {
     skip_space(p);
-    if (take(p, '(') && !take_comment(p, ret))
+    if (consume(p, '(') && !parse_comment(p, ret))
         return fail(p, "misformatted parenthetical comment");
     return 0;
 }
 
-static int take_group(struct parser *p);
+static int parse_group(struct parser *p);
 
 /* Parses a bare address or, failing that, "name <address>" or a group ("name: address, …;"). */
-static int take_address(struct parser *p, bool may_be_group)
+static int parse_address(struct parser *p, bool may_be_group)
 {
     struct parser before;
     struct address found = {0};
@@ -303,57 +303,57 @@ static int take_address(struct parser *p, bool may_be_group)
     if (p->rest.n == 0)
         return fail(p, "no address");
     before = *p;
-    if (take_spec(p, &found.spec) == 0) {
-        int r = take_name_comment(p, &found.name);
+    if (parse_spec(p, &found.spec) == 0) {
+        int r = parse_name_comment(p, &found.name);
 
         *VEC_PUSH(&p->found) = found;
         return r;
     }
     *p = before;
-    if (peek(p) != '<' && take_phrase(p, &found.name, &bare) < 0)
+    if (peek(p) != '<' && parse_phrase(p, &found.name, &bare) < 0)
         return p->err->code;
     skip_space(p);
-    if (may_be_group && take(p, ':'))
-        return take_group(p);
-    if (!take(p, '<'))
+    if (may_be_group && consume(p, ':'))
+        return parse_group(p);
+    if (!consume(p, '<'))
         return fail(p, bare ? "missing '@' or angle-addr" : "no angle-addr");
-    if (take_spec(p, &found.spec) < 0)
+    if (parse_spec(p, &found.spec) < 0)
         return p->err->code;
-    if (!take(p, '>'))
+    if (!consume(p, '>'))
         return fail(p, "unclosed angle-addr");
     *VEC_PUSH(&p->found) = found;
     return 0;
 }
 
-static int take_group(struct parser *p)
+static int parse_group(struct parser *p)
 {
     skip_space(p);
-    if (take(p, ';'))
+    if (consume(p, ';'))
         return skip_comments(p);
     for (;;) {
         skip_space(p);
-        if (take_address(p, false) < 0 || skip_comments(p) < 0)
+        if (parse_address(p, false) < 0 || skip_comments(p) < 0)
             return p->err->code;
-        if (take(p, ';'))
+        if (consume(p, ';'))
             return skip_comments(p);
-        if (!take(p, ','))
+        if (!consume(p, ','))
             return fail(p, "expected comma");
     }
 }
 
-static int take_list(struct parser *p)
+static int parse_list(struct parser *p)
 {
     do {
         skip_space(p);
-        if (take(p, ','))
+        if (consume(p, ','))
             continue;
-        if (take_address(p, true) < 0 || skip_comments(p) < 0)
+        if (parse_address(p, true) < 0 || skip_comments(p) < 0)
             return p->err->code;
         if (p->rest.n == 0)
             return 0;
         if (peek(p) != ',')
             return fail(p, "expected comma");
-        while (take(p, ','))
+        while (consume(p, ','))
             skip_space(p);
     } while (p->rest.n > 0);
     return p->found.n > 0 ? 0 : fail(p, "no address");
@@ -365,7 +365,7 @@ int address_list_read(struct arena *a, struct str text, const struct address **r
     struct err why = {0};
     struct parser p = {.arena = a, .rest = text, .err = &why};
     struct address *copy;
-    int r = take_list(&p);
+    int r = parse_list(&p);
 
     if (r < 0) {
         VEC_CLEAR(&p.found);

@@ -35,7 +35,7 @@ static int execute(const struct message *m, enum template_mode mode, struct tv d
 
 /* Returns the setting whose value is `text`, compared by pointer. Returns NULL if `text` is not a
  * top-level setting, for example if it is part of a nested one. */
-static const struct config_field *field_of(const struct integration_call *c, struct str text)
+static const struct config_field *find_field(const struct integration_call *c, struct str text)
 {
     for (size_t i = 0; i < c->integration->section.fields_n; i++) {
         const struct config_field *f = &c->integration->section.fields[i];
@@ -52,7 +52,7 @@ static const struct config_field *field_of(const struct integration_call *c, str
 
 /* Returns true if the setting `f` is the main text of the message. `f` is NULL for a nested string,
  * which counts as main text if the user defines the payload. */
-static bool is_body(const struct integration_call *c, const struct config_field *f)
+static bool is_main_text(const struct integration_call *c, const struct config_field *f)
 {
     static const char *const names[] = {"text", "message", "description", "state_message", "html"};
 
@@ -71,8 +71,8 @@ static bool is_body(const struct integration_call *c, const struct config_field 
     "}}"
 
 /* Renders the template `before`, followed by a note that shows the recorded template error. */
-static struct str with_fault(const struct message *m, enum template_mode mode, struct tv data,
-                             struct str before)
+static struct str render_with_error(const struct message *m, enum template_mode mode,
+                                    struct tv data, struct str before)
 {
     const char *open = mode == TEMPLATE_HTML ? "<pre>" : "\n";
     const char *close = mode == TEMPLATE_HTML ? "</pre>" : "";
@@ -91,29 +91,29 @@ static struct str with_fault(const struct message *m, enum template_mode mode, s
 /* Returns true if the template `text` may select the destination of the message. Such a template
  * must not get fallback text if the user lacks the contact it refers to, because the message could
  * reach the wrong person. */
-static bool is_address(const struct integration_call *c, struct str text)
+static bool is_destination(const struct integration_call *c, struct str text)
 {
-    const struct config_field *f = field_of(c, text);
+    const struct config_field *f = find_field(c, text);
 
-    return f == NULL || (f->fallback == NULL && !is_body(c, f));
+    return f == NULL || (f->fallback == NULL && !is_main_text(c, f));
 }
 
-/* Returns the fallback text for the failed template `text`. `partly` is the output that the
+/* Returns the fallback text for the failed template `text`. `partial_output` is the output that the
  * template produced before it failed. */
-static struct str replacement(const struct message *m, enum template_mode mode, struct tv data,
-                              struct str text, struct str partly)
+static struct str fallback_text(const struct message *m, enum template_mode mode, struct tv data,
+                                struct str text, struct str partial_output)
 {
-    const struct config_field *f = field_of(m->call, text);
+    const struct config_field *f = find_field(m->call, text);
     struct str ret = STR_EMPTY;
     struct err ignored;
 
-    if (is_body(m->call, f))
-        return with_fault(m, mode, data,
-                          mode == TEMPLATE_HTML ? STR("<pre>" PLAIN_ALERTS "</pre>")
-                                                : STR(PLAIN_ALERTS));
+    if (is_main_text(m->call, f))
+        return render_with_error(m, mode, data,
+                                 mode == TEMPLATE_HTML ? STR("<pre>" PLAIN_ALERTS "</pre>")
+                                                       : STR(PLAIN_ALERTS));
     if (f == NULL || f->fallback == NULL ||
         execute(m, mode, data, str_from(f->fallback), &ret, &ignored) < 0)
-        return partly;
+        return partial_output;
     return ret;
 }
 
@@ -128,16 +128,16 @@ static struct str render(struct message *m, enum template_mode mode, struct tv d
     if (m->failed < 0)
         return STR_EMPTY;
     r = execute(m, mode, data, text, &ret, &err);
-    if (r == -ENXIO && is_address(c, text))
-        c->astray = arena_str(c->arena, str_from(err.text));
-    m->replaced = r < 0 && r != -E2BIG && c->mends;
-    if (r == 0 && c->mends && text.n > 0 && field_of(c, text) != NULL &&
-        is_body(c, field_of(c, text)))
-        return with_fault(m, mode, data, text);
+    if (r == -ENXIO && is_destination(c, text))
+        c->address_error = arena_str(c->arena, str_from(err.text));
+    m->replaced = r < 0 && r != -E2BIG && c->use_fallbacks;
+    if (r == 0 && c->use_fallbacks && text.n > 0 && find_field(c, text) != NULL &&
+        is_main_text(c, find_field(c, text)))
+        return render_with_error(m, mode, data, text);
     if (r < 0 && r != -E2BIG && c->fault.n == 0)
         c->fault = arena_str(c->arena, str_from(err.text));
     if (m->replaced)
-        return replacement(m, mode, data, text, ret);
+        return fallback_text(m, mode, data, text, ret);
     m->failed = r;
     if (r < 0)
         m->err = err;

@@ -11,7 +11,7 @@
  * templates. In a tree that was parsed from a template's output, the strings are written as they
  * are. */
 
-struct deep {
+struct nested_writer {
     struct message *m; /* NULL while writing a tree parsed from a template's output. */
     struct json_writer *w;
     struct err *err;
@@ -20,18 +20,18 @@ struct deep {
 /* A map entry with its rendered key. */
 struct entry {
     struct str key;
-    size_t place;
+    size_t position;
     const struct yaml_node *value;
 };
 
-static int put_value(struct deep *d, const struct yaml_node *n, enum message_keys keys);
+static int put_value(struct nested_writer *d, const struct yaml_node *n, enum message_keys keys);
 
 static bool is_collection(const struct yaml_node *n)
 {
     return n->kind == YAML_LIST || n->kind == YAML_MAP;
 }
 
-static int render(struct deep *d, struct str text, struct str *ret)
+static int render(struct nested_writer *d, struct str text, struct str *ret)
 {
     *ret = d->m != NULL ? message_text(d->m, text) : text;
     return d->m != NULL ? message_check(d->m, d->err) : 0;
@@ -53,9 +53,9 @@ static bool is_quoted_number(struct str text, struct arena *a)
            (v.type == YAML_IS_INT || v.type == YAML_IS_UINT || v.type == YAML_IS_FLOAT);
 }
 
-static int put_text(struct deep *d, struct str template)
+static int put_text(struct nested_writer *d, struct str template)
 {
-    struct deep final = {.w = d->w, .err = d->err};
+    struct nested_writer final = {.w = d->w, .err = d->err};
     struct yaml_node *read = NULL;
     struct yaml_value meaning;
     struct str text, trimmed;
@@ -80,7 +80,7 @@ static int put_text(struct deep *d, struct str template)
     return r;
 }
 
-static int put_double(struct deep *d, double v)
+static int put_double(struct nested_writer *d, double v)
 {
     if (isnan(v))
         return err_set(d->err, -EDOM, "json: unsupported value: NaN");
@@ -90,7 +90,7 @@ static int put_double(struct deep *d, double v)
     return 0;
 }
 
-static int put_scalar(struct deep *d, const struct yaml_node *n)
+static int put_scalar(struct nested_writer *d, const struct yaml_node *n)
 {
     struct yaml_value v;
 
@@ -122,7 +122,7 @@ static int put_scalar(struct deep *d, const struct yaml_node *n)
 
 /* ---- collections ---- */
 
-static int put_list(struct deep *d, const struct yaml_node *n)
+static int put_list(struct nested_writer *d, const struct yaml_node *n)
 {
     int r = 0;
 
@@ -139,12 +139,12 @@ static int compare(const void *x, const void *y)
     const struct entry *a = x, *b = y;
     int order = str_cmp(a->key, b->key);
 
-    return order != 0 ? order : a->place < b->place ? -1 : a->place > b->place;
+    return order != 0 ? order : a->position < b->position ? -1 : a->position > b->position;
 }
 
 /* Stores the entries of the map `n` in `v`, sorted by key. If several keys render to the same
  * string, the last entry wins. */
-static int collect(struct deep *d, const struct yaml_node *n, enum message_keys keys,
+static int collect(struct nested_writer *d, const struct yaml_node *n, enum message_keys keys,
                    struct entry *v, size_t *ret_n)
 {
     size_t all = 0, kept = 0;
@@ -160,7 +160,7 @@ static int collect(struct deep *d, const struct yaml_node *n, enum message_keys 
         }
         if (r < 0)
             return r;
-        v[all] = (struct entry){.key = key, .place = all, .value = n->items[i]};
+        v[all] = (struct entry){.key = key, .position = all, .value = n->items[i]};
         all++;
     }
     qsort(v, all, sizeof(*v), compare);
@@ -172,7 +172,7 @@ static int collect(struct deep *d, const struct yaml_node *n, enum message_keys 
     return 0;
 }
 
-static int put_map(struct deep *d, const struct yaml_node *n, enum message_keys keys)
+static int put_map(struct nested_writer *d, const struct yaml_node *n, enum message_keys keys)
 {
     struct entry *v = xcalloc(n->n + 1, sizeof(*v));
     size_t count = 0;
@@ -191,7 +191,7 @@ static int put_map(struct deep *d, const struct yaml_node *n, enum message_keys 
 }
 
 /* Writes any YAML node as JSON. The recursion is limited to JSON_WRITER_DEPTH_MAX levels. */
-static int put_value(struct deep *d, const struct yaml_node *n, enum message_keys keys)
+static int put_value(struct nested_writer *d, const struct yaml_node *n, enum message_keys keys)
 {
     if (d->w->out->overflow)
         return err_set(d->err, -E2BIG, "the message is larger than %zu bytes", d->w->out->max);
@@ -205,7 +205,7 @@ static int put_value(struct deep *d, const struct yaml_node *n, enum message_key
 int message_deep(struct message *m, const struct yaml_node *value, enum message_keys keys,
                  struct json_writer *w, struct err *err)
 {
-    struct deep d = {.m = m, .w = w, .err = err};
+    struct nested_writer d = {.m = m, .w = w, .err = err};
 
     return put_value(&d, value, keys);
 }

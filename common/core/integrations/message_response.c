@@ -120,7 +120,7 @@ const char *message_reason(int status)
     return status >= 400 && status < 500 ? "clientError" : "other";
 }
 
-static bool is_in(const int *v, int status)
+static bool is_listed_status(const int *v, int status)
 {
     for (; v != NULL && *v != 0; v++) {
         if (*v == status)
@@ -136,7 +136,7 @@ struct judgement message_judge(const struct integration_call *c, const struct en
 
     if (d->status >= 200 && d->status < 300)
         return (struct judgement){.verdict = VERDICT_SENT};
-    if (d->status / 100 == 5 || is_in(retry, d->status)) {
+    if (d->status / 100 == 5 || is_listed_status(retry, d->status)) {
         j.verdict = VERDICT_RETRY;
         j.delay_ms = max_i64(d->retry_after_ms, 0);
     }

@@ -106,7 +106,7 @@ struct str url_join(struct arena *a, struct str url, struct str path)
 
 struct parameter {
     struct str key, value;
-    size_t place;
+    size_t position;
 };
 
 struct parameters {
@@ -119,7 +119,7 @@ static int compare(const void *x, const void *y)
     const struct parameter *a = x, *b = y;
     int order = str_cmp(a->key, b->key);
 
-    return order != 0 ? order : a->place < b->place ? -1 : a->place > b->place;
+    return order != 0 ? order : a->position < b->position ? -1 : a->position > b->position;
 }
 
 /* Parses a query string. Like Go, this skips parameters that contain a semicolon or an invalid
@@ -135,10 +135,11 @@ static void parse_query(struct parameters *to, struct str query, struct arena *a
         if (piece.n > 0 && str_find_char(piece, ';') == piece.n &&
             url_unescape(&key, str_sub(piece, 0, equals), true, NULL) &&
             url_unescape(&value, str_sub(piece, equals + 1, piece.n), true, NULL)) {
-            size_t place = to->n;
+            size_t position = to->n;
 
-            *VEC_PUSH(to) = (struct parameter){
-                .key = arena_str(a, buf_str(&key)), .value = arena_str(a, buf_str(&value)), place};
+            *VEC_PUSH(to) = (struct parameter){.key = arena_str(a, buf_str(&key)),
+                                               .value = arena_str(a, buf_str(&value)),
+                                               position};
         }
     }
 }
@@ -149,15 +150,15 @@ struct str url_with_parameter(struct arena *a, struct str url, const char *key, 
     struct parameters all = {0};
     struct buf query CLEARED = BUF_EMPTY;
     struct str ret;
-    size_t place;
+    size_t position;
 
     if (p.query.n > 0)
         parse_query(&all, str_sub(p.query, 1, p.query.n), a);
-    place = all.n;
-    *VEC_PUSH(&all) = (struct parameter){.key = str_from(key), .value = value, place};
+    position = all.n;
+    *VEC_PUSH(&all) = (struct parameter){.key = str_from(key), .value = value, position};
     qsort(all.v, all.n, sizeof(*all.v), compare);
     for (size_t i = 0; i < all.n; i++) {
-        if (str_eq_c(all.v[i].key, key) && all.v[i].place != place)
+        if (str_eq_c(all.v[i].key, key) && all.v[i].position != position)
             continue;
         query_add(&query, all.v[i].key.p, all.v[i].value);
     }

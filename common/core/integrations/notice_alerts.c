@@ -20,8 +20,8 @@ static bool has_pair(struct labels l, const struct label *pair)
     return false;
 }
 
-static struct labels common(const struct notice_alert *v, size_t n, bool annotations,
-                            struct arena *a)
+static struct labels common_pairs(const struct notice_alert *v, size_t n, bool annotations,
+                                  struct arena *a)
 {
     struct labels first;
     struct label *ret;
@@ -32,11 +32,11 @@ static struct labels common(const struct notice_alert *v, size_t n, bool annotat
     first = notice_labels(&v[0], annotations);
     ret = ARENA_ARRAY(a, struct label, first.n);
     for (size_t i = 0; i < first.n; i++) {
-        bool everywhere = true;
+        bool in_all_alerts = true;
 
-        for (size_t j = 1; j < n && everywhere; j++)
-            everywhere = has_pair(notice_labels(&v[j], annotations), &first.v[i]);
-        if (everywhere)
+        for (size_t j = 1; j < n && in_all_alerts; j++)
+            in_all_alerts = has_pair(notice_labels(&v[j], annotations), &first.v[i]);
+        if (in_all_alerts)
             ret[kept++] = first.v[i];
     }
     return (struct labels){.v = ret, .n = kept};
@@ -44,15 +44,15 @@ static struct labels common(const struct notice_alert *v, size_t n, bool annotat
 
 struct labels notice_common_labels(const struct notice_alert *v, size_t n, struct arena *a)
 {
-    return common(v, n, false, a);
+    return common_pairs(v, n, false, a);
 }
 
 struct labels notice_common_annotations(const struct notice_alert *v, size_t n, struct arena *a)
 {
-    return common(v, n, true, a);
+    return common_pairs(v, n, true, a);
 }
 
-static struct labels shortened(struct labels l, size_t max, struct arena *a)
+static struct labels truncate_values(struct labels l, size_t max, struct arena *a)
 {
     struct label *v = ARENA_ARRAY(a, struct label, l.n);
 
@@ -61,10 +61,10 @@ static struct labels shortened(struct labels l, size_t max, struct arena *a)
     return (struct labels){.v = v, .n = l.n};
 }
 
-static void shorten(struct notice_alert *v, size_t max, struct arena *a)
+static void truncate_alert(struct notice_alert *v, size_t max, struct arena *a)
 {
-    v->labels = shortened(v->labels, max, a);
-    v->annotations = shortened(v->annotations, max, a);
+    v->labels = truncate_values(v->labels, max, a);
+    v->annotations = truncate_values(v->annotations, max, a);
     if (v->generator_url.n > max) /* Drop the URL, because a truncated link would not work. */
         v->generator_url = STR_EMPTY;
 }
@@ -103,12 +103,12 @@ const struct notice *notice_abridged(const struct notice *n, size_t alerts_n, si
         }
     }
     for (size_t i = 0; i < kept && text_max > 0; i++)
-        shorten(&v[i], text_max, a);
+        truncate_alert(&v[i], text_max, a);
     *ret = *n;
     if (text_max > 0) {
-        ret->group_labels = shortened(n->group_labels, text_max, a);
-        ret->common_labels = shortened(n->common_labels, text_max, a);
-        ret->common_annotations = shortened(n->common_annotations, text_max, a);
+        ret->group_labels = truncate_values(n->group_labels, text_max, a);
+        ret->common_labels = truncate_values(n->common_labels, text_max, a);
+        ret->common_annotations = truncate_values(n->common_annotations, text_max, a);
     }
     ret->alerts = v;
     ret->alerts_n = alerts_n;

@@ -16,7 +16,7 @@ static bool find_value(struct str address, struct str prefix, struct str *ret)
     return false;
 }
 
-static struct str render_and_keep(struct message *m, struct str prefix, struct str text)
+static struct str render_and_record(struct message *m, struct str prefix, struct str text)
 {
     struct integration_call *c = m->call;
     struct str value = message_text(m, text), known;
@@ -39,7 +39,7 @@ struct str message_address(struct message *m, const char *name, struct str text)
     prefix = arena_fmt(m->call->arena, "%s=", name);
     if (page->event != NOTICE_PAGE && find_value(page->address, prefix, &value))
         return value;
-    return render_and_keep(m, prefix, text);
+    return render_and_record(m, prefix, text);
 }
 
 struct str message_service_key(struct message *m, const char *name, struct str text)
@@ -50,7 +50,7 @@ struct str message_service_key(struct message *m, const char *name, struct str t
     if (page == NULL || !page->stores_keys || str_contains(text, STR("{{")))
         return message_address(m, name, text);
     prefix = arena_fmt(m->call->arena, "%s=", name);
-    value = render_and_keep(m, prefix, text);
+    value = render_and_record(m, prefix, text);
     /* NOTICE_REOPENED opens an alert, as a page does, so it goes only to the current key. */
     if (page->event == NOTICE_PAGE || page->event == NOTICE_REOPENED || page->to_current_key ||
         !find_value(page->address, prefix, &former) || str_eq(former, value))

@@ -17,7 +17,7 @@ struct page_field {
 /* Stores the fields that apply to this page or follow-up in `ret`, which must have room for
  * PAGE_FIELDS_MAX, and returns their number. Returns 0 for an ordinary group notification. */
 size_t page_fields(const struct notice *n, struct page_field *ret);
-/* Returns the template `of_page` if the notice is a page or follow-up and the setting `text` still
- * has its default value `usual`. Otherwise returns `text`. */
-struct str page_text(const struct message *m, struct str text, const char *usual,
-                     const char *of_page);
+/* Returns the template `page_default` if the notice is a page or follow-up and the setting `text`
+ * still has its default value `default_text`. Otherwise returns `text`. */
+struct str page_text(const struct message *m, struct str text, const char *default_text,
+                     const char *page_default);

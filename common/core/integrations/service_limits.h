@@ -43,7 +43,7 @@ enum service_meaning { SERVICE_AS_JUDGED, SERVICE_PASSING, SERVICE_FINAL, SERVIC
 struct service_answer {
     int status;        /* 0 matches any status. */
     const char *words; /* Substring of the response body. NULL matches any body. */
-    enum service_meaning means;
+    enum service_meaning meaning;
 };
 
 /* Describes where to find the retry delay in the body of an error response. A delay in the body
@@ -62,8 +62,8 @@ struct service_word {
     const char *name; /* Name of the setting. */
     /* Rendered value, compared case-insensitively. NULL matches any value, so it must be the last
      * mapping for its setting. */
-    const char *said;
-    const char *taken; /* Value that is sent to the service. */
+    const char *rendered;
+    const char *accepted; /* Value that is sent to the service. */
 };
 
 struct service {
@@ -97,7 +97,7 @@ struct str service_fit(struct message *m, const char *name, struct str rendered)
 bool service_needs_fewer_alerts(struct integration_call *c, struct str text);
 /* Maps a rendered value of the setting `name` to a value that the service accepts. Returns the
  * value unchanged if no mapping matches. */
-struct str service_word(const struct integration_call *c, const char *name, struct str said);
+struct str service_word(const struct integration_call *c, const char *name, struct str rendered);
 
 /* These two functions classify an error response and return the minimum delay before a retry. */
 enum service_meaning service_meaning(const struct service *s, const struct engine_delivery *d);

@@ -9,10 +9,10 @@
 #define WIRE_BYTES_MAX 3 /* Maximum number of bytes sent for one input byte. */
 /* Lengths within this many bytes count as equal, because an alert count in the text may have more
  * digits. */
-#define SAME_BYTES 8
+#define LENGTH_TOLERANCE_BYTES 8
 /* While label values are truncated, an alert list is limited to this many times their maximum
  * length. */
-#define LIST_TEXTS 4
+#define LIST_LENGTH_FACTOR 4
 
 static const struct service_limit *find_limit(const struct service *s, const char *name)
 {
@@ -35,7 +35,7 @@ static size_t utf16_size(struct str s)
     return ret;
 }
 
-static size_t runes(struct str s)
+static size_t count_runes(struct str s)
 {
     size_t ret = 0;
     uint32_t rune;
@@ -58,7 +58,7 @@ static size_t wire_bytes(struct str s)
     return ret;
 }
 
-static struct str repaired(struct str s, struct arena *a)
+static struct str repair_utf8(struct str s, struct arena *a)
 {
     struct str ret = s;
     struct buf b;
@@ -71,11 +71,11 @@ static struct str repaired(struct str s, struct arena *a)
     return ret;
 }
 
-static size_t size_of(struct str s, enum service_unit unit)
+static size_t length_in(struct str s, enum service_unit unit)
 {
     switch (unit) {
     case SERVICE_RUNES:
-        return runes(s);
+        return count_runes(s);
     case SERVICE_UTF16:
         return utf16_size(s);
     case SERVICE_HTML:
@@ -114,12 +114,13 @@ static struct str cut(struct str s, size_t max, enum service_unit unit, struct a
     case SERVICE_BYTES:
         break;
     }
-    return cut_bytes(repaired(s, a), max, a, NULL);
+    return cut_bytes(repair_utf8(s, a), max, a, NULL);
 }
 
 /* Returns the "… and N more alerts" suffix for a field. The suffix is empty if the field does not
  * list alerts, no alerts were omitted, or the template reports the number itself. */
-static struct str missing(const struct message *m, const struct service_limit *l, struct str text)
+static struct str omitted_alerts_suffix(const struct message *m, const struct service_limit *l,
+                                        struct str text)
 {
     size_t n = m->call->notice->truncated_alerts;
 
@@ -128,7 +129,7 @@ static struct str missing(const struct message *m, const struct service_limit *l
     return arena_fmt(m->call->arena, "\n\n… and %zu more alert%s", n, n > 1 ? "s" : "");
 }
 
-static struct str without_end(struct str s)
+static struct str trim_end(struct str s)
 {
     while (s.n > 0 && (s.p[s.n - 1] == '\n' || s.p[s.n - 1] == ' '))
         s.n--;
@@ -136,7 +137,7 @@ static struct str without_end(struct str s)
 }
 
 /* Concatenates two strings. It uses memcpy because the strings may contain NUL bytes. */
-static struct str joined(struct str a, struct str b, struct arena *arena)
+static struct str concat(struct str a, struct str b, struct arena *arena)
 {
     char *p;
 
@@ -148,41 +149,42 @@ static struct str joined(struct str a, struct str b, struct arena *arena)
     return (struct str){.p = p, .n = a.n + b.n};
 }
 
-static size_t max_of(const struct integration_call *c, const struct service_limit *l)
+static size_t effective_limit(const struct integration_call *c, const struct service_limit *l)
 {
     size_t max = l->max > 0 ? l->max : SIZE_MAX;
-    size_t brief = l->lists && c->text_max > 0 ? c->text_max * LIST_TEXTS : SIZE_MAX;
+    size_t brief = l->lists && c->text_max > 0 ? c->text_max * LIST_LENGTH_FACTOR : SIZE_MAX;
 
     return brief < max ? brief : max;
 }
 
 bool service_needs_fewer_alerts(struct integration_call *c, struct str text)
 {
-    bool listed = !c->unlisted;
+    bool listed = !c->list_never_shrinks;
 
-    if (c->notice->alerts_n == 1 && c->overlong > 0)
-        c->unlisted = text.n + SAME_BYTES >= c->overlong;
-    c->overlong = text.n;
-    return listed && (c->notice->alerts_n > 1 || c->unlisted);
+    if (c->notice->alerts_n == 1 && c->oversized_list_bytes > 0)
+        c->list_never_shrinks = text.n + LENGTH_TOLERANCE_BYTES >= c->oversized_list_bytes;
+    c->oversized_list_bytes = text.n;
+    return listed && (c->notice->alerts_n > 1 || c->list_never_shrinks);
 }
 
 struct str service_fit(struct message *m, const char *name, struct str text)
 {
     struct integration_call *c = m->call;
     const struct service_limit *l = find_limit(c->service, name);
-    struct str end = missing(m, l, text);
-    size_t max = max_of(c, l), taken = size_of(end, l->unit);
+    struct str end = omitted_alerts_suffix(m, l, text);
+    size_t max = effective_limit(c, l), suffix_size = length_in(end, l->unit);
 
     if (end.n > 0)
-        text = without_end(text);
-    if (text.n * WIRE_BYTES_MAX <= max - taken || size_of(text, l->unit) <= max - taken)
-        return joined(text, end, c->arena);
+        text = trim_end(text);
+    if (text.n * WIRE_BYTES_MAX <= max - suffix_size ||
+        length_in(text, l->unit) <= max - suffix_size)
+        return concat(text, end, c->arena);
     if (l->lists && m->failed == 0 && service_needs_fewer_alerts(c, text)) {
         m->failed = err_set(&m->err, -E2BIG, "%s is longer than %zu", name, max);
         return text;
     }
     c->cut = true;
-    return joined(cut(text, max - taken, l->unit, c->arena), end, c->arena);
+    return concat(cut(text, max - suffix_size, l->unit, c->arena), end, c->arena);
 }
 
 struct str service_text(struct message *m, const char *name, struct str text)

@@ -8,7 +8,7 @@
 
 /* The arguments of a command. args[0] is the function or field being called, and a piped value
  * becomes the last argument. */
-struct words {
+struct arguments {
     struct node *const *args; /* NULL if there are no arguments. */
     size_t n;
     const struct tv *piped; /* Result of the previous command in the pipeline, or NULL. */
@@ -27,7 +27,7 @@ static struct str node_text(const struct exec *x, const struct node *n)
     return str_sub(x->tree->source, n->pos, n->end);
 }
 
-static bool fits(enum tv_param param, struct tv v)
+static bool matches_param(enum tv_param param, struct tv v)
 {
     switch (param) {
     case PARAM_ANY:
@@ -65,7 +65,7 @@ static int check_value(struct exec *x, const struct node *at, enum tv_param para
         *v = nil_of(param);
         return 0;
     }
-    if (!fits(param, *v))
+    if (!matches_param(param, *v))
         return exec_fail(x, at, "wrong type for value; expected %s; got %s", param_names[param],
                          tv_type_name(*v));
     if (tv_kind(*v) == TV_NIL)
@@ -123,7 +123,7 @@ static int eval_param(struct exec *x, struct tv dot, enum tv_param param, const 
 }
 
 static int check_count(struct exec *x, const struct node *at, struct str name,
-                       const struct tv_func *f, const struct words *w)
+                       const struct tv_func *f, const struct arguments *w)
 {
     size_t written = w->n > 0 ? w->n - 1 : 0, n = written + (w->piped != NULL);
 
@@ -138,7 +138,7 @@ static int check_count(struct exec *x, const struct node *at, struct str name,
 
 /* Evaluates `and` or `or` with short-circuiting. The result is the first argument that decides the
  * outcome, or else the last argument. */
-static int call_logic(struct exec *x, struct tv dot, bool is_or, const struct words *w,
+static int call_logic(struct exec *x, struct tv dot, bool is_or, const struct arguments *w,
                       struct tv *ret)
 {
     for (size_t i = 1; i < w->n; i++) {
@@ -155,7 +155,7 @@ static int call_logic(struct exec *x, struct tv dot, bool is_or, const struct wo
 }
 
 static int call(struct exec *x, struct tv dot, const struct node *at, struct str name,
-                const struct tv_func *f, struct tv self, const struct words *w, struct tv *ret)
+                const struct tv_func *f, struct tv self, const struct arguments *w, struct tv *ret)
 {
     size_t written = w->n > 0 ? w->n - 1 : 0, n = written + (w->piped != NULL);
     struct tv_call c = {.x = x, .arena = x->arena, .self = self, .n = n};
@@ -190,20 +190,20 @@ static int call(struct exec *x, struct tv dot, const struct node *at, struct str
     return 0;
 }
 
-static bool words_given(const struct words *w)
+static bool has_arguments(const struct arguments *w)
 {
     return w->n > 1 || w->piped != NULL;
 }
 
 static int struct_field(struct exec *x, const struct node *at, struct str name, struct tv on,
-                        const struct words *w, struct tv *ret)
+                        const struct arguments *w, struct tv *ret)
 {
     const char *const *fields = tv_row(on.type)->fields;
 
     for (size_t i = 0; fields[i] != NULL; i++) {
         if (!str_eq_c(name, fields[i]))
             continue;
-        if (words_given(w))
+        if (has_arguments(w))
             return exec_fail(x, at, STR_FMT " has arguments but cannot be invoked as function",
                              STR_ARG(name));
         *ret = on.fields[i];
@@ -216,7 +216,7 @@ static int struct_field(struct exec *x, const struct node *at, struct str name, 
 /* Evaluates .name on the value `on`. It looks for a method first, and then for a struct field or
  * map entry. */
 static int eval_field(struct exec *x, struct tv dot, const struct node *at, struct str name,
-                      struct tv on, const struct words *w, struct tv *ret)
+                      struct tv on, const struct arguments *w, struct tv *ret)
 {
     const struct tv_type_row *row = tv_row(on.type);
     const struct tv *entry;
@@ -236,7 +236,7 @@ static int eval_field(struct exec *x, struct tv dot, const struct node *at, stru
     if (row->kind != TV_MAP)
         return exec_fail(x, at, "can't evaluate field " STR_FMT " in type %s", STR_ARG(name),
                          row->name);
-    if (words_given(w))
+    if (has_arguments(w))
         return exec_fail(x, at, STR_FMT " is not a method but has arguments", STR_ARG(name));
     entry = tv_map_find(on, name);
     if (entry == NULL && on.type == TVT_USER && on.map.n > 0) {
@@ -252,9 +252,9 @@ static int eval_field(struct exec *x, struct tv dot, const struct node *at, stru
 }
 
 static int eval_chain(struct exec *x, struct tv dot, const struct node *n, struct tv on,
-                      const struct words *w, struct tv *ret)
+                      const struct arguments *w, struct tv *ret)
 {
-    static const struct words none;
+    static const struct arguments none;
 
     for (size_t i = 0; i < n->names_n; i++) {
         bool last = i + 1 == n->names_n;
@@ -278,9 +278,9 @@ static int find_var(struct exec *x, const struct node *n, struct str name, struc
     return exec_fail(x, n, "undefined variable: " STR_FMT, STR_ARG(name));
 }
 
-static int not_a_function(struct exec *x, const struct node *n, const struct words *w)
+static int not_a_function(struct exec *x, const struct node *n, const struct arguments *w)
 {
-    if (!words_given(w))
+    if (!has_arguments(w))
         return 0;
     return exec_fail(x, n, "can't give argument to non-function " STR_FMT,
                      STR_ARG(node_text(x, n)));
@@ -288,8 +288,8 @@ static int not_a_function(struct exec *x, const struct node *n, const struct wor
 
 /* Evaluates the operand `n`. If it is a function or method, it is called with the arguments in
  * `w`. */
-static int eval_word(struct exec *x, struct tv dot, const struct node *n, const struct words *w,
-                     struct tv *ret)
+static int eval_operand(struct exec *x, struct tv dot, const struct node *n,
+                        const struct arguments *w, struct tv *ret)
 {
     struct tv *var, inner;
     int rc;
@@ -337,9 +337,9 @@ static int eval_word(struct exec *x, struct tv dot, const struct node *n, const 
 
 static int eval_arg(struct exec *x, struct tv dot, const struct node *n, struct tv *ret)
 {
-    static const struct words none;
+    static const struct arguments none;
 
-    return eval_word(x, dot, n, &none, ret);
+    return eval_operand(x, dot, n, &none, ret);
 }
 
 int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv *ret)
@@ -350,11 +350,11 @@ int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv 
     for (size_t i = 0; rc == 0 && i < pipe->commands_n; i++) {
         const struct node_command *c = &pipe->commands[i];
         struct tv piped = v;
-        struct words w = {.args = c->args, .n = c->n, .piped = i > 0 ? &piped : NULL};
+        struct arguments w = {.args = c->args, .n = c->n, .piped = i > 0 ? &piped : NULL};
 
         rc = exec_step(x, pipe);
         if (rc == 0)
-            rc = eval_word(x, dot, c->args[0], &w, &v);
+            rc = eval_operand(x, dot, c->args[0], &w, &v);
         if (rc == 0 && tv_kind(v) == TV_NIL) /* Like Go, unwrap a nil interface to "no value". */
             v = (struct tv){0};
     }

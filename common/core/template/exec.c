@@ -83,7 +83,7 @@ void *exec_grow(struct exec *x, struct exec_grown *g, const void *v, size_t n, c
 
 /* Copies `s` into the arena. If `s` is long and starts with a recently created string, that string
  * is extended in place instead. */
-static struct str keep_text(struct exec *x, struct str s)
+static struct str store_string(struct exec *x, struct str s)
 {
     struct str begin = STR_EMPTY;
     char *p;
@@ -106,7 +106,7 @@ int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type)
     bool overflow = b->overflow;
 
     if (!overflow)
-        c->ret = tv_str_as(type, keep_text(c->x, buf_str(b)));
+        c->ret = tv_str_as(type, store_string(c->x, buf_str(b)));
     c->x->exhausted = c->x->exhausted || overflow;
     buf_clear(b);
     return overflow ? tv_fail(c, "result is too long") : 0;
@@ -411,7 +411,7 @@ int exec_include(struct tv_call *c)
 
 /* --- route labels --- */
 
-static int cycle(struct tv_call *c, size_t from)
+static int fail_cycle(struct tv_call *c, size_t from)
 {
     struct buf b CLEARED = BUF_UP_TO(400);
 
@@ -442,7 +442,7 @@ int exec_route_label(struct tv_call *c, struct str name, struct str *ret)
         if (!str_eq(x->memo.v[i].name, name))
             continue;
         if (!x->memo.v[i].done)
-            return cycle(c, i);
+            return fail_cycle(c, i);
         *ret = x->memo.v[i].text;
         return 0;
     }

@@ -74,7 +74,7 @@ void format_float(struct buf *b, double v)
 
 /* Returns how many runes of padding `s` needs to reach `width`. It examines at most `width` runes,
  * because strings can be long and most verbs have no width. */
-static int64_t runes_missing(struct str s, int64_t width)
+static int64_t padding_needed(struct str s, int64_t width)
 {
     uint32_t rune;
 
@@ -85,7 +85,7 @@ static int64_t runes_missing(struct str s, int64_t width)
 
 static void add_padded(struct buf *b, const struct verb *f, struct str s)
 {
-    int64_t pad = runes_missing(s, f->width);
+    int64_t pad = padding_needed(s, f->width);
 
     if (f->minus)
         buf_add_str(b, s);
@@ -524,7 +524,7 @@ void format_println(struct buf *b, const struct tv *v, size_t n)
 
 /* --- printf --- */
 
-struct printing {
+struct printf_state {
     struct buf *b;
     struct str format;
     const struct tv *v;
@@ -532,7 +532,7 @@ struct printing {
     bool reordered, good_index;
 };
 
-static bool take_number(struct str *s, int64_t *ret)
+static bool parse_number(struct str *s, int64_t *ret)
 {
     int64_t v = 0;
     size_t n = 0;
@@ -550,7 +550,7 @@ static bool take_number(struct str *s, int64_t *ret)
 }
 
 /* Parses an optional argument index "[n]", which selects the next argument. */
-static void take_index(struct printing *p)
+static void parse_index(struct printf_state *p)
 {
     struct str inside;
     size_t end;
@@ -567,7 +567,7 @@ static void take_index(struct printing *p)
     }
     inside = str_sub(p->format, 1, end);
     p->format = str_sub(p->format, end + 1, p->format.n);
-    if (!take_number(&inside, &index) || inside.n > 0 || index < 1 || index > (int64_t)p->n)
+    if (!parse_number(&inside, &index) || inside.n > 0 || index < 1 || index > (int64_t)p->n)
         p->good_index = false;
     else
         p->at = (size_t)index - 1;
@@ -575,12 +575,12 @@ static void take_index(struct printing *p)
 
 /* Parses a width or precision, which is either digits or "*" to use the next argument. Returns
  * false if that argument is missing, not an integer or out of range. */
-static bool take_measure(struct printing *p, int64_t *ret, bool *ret_star)
+static bool parse_width_or_precision(struct printf_state *p, int64_t *ret, bool *ret_star)
 {
-    take_index(p);
+    parse_index(p);
     *ret_star = p->format.n > 0 && p->format.p[0] == '*';
     if (!*ret_star) {
-        (void)take_number(&p->format, ret);
+        (void)parse_number(&p->format, ret);
         return true;
     }
     p->format = str_sub(p->format, 1, p->format.n);
@@ -593,7 +593,7 @@ static bool take_measure(struct printing *p, int64_t *ret, bool *ret_star)
     return true;
 }
 
-static void take_flags(struct printing *p, struct verb *f)
+static void parse_flags(struct printf_state *p, struct verb *f)
 {
     for (; p->format.n > 0; p->format = str_sub(p->format, 1, p->format.n)) {
         switch (p->format.p[0]) {
@@ -625,14 +625,14 @@ static void add_problem(struct buf *b, const char *kind, uint32_t rune)
     buf_add_fmt(b, "(%s)", kind);
 }
 
-static void one_verb(struct printing *p)
+static void format_next_verb(struct printf_state *p)
 {
     struct verb f = {.width = -1, .precision = -1};
     bool star;
 
     p->good_index = true;
-    take_flags(p, &f);
-    if (!take_measure(p, &f.width, &star)) {
+    parse_flags(p, &f);
+    if (!parse_width_or_precision(p, &f.width, &star)) {
         buf_add_str(p->b, STR("%!(BADWIDTH)"));
         f.width = -1;
     } else if (star && f.width < 0) {
@@ -642,12 +642,12 @@ static void one_verb(struct printing *p)
     if (p->format.n > 0 && p->format.p[0] == '.') {
         p->format = str_sub(p->format, 1, p->format.n);
         f.precision = 0;
-        if (!take_measure(p, &f.precision, &star) || f.precision < 0) {
+        if (!parse_width_or_precision(p, &f.precision, &star) || f.precision < 0) {
             buf_add_str(p->b, STR("%!(BADPREC)"));
             f.precision = -1;
         }
     }
-    take_index(p);
+    parse_index(p);
     if (p->format.n == 0) {
         buf_add_str(p->b, STR("%!(NOVERB)"));
         return;
@@ -665,7 +665,7 @@ static void one_verb(struct printing *p)
 
 void format_printf(struct buf *b, struct str format, const struct tv *v, size_t n)
 {
-    struct printing p = {.b = b, .format = format, .v = v, .n = n};
+    struct printf_state p = {.b = b, .format = format, .v = v, .n = n};
 
     while (p.format.n > 0 && !b->overflow) {
         size_t percent = str_find_char(p.format, '%');
@@ -674,7 +674,7 @@ void format_printf(struct buf *b, struct str format, const struct tv *v, size_t 
         if (percent == p.format.n)
             break;
         p.format = str_sub(p.format, percent + 1, p.format.n);
-        one_verb(&p);
+        format_next_verb(&p);
     }
     if (p.reordered || p.at >= n)
         return;

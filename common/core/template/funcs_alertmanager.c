@@ -46,7 +46,7 @@ static int fn_to_lower(struct tv_call *c)
 static int fn_title(struct tv_call *c)
 {
     struct str s = c->args[0].s;
-    bool begun = false; /* True once the current word's first letter has been capitalized. */
+    bool in_word = false; /* True once the current word's first letter has been capitalized. */
     struct buf b;
 
     call_buf(c, &b);
@@ -56,11 +56,11 @@ static int fn_title(struct tv_call *c)
 
         s = str_sub(s, n, s.n);
         if (unicode_cased(rune)) {
-            utf8_encode(&b, begun ? unicode_lower(rune) : unicode_title(rune));
-            begun = true;
+            utf8_encode(&b, in_word ? unicode_lower(rune) : unicode_title(rune));
+            in_word = true;
         } else {
             utf8_encode(&b, rune);
-            begun = begun && unicode_in_word(rune);
+            in_word = in_word && unicode_in_word(rune);
         }
     }
     return exec_take_buf(c, &b, TVT_STRING);
@@ -157,13 +157,14 @@ static int fn_url_unescape(struct tv_call *c)
 {
     struct str s = c->args[0].s;
     struct buf b;
-    size_t wrong;
+    size_t error_offset;
 
     call_buf(c, &b);
-    if (url_unescape(&b, s, true, &wrong))
+    if (url_unescape(&b, s, true, &error_offset))
         return exec_take_buf(c, &b, TVT_STRING);
     buf_clear(&b);
-    return tv_fail(c, "invalid URL escape \"" STR_FMT "\"", STR_ARG(str_sub(s, wrong, wrong + 3)));
+    return tv_fail(c, "invalid URL escape \"" STR_FMT "\"",
+                   STR_ARG(str_sub(s, error_offset, error_offset + 3)));
 }
 
 static int fn_string_slice(struct tv_call *c)
@@ -358,13 +359,13 @@ static int fn_base64_encode(struct tv_call *c)
 static int fn_base64_decode(struct tv_call *c)
 {
     struct buf b;
-    size_t wrong;
+    size_t error_offset;
 
     call_buf(c, &b);
-    if (base64_read(&b, c->args[0].s, true, &wrong))
+    if (base64_read(&b, c->args[0].s, true, &error_offset))
         return exec_take_buf(c, &b, TVT_STRING);
     buf_clear(&b);
-    return tv_fail(c, "illegal base64 data at input byte %zu", wrong);
+    return tv_fail(c, "illegal base64 data at input byte %zu", error_offset);
 }
 
 static int fn_list(struct tv_call *c)

@@ -504,7 +504,7 @@ void go_duration_string(struct buf *b, int64_t ns)
 
 /* --- parsing --- */
 
-struct parsing {
+struct time_parser {
     struct str rest; /* The input that has not been parsed yet. */
     int64_t year, month, day, yearday, hour, minute, second, nsec;
     bool pm_set, pm;
@@ -514,7 +514,7 @@ struct parsing {
     const char *range; /* Name of the field that is out of range, or NULL. */
 };
 
-static bool take_digits(struct str *s, size_t min, size_t max, int64_t *ret)
+static bool parse_digits(struct str *s, size_t min, size_t max, int64_t *ret)
 {
     size_t n = 0;
 
@@ -526,7 +526,7 @@ static bool take_digits(struct str *s, size_t min, size_t max, int64_t *ret)
     return true;
 }
 
-static bool take_name(struct str *s, const char *const *names, size_t n, size_t cut, int64_t *ret)
+static bool parse_name(struct str *s, const char *const *names, size_t n, size_t cut, int64_t *ret)
 {
     for (size_t i = 0; i < n; i++) {
         struct str name = str_from(names[i]);
@@ -542,7 +542,7 @@ static bool take_name(struct str *s, const char *const *names, size_t n, size_t 
     return false;
 }
 
-static bool take_offset(struct parsing *p, const struct item *item)
+static bool parse_offset(struct time_parser *p, const struct item *item)
 {
     struct str s = p->rest;
     int64_t h, m = 0, sec = 0;
@@ -558,7 +558,7 @@ static bool take_offset(struct parsing *p, const struct item *item)
         return false;
     minus = s.p[0] == '-';
     s = str_sub(s, 1, s.n);
-    if (!take_digits(&s, 2, 2, &h))
+    if (!parse_digits(&s, 2, 2, &h))
         return false;
     for (int i = 0; i < (item->short_offset ? 0 : item->secs ? 2 : 1); i++) {
         if (item->colon) {
@@ -566,7 +566,7 @@ static bool take_offset(struct parsing *p, const struct item *item)
                 return false;
             s = str_sub(s, 1, s.n);
         }
-        if (!take_digits(&s, 2, 2, i == 0 ? &m : &sec))
+        if (!parse_digits(&s, 2, 2, i == 0 ? &m : &sec))
             return false;
     }
     if (h > 24 || m > 60 || sec > 60)
@@ -578,7 +578,7 @@ static bool take_offset(struct parsing *p, const struct item *item)
     return true;
 }
 
-static bool take_zone_name(struct parsing *p)
+static bool parse_zone_name(struct time_parser *p)
 {
     size_t n = 0;
 
@@ -594,7 +594,7 @@ static bool take_zone_name(struct parsing *p)
     return true;
 }
 
-static bool take_fraction(struct parsing *p, size_t min, size_t max)
+static bool parse_fraction(struct time_parser *p, size_t min, size_t max)
 {
     size_t n = 1;
     int64_t v = 0;
@@ -610,38 +610,39 @@ static bool take_fraction(struct parsing *p, size_t min, size_t max)
     return true;
 }
 
-static bool bounded(struct parsing *p, int64_t v, int64_t low, int64_t high, const char *what)
+static bool check_range(struct time_parser *p, int64_t v, int64_t low, int64_t high,
+                        const char *what)
 {
     if (v < low || v > high)
         p->range = what;
     return true;
 }
 
-static bool take_seconds(struct parsing *p, size_t min, struct str layout_rest)
+static bool parse_seconds(struct time_parser *p, size_t min, struct str layout_rest)
 {
     struct item next = {0};
 
-    if (!take_digits(&p->rest, min, 2, &p->second))
+    if (!parse_digits(&p->rest, min, 2, &p->second))
         return false;
-    bounded(p, p->second, 0, 59, "second");
+    check_range(p, p->second, 0, 59, "second");
     /* Like Go, accept fractional seconds even if the layout has none. */
     if (p->rest.n >= 2 && (p->rest.p[0] == '.' || p->rest.p[0] == ',') && digit_at(p->rest, 1) &&
         !fraction_item(layout_rest, &next))
-        (void)take_fraction(p, 1, SIZE_MAX);
+        (void)parse_fraction(p, 1, SIZE_MAX);
     return true;
 }
 
-static bool take_year(struct parsing *p, bool whole)
+static bool parse_year(struct time_parser *p, bool whole)
 {
     if (whole)
-        return take_digits(&p->rest, 4, 4, &p->year);
-    if (!take_digits(&p->rest, 2, 2, &p->year))
+        return parse_digits(&p->rest, 4, 4, &p->year);
+    if (!parse_digits(&p->rest, 2, 2, &p->year))
         return false;
     p->year += p->year >= 69 ? 1900 : 2000;
     return true;
 }
 
-static bool take_pm(struct parsing *p, bool upper)
+static bool parse_pm(struct time_parser *p, bool upper)
 {
     bool pm = str_starts(p->rest, upper ? STR("PM") : STR("pm"));
 
@@ -653,46 +654,46 @@ static bool take_pm(struct parsing *p, bool upper)
     return true;
 }
 
-static bool take_space_padded(struct parsing *p, size_t max, int64_t *ret)
+static bool parse_space_padded(struct time_parser *p, size_t max, int64_t *ret)
 {
     while (max > 1 && str_starts(p->rest, STR(" "))) {
         p->rest = str_sub(p->rest, 1, p->rest.n);
         max--;
     }
-    return take_digits(&p->rest, 1, max, ret);
+    return parse_digits(&p->rest, 1, max, ret);
 }
 
-static bool take_date(struct parsing *p, enum element e)
+static bool parse_date(struct time_parser *p, enum element e)
 {
     int64_t weekday;
 
     switch (e) {
     case E_LONG_MONTH:
     case E_MONTH:
-        if (!take_name(&p->rest, months, 12, e == E_MONTH ? 3 : 0, &p->month))
+        if (!parse_name(&p->rest, months, 12, e == E_MONTH ? 3 : 0, &p->month))
             return false;
         p->month++;
         return true;
     case E_NUM_MONTH:
     case E_ZERO_MONTH:
-        return take_digits(&p->rest, e == E_ZERO_MONTH ? 2 : 1, 2, &p->month) &&
-               bounded(p, p->month, 1, 12, "month");
+        return parse_digits(&p->rest, e == E_ZERO_MONTH ? 2 : 1, 2, &p->month) &&
+               check_range(p, p->month, 1, 12, "month");
     case E_LONG_WEEKDAY:
     case E_WEEKDAY:
-        return take_name(&p->rest, weekdays, 7, e == E_WEEKDAY ? 3 : 0, &weekday);
+        return parse_name(&p->rest, weekdays, 7, e == E_WEEKDAY ? 3 : 0, &weekday);
     case E_UNDER_DAY:
-        return take_space_padded(p, 2, &p->day);
+        return parse_space_padded(p, 2, &p->day);
     case E_UNDER_YEARDAY:
-        return take_space_padded(p, 3, &p->yearday);
+        return parse_space_padded(p, 3, &p->yearday);
     case E_ZERO_YEARDAY:
-        return take_digits(&p->rest, 3, 3, &p->yearday);
+        return parse_digits(&p->rest, 3, 3, &p->yearday);
     default:
-        return take_digits(&p->rest, e == E_ZERO_DAY ? 2 : 1, 2, &p->day);
+        return parse_digits(&p->rest, e == E_ZERO_DAY ? 2 : 1, 2, &p->day);
     }
 }
 
-static bool take_item(struct parsing *p, const struct item *item, struct str text,
-                      struct str layout_rest)
+static bool parse_item(struct time_parser *p, const struct item *item, struct str text,
+                       struct str layout_rest)
 {
     switch (item->e) {
     case E_LITERAL:
@@ -710,35 +711,35 @@ static bool take_item(struct parsing *p, const struct item *item, struct str tex
         p->rest = str_sub(p->rest, text.n, p->rest.n);
         return true;
     case E_HOUR:
-        return take_digits(&p->rest, 1, 2, &p->hour) && bounded(p, p->hour, 0, 23, "hour");
+        return parse_digits(&p->rest, 1, 2, &p->hour) && check_range(p, p->hour, 0, 23, "hour");
     case E_HOUR12:
     case E_ZERO_HOUR12:
-        return take_digits(&p->rest, item->e == E_HOUR12 ? 1 : 2, 2, &p->hour) &&
-               bounded(p, p->hour, 0, 12, "hour");
+        return parse_digits(&p->rest, item->e == E_HOUR12 ? 1 : 2, 2, &p->hour) &&
+               check_range(p, p->hour, 0, 12, "hour");
     case E_MINUTE:
     case E_ZERO_MINUTE:
-        return take_digits(&p->rest, item->e == E_MINUTE ? 1 : 2, 2, &p->minute) &&
-               bounded(p, p->minute, 0, 59, "minute");
+        return parse_digits(&p->rest, item->e == E_MINUTE ? 1 : 2, 2, &p->minute) &&
+               check_range(p, p->minute, 0, 59, "minute");
     case E_SECOND:
     case E_ZERO_SECOND:
-        return take_seconds(p, item->e == E_SECOND ? 1 : 2, layout_rest);
+        return parse_seconds(p, item->e == E_SECOND ? 1 : 2, layout_rest);
     case E_LONG_YEAR:
     case E_YEAR:
-        return take_year(p, item->e == E_LONG_YEAR);
+        return parse_year(p, item->e == E_LONG_YEAR);
     case E_PM:
     case E_PM_LOWER:
-        return take_pm(p, item->e == E_PM);
+        return parse_pm(p, item->e == E_PM);
     case E_ZONE:
-        return take_zone_name(p);
+        return parse_zone_name(p);
     case E_OFFSET:
-        return take_offset(p, item);
+        return parse_offset(p, item);
     case E_FRACTION_0:
-        return take_fraction(p, text.n - 1, text.n - 1);
+        return parse_fraction(p, text.n - 1, text.n - 1);
     case E_FRACTION_9:
-        (void)take_fraction(p, 1, SIZE_MAX);
+        (void)parse_fraction(p, 1, SIZE_MAX);
         return true;
     default:
-        return take_date(p, item->e);
+        return parse_date(p, item->e);
     }
 }
 
@@ -748,7 +749,7 @@ static int days_in(int64_t year, int64_t month)
                  days_from_civil(year, month, 1));
 }
 
-static void settle_date(struct parsing *p)
+static void resolve_date(struct time_parser *p)
 {
     if (p->yearday >= 0) {
         int64_t left = p->yearday, m = 1;
@@ -771,7 +772,7 @@ static void settle_date(struct parsing *p)
 
 int go_time_parse(struct go_time *ret, struct str layout, struct str text, struct err *err)
 {
-    struct parsing p = {.rest = text, .month = -1, .day = -1, .yearday = -1};
+    struct time_parser p = {.rest = text, .month = -1, .day = -1, .yearday = -1};
     struct str left = layout;
 
     while (left.n > 0 && p.range == NULL) {
@@ -779,7 +780,7 @@ int go_time_parse(struct go_time *ret, struct str layout, struct str text, struc
         struct str part = str_sub(left, 0, item.n);
 
         left = str_sub(left, item.n, left.n);
-        if (!take_item(&p, &item, part, left))
+        if (!parse_item(&p, &item, part, left))
             return err_set(err, -EINVAL,
                            "parsing time \"" STR_FMT "\" as \"" STR_FMT
                            "\": cannot parse \"" STR_FMT "\" as \"" STR_FMT "\"",
@@ -789,7 +790,7 @@ int go_time_parse(struct go_time *ret, struct str layout, struct str text, struc
         return err_set(err, -EINVAL, "parsing time \"" STR_FMT "\": extra text: \"" STR_FMT "\"",
                        STR_ARG(text), STR_ARG(p.rest));
     if (p.range == NULL)
-        settle_date(&p);
+        resolve_date(&p);
     if (p.range != NULL)
         return err_set(err, -EINVAL, "parsing time \"" STR_FMT "\": %s out of range", STR_ARG(text),
                        p.range);

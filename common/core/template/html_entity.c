@@ -58,7 +58,7 @@ static const struct {
 
 /* Parses a numeric entity such as &#38; or &#x26;, with an optional semicolon. Returns its length
  * in bytes, or 0 if there is none. */
-static size_t take_number(struct str s, uint32_t *ret)
+static size_t parse_number(struct str s, uint32_t *ret)
 {
     bool hex = s.n > 2 && (s.p[2] | 0x20) == 'x';
     uint32_t base = hex ? 16 : 10, v = 0;
@@ -76,7 +76,7 @@ static size_t take_number(struct str s, uint32_t *ret)
 }
 
 /* Parses a named entity. Returns its length in bytes, or 0 if the name is unknown. */
-static size_t take_name(struct str s, size_t name_end, uint32_t *ret)
+static size_t parse_name(struct str s, size_t name_end, uint32_t *ret)
 {
     bool semicolon = name_end < s.n && s.p[name_end] == ';';
     size_t best = 0;
@@ -111,9 +111,9 @@ bool html_unescape(struct buf *b, struct str s)
         while (name_end < s.n && ascii_is_alnum(s.p[name_end]))
             name_end++;
         if (s.n > 1 && s.p[1] == '#')
-            n = take_number(s, &rune);
+            n = parse_number(s, &rune);
         else if (name_end > 1)
-            n = take_name(s, name_end, &rune);
+            n = parse_name(s, name_end, &rune);
         if (n > 0) {
             utf8_encode(b, rune);
         } else {

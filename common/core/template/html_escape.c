@@ -6,7 +6,7 @@
 #include "common/base/ascii.h"
 #include "common/base/utf8.h"
 
-#define REFUSED "ZgotmplZ" /* The placeholder that Go uses for an unsafe value. */
+#define UNSAFE_PLACEHOLDER "ZgotmplZ" /* The placeholder that Go uses for an unsafe value. */
 
 /* Maps each ASCII byte to its replacement, or to NULL if it needs no escaping. */
 typedef const char *const substitutes[128];
@@ -140,7 +140,7 @@ static void add_nospace(struct buf *b, struct str s, enum tv_type mark)
         substitute_nospace(b, s, for_nospace);
     /* With an empty value, the browser would take the next attribute as the value. */
     if (b->n == before)
-        buf_add_str(b, STR(REFUSED));
+        buf_add_str(b, STR(UNSAFE_PLACEHOLDER));
 }
 
 static void add_name(struct buf *b, struct str s, enum tv_type mark)
@@ -151,7 +151,7 @@ static void add_name(struct buf *b, struct str s, enum tv_type mark)
     for (size_t i = 0; i < s.n; i++)
         good = good && ascii_is_alnum(s.p[i]);
     if (!good)
-        s = STR(REFUSED);
+        s = STR(UNSAFE_PLACEHOLDER);
     for (size_t i = 0; i < s.n; i++)
         buf_add_char(b, good ? ascii_lower(s.p[i]) : s.p[i]);
 }
@@ -187,7 +187,7 @@ static void add_percent(struct buf *b, struct str s, bool whole)
 
 static void add_filtered_url(struct buf *b, struct str s, enum tv_type mark)
 {
-    buf_add_str(b, mark == TVT_URL || is_safe_url(s) ? s : STR("#" REFUSED));
+    buf_add_str(b, mark == TVT_URL || is_safe_url(s) ? s : STR("#" UNSAFE_PLACEHOLDER));
 }
 
 static void add_normal_url(struct buf *b, struct str s, enum tv_type mark)
@@ -215,7 +215,7 @@ static void add_candidate(struct buf *b, struct str s)
     for (size_t i = end; i < s.n; i++)
         good = good && (ascii_is_space(s.p[i]) || ascii_is_alnum(s.p[i]));
     if (!good || !is_safe_url(str_sub(s, start, end))) {
-        buf_add_str(b, STR("#" REFUSED));
+        buf_add_str(b, STR("#" UNSAFE_PLACEHOLDER));
         return;
     }
     buf_add_str(b, str_sub(s, 0, start));

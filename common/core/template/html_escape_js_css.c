@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define REFUSED "ZgotmplZ"
+#define UNSAFE_PLACEHOLDER "ZgotmplZ"
 
 /* --- JavaScript --- */
 
@@ -20,7 +20,7 @@ static bool is_ident(char ch)
 
 /* Returns true for types that have a String method in Go but no custom JSON encoding. Their values
  * appear in JavaScript as strings. */
-static bool speaks_for_itself(enum tv_type type)
+static bool is_stringer(enum tv_type type)
 {
     return type == TVT_KV || type == TVT_PAIRS || type == TVT_DURATION || type == TVT_MONTH ||
            type == TVT_WEEKDAY;
@@ -38,9 +38,9 @@ int html_escape_js_value(struct tv_call *c)
     buf_init(&b, limit);
     if (c->n > 1)
         format_print(&text, c->args, c->n);
-    else if (speaks_for_itself(v.type))
+    else if (is_stringer(v.type))
         format_value(&text, v);
-    if (c->n > 1 || speaks_for_itself(v.type))
+    if (c->n > 1 || is_stringer(v.type))
         v = tv_str(buf_str(&text));
     good = format_json(&json, v) && json.n > 0;
     pad = good && (is_ident(json.p[0]) || is_ident(json.p[json.n - 1]));
@@ -216,7 +216,7 @@ int html_escape_css_value(struct tv_call *c)
     html_css_decode(&b, s);
     if (!is_safe_css(buf_str(&b))) {
         buf_reset(&b);
-        buf_add_str(&b, STR(REFUSED));
+        buf_add_str(&b, STR(UNSAFE_PLACEHOLDER));
     }
     b.overflow = b.overflow || overflow;
     buf_clear(&scratch);

@@ -20,7 +20,7 @@
 struct plan {
     const struct tree *source;
     struct html_ctx start, end;
-    struct tree *made;
+    struct tree *escaped;
     bool running, assumed;
 };
 
@@ -198,7 +198,7 @@ static bool is_function(const struct node_command *c, const char *name)
 
 /* Returns true if an explicit `html` (if is_html is set) or `urlquery` at the end of a pipeline is
  * equivalent to the escaper `e`. */
-static bool same_as(enum html_escaper e, bool is_html)
+static bool is_equivalent(enum html_escaper e, bool is_html)
 {
     if (is_html)
         return e == ESCAPE_HTML || e == ESCAPE_RCDATA || e == ESCAPE_ATTR;
@@ -236,16 +236,16 @@ static void split_call(struct planner *p, struct node *pipe)
 {
     struct node_command *c = &pipe->commands[0];
     struct node **args = ARENA_ARRAY(p->arena, struct node *, c->n);
-    struct node *word = ARENA_NEW(p->arena, struct node), *own = c->args[0];
+    struct node *word = ARENA_NEW(p->arena, struct node), *explicit_escaper = c->args[0];
     const struct tv_func *print = html_escaper(ESCAPE_PRINT);
 
     memcpy(args, c->args, c->n * sizeof(*args));
-    *word = *own;
+    *word = *explicit_escaper;
     word->func = print;
     word->text = str_from(print->name);
     args[0] = word;
     c->args = args;
-    add_command(p, pipe, own, own->func);
+    add_command(p, pipe, explicit_escaper, explicit_escaper->func);
 }
 
 /* Returns a copy of the pipeline with the escapers appended. An explicit `html` or `urlquery`
@@ -254,7 +254,7 @@ static struct node *escaped_pipe(struct planner *p, const struct node *pipe,
                                  const struct escapers *e)
 {
     struct node *copy = ARENA_NEW(p->arena, struct node);
-    const struct tv_func *own = NULL;
+    const struct tv_func *explicit_escaper = NULL;
     bool is_html, used = false;
     size_t n = pipe->commands_n;
 
@@ -267,22 +267,23 @@ static struct node *escaped_pipe(struct planner *p, const struct node *pipe,
         if (n == 1 && copy->commands[0].n > 1)
             split_call(p, copy);
         n = copy->commands_n;
-        own = copy->commands[n - 1].args[0]->func;
+        explicit_escaper = copy->commands[n - 1].args[0]->func;
         for (size_t i = 0; i < e->n; i++)
-            used = used || same_as(e->v[i], is_html);
+            used = used || is_equivalent(e->v[i], is_html);
         if (used)
             copy->commands_n--;
     }
     for (size_t i = 0; i < e->n; i++) {
-        if (own != NULL && same_as(e->v[i], is_html))
-            add_command(p, copy, pipe, own);
+        if (explicit_escaper != NULL && is_equivalent(e->v[i], is_html))
+            add_command(p, copy, pipe, explicit_escaper);
         else if (i == 0 || !makes_redundant(e->v[i - 1], e->v[i]))
             add_command(p, copy, pipe, html_escaper(e->v[i]));
     }
     return copy;
 }
 
-static int check_own_escapers(struct planner *p, const struct node *n, const struct html_ctx *c)
+static int check_explicit_escapers(struct planner *p, const struct node *n,
+                                   const struct html_ctx *c)
 {
     const struct node *pipe = n->pipe;
 
@@ -312,7 +313,7 @@ static int plan_action(struct planner *p, const struct node *n, struct html_ctx 
     if (c->state == HTML_ATTR_NAME && c->attr != ATTR_INERT)
         c->attr = ATTR_MIXED;
     *c = html_ctx_nudge(*c);
-    rc = check_own_escapers(p, n, c);
+    rc = check_explicit_escapers(p, n, c);
     if (rc == 0)
         rc = language_escapers(p, n, c, &e);
     if (rc < 0)
@@ -404,11 +405,11 @@ static struct plan *find_plan(struct planner *p, const struct tree *source,
 /* Analyzes the tree of the plan at index `at`, assuming that recursive calls end in the context
  * `assumption`. Later plans are discarded first, because they may depend on an earlier, wrong
  * assumption. */
-static int read_tree(struct planner *p, size_t at, struct html_ctx assumption,
-                     struct html_ctx *ret_end)
+static int analyze_tree(struct planner *p, size_t at, struct html_ctx assumption,
+                        struct html_ctx *ret_end)
 {
     const struct tree *outer = p->tree, *source = p->plans.v[at].source;
-    struct tree *made = p->plans.v[at].made;
+    struct tree *escaped = p->plans.v[at].escaped;
     struct loop *loop = p->loop;
     int rc;
 
@@ -419,7 +420,7 @@ static int read_tree(struct planner *p, size_t at, struct html_ctx assumption,
     p->plans.n = at + 1;
     p->tree = source;
     p->loop = NULL;
-    rc = plan_list(p, source->root, ret_end, &made->root);
+    rc = plan_list(p, source->root, ret_end, &escaped->root);
     p->loop = loop;
     p->tree = outer;
     return rc;
@@ -435,19 +436,19 @@ static int plan_tree(struct planner *p, const struct node *at, const struct tree
 
     if (known != NULL) {
         known->assumed = known->assumed || known->running;
-        *ret = known->made;
+        *ret = known->escaped;
         *c = known->end;
         return 0;
     }
     if (i >= PLANS_MAX)
         return fail(p, at != NULL ? at->pos : 0, "templates called in too many contexts");
     *VEC_PUSH(&p->plans) =
-        (struct plan){.source = source, .start = *c, .made = ARENA_NEW(p->arena, struct tree)};
-    *p->plans.v[i].made = *source;
-    *ret = p->plans.v[i].made;
-    rc = read_tree(p, i, *c, &found);
+        (struct plan){.source = source, .start = *c, .escaped = ARENA_NEW(p->arena, struct tree)};
+    *p->plans.v[i].escaped = *source;
+    *ret = p->plans.v[i].escaped;
+    rc = analyze_tree(p, i, *c, &found);
     if (rc == 0 && p->plans.v[i].assumed && !html_ctx_eq(&found, c)) {
-        rc = read_tree(p, i, found, &end);
+        rc = analyze_tree(p, i, found, &end);
         if (rc < 0 || !html_ctx_eq(&end, &found))
             rc = fail(p, at != NULL ? at->pos : 0,
                       "cannot compute output context for template " STR_FMT, STR_ARG(source->name));

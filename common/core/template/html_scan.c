@@ -457,7 +457,7 @@ static size_t scan_value(struct scanner *s, struct str text)
 
 /* --- main loop --- */
 
-static size_t look_for_end_tag(struct str text, struct str tag)
+static size_t search_end_tag(struct str text, struct str tag)
 {
     for (size_t i = 0; i + tag.n < text.n; i++) {
         if (text.p[i] == '<' && scan_starts_nocase(str_sub(text, i, text.n), tag) &&
@@ -475,7 +475,7 @@ static size_t find_end_tag(struct scanner *s, struct str text)
     enum html_element e = s->c->element;
 
     if (s->end_tag == NULL || s->end_tag < text.p || s->end_tag_of != e) {
-        s->end_tag = text.p + look_for_end_tag(text, elements[e].end);
+        s->end_tag = text.p + search_end_tag(text, elements[e].end);
         s->end_tag_of = e;
     }
     return (size_t)(s->end_tag - text.p);
@@ -483,7 +483,7 @@ static size_t find_end_tag(struct scanner *s, struct str text)
 
 /* Returns true if `text` ends in part of the element's end tag, such as "</scri", which a following
  * value could complete. */
-static bool ends_in_part_of(struct str text, enum html_element e)
+static bool ends_in_partial_end_tag(struct str text, enum html_element e)
 {
     struct str tag = elements[e].end;
 
@@ -506,7 +506,7 @@ static size_t scan_markup(struct scanner *s, struct str text)
             *s->c = (struct html_ctx){.state = HTML_TEXT};
             return 0;
         }
-        if (end == text.n && state >= HTML_JS && ends_in_part_of(text, s->c->element)) {
+        if (end == text.n && state >= HTML_JS && ends_in_partial_end_tag(text, s->c->element)) {
             (void)scan_fail(s, "an end tag is cut in two");
             return text.n;
         }

@@ -164,7 +164,7 @@ size_t scan_js(struct scanner *s, struct str text)
 
 /* Returns true if `s` starts with "<script", "</script" or "<!--", or ends partway through one of
  * them. HTML parsers react to these even inside a JavaScript string. */
-static bool is_script_mark(struct str s)
+static bool starts_html_marker(struct str s)
 {
     static const struct str marks[] = {STR_INIT("<script"), STR_INIT("</script"), STR_INIT("<!--")};
 
@@ -186,7 +186,7 @@ static void put_literal(struct scanner *s, struct str text)
         text = str_sub(text, lt, text.n);
         if (text.n == 0)
             break;
-        scan_put(s, is_script_mark(text) ? STR("\\x3C") : STR("<"));
+        scan_put(s, starts_html_marker(text) ? STR("\\x3C") : STR("<"));
         text = str_sub(text, 1, text.n);
     }
 }

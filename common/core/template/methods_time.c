@@ -103,7 +103,7 @@ static int time_is_zero(struct tv_call *c)
  * overflow. */
 #define YEARS_MAX_SEC (INT64_C(200000) * 366 * 86400)
 
-static int give_time(struct tv_call *c, struct go_time t)
+static int return_time(struct tv_call *c, struct go_time t)
 {
     if (t.sec > YEARS_MAX_SEC || t.sec < -YEARS_MAX_SEC)
         return tv_fail(c, "time out of range");
@@ -120,7 +120,7 @@ static int give_time(struct tv_call *c, struct go_time t)
 
 static int time_add(struct tv_call *c)
 {
-    return give_time(c, go_time_add(*c->self.time, c->args[0].i));
+    return return_time(c, go_time_add(*c->self.time, c->args[0].i));
 }
 
 static int time_add_date(struct tv_call *c)
@@ -143,7 +143,7 @@ static int time_add_date(struct tv_call *c)
         rc = exec_locate(c, t.location, &t);
     }
     t.sec = local - t.offset_s;
-    return rc < 0 ? rc : give_time(c, t);
+    return rc < 0 ? rc : return_time(c, t);
 }
 
 static int time_sub(struct tv_call *c)
@@ -177,7 +177,7 @@ static int time_compare(struct tv_call *c)
 }
 
 /* Returns the nanoseconds since the last multiple of `unit`, counting from Go's zero time. */
-static int64_t past_multiple(struct go_time t, int64_t unit)
+static int64_t time_remainder(struct go_time t, int64_t unit)
 {
     __int128 ns = ((__int128)t.sec - GO_TIME_ZERO_SEC) * 1000000000 + t.nsec;
     int64_t rest = (int64_t)(ns % unit);
@@ -190,8 +190,8 @@ static int time_truncate(struct tv_call *c)
     int64_t unit = c->args[0].i;
 
     if (unit <= 0)
-        return give_time(c, *c->self.time);
-    return give_time(c, go_time_add(*c->self.time, -past_multiple(*c->self.time, unit)));
+        return return_time(c, *c->self.time);
+    return return_time(c, go_time_add(*c->self.time, -time_remainder(*c->self.time, unit)));
 }
 
 static int time_round(struct tv_call *c)
@@ -199,12 +199,12 @@ static int time_round(struct tv_call *c)
     int64_t unit = c->args[0].i, rest;
 
     if (unit <= 0)
-        return give_time(c, *c->self.time);
-    rest = past_multiple(*c->self.time, unit);
-    return give_time(c, go_time_add(*c->self.time, rest < unit - rest ? -rest : unit - rest));
+        return return_time(c, *c->self.time);
+    rest = time_remainder(*c->self.time, unit);
+    return return_time(c, go_time_add(*c->self.time, rest < unit - rest ? -rest : unit - rest));
 }
 
-static int time_many(struct tv_call *c)
+static int time_multiple_results(struct tv_call *c)
 {
     return tv_fail(c, "function has several return values; should be 1 or 2");
 }
@@ -237,10 +237,10 @@ const struct tv_func methods_time[] = {
     {"Truncate", {PARAM_DURATION}, 1, false, time_truncate},
     {"Round", {PARAM_DURATION}, 1, false, time_round},
     {"String", {0}, 0, false, method_string},
-    {"Clock", {0}, 0, false, time_many},
-    {"Date", {0}, 0, false, time_many},
-    {"ISOWeek", {0}, 0, false, time_many},
-    {"Zone", {0}, 0, false, time_many},
+    {"Clock", {0}, 0, false, time_multiple_results},
+    {"Date", {0}, 0, false, time_multiple_results},
+    {"ISOWeek", {0}, 0, false, time_multiple_results},
+    {"Zone", {0}, 0, false, time_multiple_results},
     {0},
 };
 

@@ -85,7 +85,7 @@ static const struct tok *peek(const struct parser *p)
 }
 
 /* Returns the current token and advances, but never past the last token. */
-static const struct tok *take(struct parser *p)
+static const struct tok *next_token(struct parser *p)
 {
     const struct tok *t = &p->toks.v[p->at];
 
@@ -94,17 +94,17 @@ static const struct tok *take(struct parser *p)
     return t;
 }
 
-static const struct tok *peek_solid(struct parser *p)
+static const struct tok *peek_non_space(struct parser *p)
 {
     while (peek(p)->kind == TOK_SPACE)
         p->at++;
     return peek(p);
 }
 
-static const struct tok *take_solid(struct parser *p)
+static const struct tok *next_non_space(struct parser *p)
 {
-    (void)peek_solid(p);
-    return take(p);
+    (void)peek_non_space(p);
+    return next_token(p);
 }
 
 static struct str tok_text(struct parser *p, const struct tok *t)
@@ -139,7 +139,7 @@ static int unexpected(struct parser *p, const struct tok *t, const char *context
 
 static int expect(struct parser *p, enum tok_kind kind, const char *context)
 {
-    const struct tok *t = take_solid(p);
+    const struct tok *t = next_non_space(p);
 
     return t->kind == kind ? 0 : unexpected(p, t, context);
 }
@@ -155,7 +155,7 @@ static struct node *new_node(struct parser *p, enum node_kind kind, const struct
     return n;
 }
 
-static int nest(struct parser *p, size_t pos)
+static int enter_nesting(struct parser *p, size_t pos)
 {
     if (p->nesting++ >= NESTING_MAX)
         return fail(p, pos, "max expression depth exceeded");
@@ -248,7 +248,7 @@ static int unquote(struct parser *p, const struct tok *t, struct str *ret)
 
 /* Checks the underscores in a number. As in Go, an underscore must be between two digits, or
  * between the base prefix and a digit. */
-static bool underscores_good(struct str s, bool prefixed)
+static bool underscores_valid(struct str s, bool prefixed)
 {
     char last = prefixed ? '0' : ' ';
 
@@ -299,7 +299,7 @@ static int char_number(struct parser *p, const struct tok *t, struct node_number
     return 0;
 }
 
-static struct str without(struct parser *p, struct str s, char c)
+static struct str remove_char(struct parser *p, struct str s, char c)
 {
     char *copy = arena_alloc_raw(p->arena, s.n + 1);
     size_t n = 0;
@@ -331,9 +331,9 @@ static int parse_number(struct parser *p, const struct tok *t, struct node_numbe
 
     if (t->kind == TOK_CHAR)
         return char_number(p, t, ret);
-    if (!underscores_good(body, prefixed))
+    if (!underscores_valid(body, prefixed))
         return fail(p, t->pos, "illegal number syntax: \"" STR_FMT "\"", STR_ARG(t->text));
-    plain = without(p, body, '_');
+    plain = remove_char(p, body, '_');
     is_uint = parse_uint(plain, &u);
     if (is_uint && u <= (uint64_t)INT64_MAX + (minus ? 1 : 0)) {
         n.is_int = true;
@@ -382,7 +382,7 @@ static int parse_ident(struct parser *p, const struct tok *t, struct node **ret)
 
 static int parse_paren(struct parser *p, const struct tok *t, struct node **ret)
 {
-    int rc = nest(p, t->pos);
+    int rc = enter_nesting(p, t->pos);
 
     if (rc == 0)
         rc = parse_pipe(p, "parenthesized pipeline", TOK_RPAREN, ret);
@@ -398,12 +398,12 @@ static int parse_paren(struct parser *p, const struct tok *t, struct node **ret)
  * token. */
 static int parse_term(struct parser *p, struct node **ret)
 {
-    const struct tok *t = peek_solid(p);
+    const struct tok *t = peek_non_space(p);
 
     *ret = NULL;
     if (t->kind < TOK_IDENT || t->kind > TOK_NIL)
         return 0;
-    (void)take(p);
+    (void)next_token(p);
     switch (t->kind) {
     case TOK_IDENT:
         return parse_ident(p, t, ret);
@@ -464,7 +464,7 @@ static int parse_operand(struct parser *p, struct node **ret)
         *ret = chain;
     }
     while (peek(p)->kind == TOK_FIELD) {
-        const struct tok *t = take(p);
+        const struct tok *t = next_token(p);
 
         *PUSH(p, (*ret)->names, (*ret)->names_n, (*ret)->names_cap) =
             str_sub(t->text, 1, t->text.n);
@@ -475,7 +475,7 @@ static int parse_operand(struct parser *p, struct node **ret)
 
 static int parse_command(struct parser *p, struct node_command *c)
 {
-    c->pos = peek_solid(p)->pos;
+    c->pos = peek_non_space(p)->pos;
     for (;;) {
         const struct tok *t;
         struct node *operand;
@@ -487,7 +487,7 @@ static int parse_command(struct parser *p, struct node_command *c)
             *PUSH(p, c->args, c->n, c->cap) = operand;
             c->end = operand->end;
         }
-        t = take(p);
+        t = next_token(p);
         if (t->kind == TOK_SPACE)
             continue;
         if (t->kind == TOK_RIGHT || t->kind == TOK_RPAREN)
@@ -500,9 +500,9 @@ static int parse_command(struct parser *p, struct node_command *c)
 
 static int parse_decls(struct parser *p, const char *context, struct node *pipe)
 {
-    while (peek_solid(p)->kind == TOK_VARIABLE) {
+    while (peek_non_space(p)->kind == TOK_VARIABLE) {
         size_t start = p->at;
-        const struct tok *v = take(p), *next = peek_solid(p);
+        const struct tok *v = next_token(p), *next = peek_non_space(p);
         bool comma = next->kind == TOK_PUNCT && str_eq_c(next->text, ",");
 
         if (next->kind == TOK_ERROR)
@@ -511,19 +511,19 @@ static int parse_decls(struct parser *p, const char *context, struct node *pipe)
             p->at = start;
             return 0;
         }
-        (void)take(p);
+        (void)next_token(p);
         if (pipe->decl_n == 2)
             return fail(p, v->pos, "too many declarations in %s", context);
         pipe->decl[pipe->decl_n++] = v->text;
         *VEC_PUSH(&p->vars) = v->text;
         if (!comma) {
             pipe->assign = next->kind == TOK_ASSIGN;
-            (void)peek_solid(p);
+            (void)peek_non_space(p);
             return 0;
         }
         if (strcmp(context, "range") != 0 || pipe->decl_n == 2)
             return fail(p, v->pos, "too many declarations in %s", context);
-        if (peek_solid(p)->kind != TOK_VARIABLE)
+        if (peek_non_space(p)->kind != TOK_VARIABLE)
             return fail(p, v->pos, "range can only initialize variables");
     }
     return 0;
@@ -546,22 +546,22 @@ static int check_pipe(struct parser *p, const char *context, const struct node *
 
 static int parse_pipe(struct parser *p, const char *context, enum tok_kind end, struct node **ret)
 {
-    struct node *pipe = new_node(p, NODE_PIPE, peek_solid(p));
+    struct node *pipe = new_node(p, NODE_PIPE, peek_non_space(p));
     int rc = parse_decls(p, context, pipe);
 
     while (rc == 0) {
-        const struct tok *t = peek_solid(p);
+        const struct tok *t = peek_non_space(p);
 
         if (t->kind == end) {
             pipe->end = t->pos;
-            (void)take(p);
+            (void)next_token(p);
             *ret = pipe;
             return check_pipe(p, context, pipe, t->pos);
         }
         if (t->kind < TOK_IDENT || t->kind > TOK_NIL || t->kind == TOK_ASSIGN ||
             t->kind == TOK_DECLARE || t->kind == TOK_PIPE || t->kind == TOK_RPAREN ||
             t->kind == TOK_PUNCT)
-            return unexpected(p, take(p), context);
+            return unexpected(p, next_token(p), context);
         rc = parse_command(p, PUSH(p, pipe->commands, pipe->commands_n, pipe->commands_cap));
     }
     return rc;
@@ -616,7 +616,7 @@ static int parse_body(struct parser *p, struct str name, const char *context, si
     struct node *end;
     struct str *vars = p->vars.v;
     size_t hidden = p->vars.n, cap = p->vars.cap;
-    int rc = nest(p, pos);
+    int rc = enter_nesting(p, pos);
 
     p->vars.v = NULL;
     p->vars.n = p->vars.cap = 0;
@@ -639,7 +639,7 @@ static int parse_body(struct parser *p, struct str name, const char *context, si
 
 static int parse_name(struct parser *p, const char *context, struct str *ret)
 {
-    const struct tok *t = take_solid(p);
+    const struct tok *t = next_non_space(p);
 
     if (t->kind == TOK_RIGHT)
         return fail(p, t->pos, "missing value for %s", context);
@@ -653,7 +653,7 @@ static int parse_control(struct parser *p, const struct tok *t, enum node_kind k
 {
     struct node *n = new_node(p, kind, t), *end = NULL;
     size_t vars_n = p->vars.n;
-    int rc = nest(p, t->pos);
+    int rc = enter_nesting(p, t->pos);
 
     if (rc == 0)
         rc = parse_pipe(p, context, TOK_RIGHT, &n->pipe);
@@ -664,7 +664,7 @@ static int parse_control(struct parser *p, const struct tok *t, enum node_kind k
     if (kind == NODE_RANGE)
         p->range_depth--;
     if (rc == 0 && end->kind == NODE_ELSE) {
-        const struct tok *next = peek_solid(p);
+        const struct tok *next = peek_non_space(p);
         bool chained = (kind == NODE_IF && next->kind == TOK_IF) ||
                        (kind == NODE_WITH && next->kind == TOK_WITH);
 
@@ -673,7 +673,7 @@ static int parse_control(struct parser *p, const struct tok *t, enum node_kind k
              * {{end}}. */
             struct node *nested = NULL;
 
-            (void)take(p);
+            (void)next_token(p);
             rc = parse_control(p, next, kind, context, &nested);
             n->other = ARENA_NEW(p->arena, struct node_list);
             if (rc == 0)
@@ -702,8 +702,8 @@ static int parse_call(struct parser *p, const struct tok *t, struct node **ret)
         return rc;
     n->text = name;
     *ret = n;
-    if (t->kind == TOK_TEMPLATE && peek_solid(p)->kind == TOK_RIGHT) {
-        (void)take(p);
+    if (t->kind == TOK_TEMPLATE && peek_non_space(p)->kind == TOK_RIGHT) {
+        (void)next_token(p);
         return 0;
     }
     rc = parse_pipe(p, context, TOK_RIGHT, &n->pipe);
@@ -727,28 +727,28 @@ static int parse_jump(struct parser *p, const struct tok *t, struct node **ret)
 
 static int parse_action(struct parser *p, struct node **ret)
 {
-    const struct tok *t = peek_solid(p);
+    const struct tok *t = peek_non_space(p);
     enum tok_kind next;
 
     switch (t->kind) {
     case TOK_IF:
-        return parse_control(p, take(p), NODE_IF, "if", ret);
+        return parse_control(p, next_token(p), NODE_IF, "if", ret);
     case TOK_WITH:
-        return parse_control(p, take(p), NODE_WITH, "with", ret);
+        return parse_control(p, next_token(p), NODE_WITH, "with", ret);
     case TOK_RANGE:
-        return parse_control(p, take(p), NODE_RANGE, "range", ret);
+        return parse_control(p, next_token(p), NODE_RANGE, "range", ret);
     case TOK_TEMPLATE:
     case TOK_BLOCK:
-        return parse_call(p, take(p), ret);
+        return parse_call(p, next_token(p), ret);
     case TOK_BREAK:
     case TOK_CONTINUE:
-        return parse_jump(p, take(p), ret);
+        return parse_jump(p, next_token(p), ret);
     case TOK_END:
-        *ret = new_node(p, NODE_END, take(p));
+        *ret = new_node(p, NODE_END, next_token(p));
         return expect(p, TOK_RIGHT, "end");
     case TOK_ELSE:
-        *ret = new_node(p, NODE_ELSE, take(p));
-        next = peek_solid(p)->kind;
+        *ret = new_node(p, NODE_ELSE, next_token(p));
+        next = peek_non_space(p)->kind;
         return next == TOK_IF || next == TOK_WITH ? 0 : expect(p, TOK_RIGHT, "else");
     default:
         *ret = new_node(p, NODE_ACTION, t);
@@ -758,7 +758,7 @@ static int parse_action(struct parser *p, struct node **ret)
 
 static int parse_node(struct parser *p, struct node **ret)
 {
-    const struct tok *t = take_solid(p);
+    const struct tok *t = next_non_space(p);
     int rc;
 
     if (t->kind == TOK_TEXT) {
@@ -779,7 +779,7 @@ static int parse_list(struct parser *p, struct node_list **ret, struct node **re
 {
     struct node_list *l = ARENA_NEW(p->arena, struct node_list);
 
-    while (peek_solid(p)->kind != TOK_EOF) {
+    while (peek_non_space(p)->kind != TOK_EOF) {
         struct node *n = NULL;
         int rc = parse_node(p, &n);
 
@@ -816,7 +816,7 @@ static int parse_top(struct parser *p)
         size_t start = p->at;
         struct node *n = NULL;
 
-        if (take(p)->kind == TOK_LEFT && take_solid(p)->kind == TOK_DEFINE) {
+        if (next_token(p)->kind == TOK_LEFT && next_non_space(p)->kind == TOK_DEFINE) {
             p->action_pos = p->toks.v[start].pos;
             p->in_action = true;
             rc = parse_define(p, p->toks.v[start].pos);

@@ -18,11 +18,11 @@ static size_t runes_end(struct str s, size_t n)
     return at;
 }
 
-static struct str shortened(struct str s, bool repaired, const char *tail, struct arena *a)
+static struct str copy_with_suffix(struct str s, bool repair, const char *tail, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
-    if (repaired)
+    if (repair)
         utf8_add_repaired(&b, s);
     else
         buf_add_str(&b, s);
@@ -39,7 +39,7 @@ struct str cut_runes(struct str s, size_t n, struct arena *a, bool *ret_cut)
     if (!cut)
         return s;
     s = str_sub(s, 0, runes_end(s, marked ? n - 1 : n));
-    return shortened(s, true, marked ? ELLIPSIS : "", a);
+    return copy_with_suffix(s, true, marked ? ELLIPSIS : "", a);
 }
 
 struct str cut_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut)
@@ -52,5 +52,5 @@ struct str cut_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut)
         return s;
     if (n < ELLIPSIS_BYTES)
         return str_sub(STR(".."), 0, n);
-    return shortened(str_sub(s, 0, utf8_cut(s, n - ELLIPSIS_BYTES)), false, ELLIPSIS, a);
+    return copy_with_suffix(str_sub(s, 0, utf8_cut(s, n - ELLIPSIS_BYTES)), false, ELLIPSIS, a);
 }

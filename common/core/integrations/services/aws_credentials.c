@@ -40,7 +40,7 @@ static struct str unquoted(struct str s)
 
 /* Returns true and stores the value in *ret if the line sets `key`. Like the AWS SDKs, this accepts
  * "key = value" and "key: value". */
-static bool is_value_of(struct str line, const char *key, struct str *ret)
+static bool parse_setting(struct str line, const char *key, struct str *ret)
 {
     size_t eq = str_find_char(line, '='), colon = str_find_char(line, ':');
     size_t end = eq < colon ? eq : colon;
@@ -62,12 +62,12 @@ struct str aws_profile_value(struct str file, const char *prefix, struct str pro
         if (str_starts(line, STR("[")))
             inside = is_section_of(line, prefix, profile);
         else if (inside)
-            (void)is_value_of(line, key, &found);
+            (void)parse_setting(line, key, &found);
     }
     return found;
 }
 
-static struct str value_of(const struct aws_environment *e, struct str profile, const char *key)
+static struct str find_setting(const struct aws_environment *e, struct str profile, const char *key)
 {
     struct str v = aws_profile_value(e->credentials, "", profile, key);
 
@@ -76,26 +76,26 @@ static struct str value_of(const struct aws_environment *e, struct str profile, 
 
 /* Returns the name of an unsupported credential source that the profile uses instead of access
  * keys, or NULL if there is none. */
-static const char *unsupported(const struct aws_environment *e, struct str profile)
+static const char *unsupported_source(const struct aws_environment *e, struct str profile)
 {
     static const char *const keys[] = {"role_arn", "credential_process", "sso_session",
                                        "sso_start_url", "web_identity_token_file"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        if (value_of(e, profile, keys[i]).n > 0)
+        if (find_setting(e, profile, keys[i]).n > 0)
             return keys[i];
     }
     return NULL;
 }
 
-static struct str profile_of(const struct aws_environment *e, struct str configured)
+static struct str select_profile(const struct aws_environment *e, struct str configured)
 {
     if (configured.n > 0)
         return configured;
     return e->profile.n > 0 ? e->profile : STR("default");
 }
 
-static const struct aws_environment nothing;
+static const struct aws_environment empty_environment;
 
 int aws_find_keys(const struct aws_environment *e, struct str profile, struct aws_keys *ret,
                   struct err *err)
@@ -103,20 +103,20 @@ int aws_find_keys(const struct aws_environment *e, struct str profile, struct aw
     struct aws_keys keys;
     const char *other;
 
-    e = e != NULL ? e : &nothing;
+    e = e != NULL ? e : &empty_environment;
     if (profile.n == 0 && e->keys.access_key.n > 0 && e->keys.secret_key.n > 0) {
         *ret = e->keys;
         return 0;
     }
-    profile = profile_of(e, profile);
-    keys = (struct aws_keys){value_of(e, profile, "aws_access_key_id"),
-                             value_of(e, profile, "aws_secret_access_key"),
-                             value_of(e, profile, "aws_session_token")};
+    profile = select_profile(e, profile);
+    keys = (struct aws_keys){find_setting(e, profile, "aws_access_key_id"),
+                             find_setting(e, profile, "aws_secret_access_key"),
+                             find_setting(e, profile, "aws_session_token")};
     if (keys.access_key.n > 0 && keys.secret_key.n > 0) {
         *ret = keys;
         return 0;
     }
-    other = unsupported(e, profile);
+    other = unsupported_source(e, profile);
     if (other != NULL)
         return err_set(err, -ENOTSUP,
                        "profile \"" STR_FMT "\" has %s, which is not supported here: only keys are",
@@ -148,11 +148,11 @@ int aws_find_region(const struct aws_environment *e, struct str configured, stru
 {
     struct str region = configured;
 
-    e = e != NULL ? e : &nothing;
+    e = e != NULL ? e : &empty_environment;
     if (region.n == 0)
         region = e->region;
     if (region.n == 0)
-        region = value_of(e, profile_of(e, profile), "region");
+        region = find_setting(e, select_profile(e, profile), "region");
     if (region.n == 0)
         return err_set(err, -EINVAL,
                        "region not configured in sns.sigv4.region or in default credentials chain");
@@ -204,19 +204,19 @@ static struct str resolve_entities(struct arena *a, struct str s)
     struct buf b = BUF_EMPTY;
 
     while (s.n > 0) {
-        size_t taken = 0;
+        size_t consumed = 0;
 
-        for (size_t i = 0; i < ARRAY_SIZE(entities) && taken == 0; i++) {
+        for (size_t i = 0; i < ARRAY_SIZE(entities) && consumed == 0; i++) {
             if (str_starts(s, entities[i].entity)) {
                 buf_add_char(&b, entities[i].c);
-                taken = entities[i].entity.n;
+                consumed = entities[i].entity.n;
             }
         }
-        if (taken == 0) {
+        if (consumed == 0) {
             buf_add_char(&b, s.p[0]);
-            taken = 1;
+            consumed = 1;
         }
-        s = str_sub(s, taken, s.n);
+        s = str_sub(s, consumed, s.n);
     }
     return buf_take(&b, a);
 }

@@ -52,22 +52,23 @@ struct config_list chat_render_fields(struct message *m, struct config_list fiel
     return (struct config_list){.v = v, .n = fields.n};
 }
 
-struct config_list chat_page_fields(const struct message *m, struct config_list own,
-                                    struct str text, const char *usual)
+struct config_list chat_page_fields(const struct message *m, struct config_list configured,
+                                    struct str text, const char *default_text)
 {
-    struct page_field said[PAGE_FIELDS_MAX];
-    size_t n = str_eq_c(text, usual) ? page_fields(m->call->notice, said) : 0, kept = own.n;
+    struct page_field incident_fields[PAGE_FIELDS_MAX];
+    size_t n = str_eq_c(text, default_text) ? page_fields(m->call->notice, incident_fields) : 0,
+           kept = configured.n;
     struct chat_field *v;
 
     if (n == 0)
-        return own;
-    v = ARENA_ARRAY(m->call->arena, struct chat_field, own.n + n);
-    if (own.n > 0)
-        memcpy(v, own.v, own.n * sizeof(*v));
+        return configured;
+    v = ARENA_ARRAY(m->call->arena, struct chat_field, configured.n + n);
+    if (configured.n > 0)
+        memcpy(v, configured.v, configured.n * sizeof(*v));
     for (size_t i = 0; i < n; i++) {
-        if (said[i].brief)
-            v[kept++] =
-                (struct chat_field){str_from(said[i].title), str_from(said[i].value), CONFIG_YES};
+        if (incident_fields[i].brief)
+            v[kept++] = (struct chat_field){str_from(incident_fields[i].title),
+                                            str_from(incident_fields[i].value), CONFIG_YES};
     }
     return (struct config_list){.v = v, .n = kept};
 }
@@ -111,8 +112,8 @@ int chat_webhook_url(const struct integration_call *c, struct str url, struct st
 enum chat_state chat_state(const struct notice *n)
 {
     if (n->page != NULL && n->page->event != NOTICE_PAGE && n->page->event != NOTICE_RESOLVED)
-        return CHAT_SEEN_TO;
-    return n->resolved ? CHAT_OVER : CHAT_FIRING;
+        return CHAT_HANDLED;
+    return n->resolved ? CHAT_RESOLVED : CHAT_FIRING;
 }
 
 int chat_post(struct message *m, const struct chat_post *p, struct engine_send *ret,

@@ -19,11 +19,11 @@ extern const struct config_section slack_field_section, mattermost_field_section
  * that do not set `short`. */
 struct config_list chat_render_fields(struct message *m, struct config_list fields,
                                       enum config_maybe otherwise);
-/* Returns the configured fields `own` followed by the page's incident fields (see page_fields.h),
- * all still unrendered. The incident fields are added only if `text` is the default template
- * `usual`, which omits those details. */
-struct config_list chat_page_fields(const struct message *m, struct config_list own,
-                                    struct str text, const char *usual);
+/* Returns the configured fields `configured` followed by the page's incident fields (see
+ * page_fields.h), all still unrendered. The incident fields are added only if `text` is the default
+ * template `default_text`, which omits those details. */
+struct config_list chat_page_fields(const struct message *m, struct config_list configured,
+                                    struct str text, const char *default_text);
 /* chat_put_fields writes the "fields" array, or nothing if the list is empty. This enum selects
  * whether "short" comes first or last in each field. "short" is omitted if it is unset. */
 enum chat_short { CHAT_SHORT_FIRST, CHAT_SHORT_LAST };
@@ -45,7 +45,7 @@ MUST_CHECK int chat_webhook_url(const struct integration_call *c, struct str url
                                 struct str *ret, struct err *err);
 
 /* The state that determines the color of a message. */
-enum chat_state { CHAT_FIRING, CHAT_SEEN_TO, CHAT_OVER };
+enum chat_state { CHAT_FIRING, CHAT_HANDLED, CHAT_RESOLVED };
 enum chat_state chat_state(const struct notice *n);
 
 /* Describes a POST to an incoming webhook. `put` writes the body from `config`, whose templates

@@ -30,7 +30,7 @@ static const struct config_field fields[] = {
 };
 
 /* Returns true if the avatar URL is valid. Discord rejects the whole message if it is not. */
-static bool is_avatar(struct str url)
+static bool is_valid_avatar(struct str url)
 {
     struct err err = {0};
 
@@ -48,7 +48,7 @@ static bool contains_nocase(struct str s, struct str part)
 
 /* Returns true if Discord allows this username. A forbidden name would make Discord reject the
  * whole message, so it is omitted and the webhook's own name is shown. */
-static bool is_username(struct str name)
+static bool is_valid_username(struct str name)
 {
     size_t runes = 0;
     uint32_t rune;
@@ -62,7 +62,7 @@ static bool is_username(struct str name)
 static void put_message(struct json_writer *w, const void *config, enum chat_state state)
 {
     static const int colors[] = {
-        [CHAT_FIRING] = 0x992D22, [CHAT_SEEN_TO] = 0xE0A100, [CHAT_OVER] = 0x2ECC71};
+        [CHAT_FIRING] = 0x992D22, [CHAT_HANDLED] = 0xE0A100, [CHAT_RESOLVED] = 0x2ECC71};
     const struct discord_config *c = config;
 
     json_open_object(w);
@@ -71,16 +71,16 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
     JSON_OBJECT(w, KV("title", c->title), KV("description", c->message),
                 KV("color", colors[state]));
     json_close_array(w);
-    if (is_username(c->username))
+    if (is_valid_username(c->username))
         json_put_str(w, "username", c->username);
-    if (is_avatar(c->avatar_url))
+    if (is_valid_avatar(c->avatar_url))
         json_put_str(w, "avatar_url", c->avatar_url);
     json_close_object(w);
 }
 
 /* Adds wait=true to a Discord URL that has no `wait` parameter. Without it, Discord returns 204
  * even for a message that it fails to save. */
-static struct str waiting(struct str url, struct arena *a)
+static struct str with_wait_parameter(struct str url, struct arena *a)
 {
     static const char *const hosts[] = {"discord.com", "discordapp.com"};
     struct str host = url_authority(url), query = str_sub(url, str_find_char(url, '?'), url.n);
@@ -115,7 +115,7 @@ static int discord_build(struct integration_call *call, struct engine_send *ret,
                                       .config = &c},
                   ret, err);
     if (r == 0)
-        ret->url = waiting(ret->url, call->arena);
+        ret->url = with_wait_parameter(ret->url, call->arena);
     return r;
 }
 

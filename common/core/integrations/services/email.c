@@ -14,15 +14,15 @@
 /* Timeouts for one SMTP step, for the reply to the end of the message, and for the whole delivery.
  * RFC 5321 §4.5.3.2 allows a server minutes for every step, but a short timeout is safe until the
  * message has been handed over. After that, a retry could deliver it twice. */
-#define STEP_MS (30 * MS_PER_S)
-#define END_MS (10 * MS_PER_MIN)
-#define WHOLE_MS (15 * MS_PER_MIN)
+#define STEP_TIMEOUT_MS (30 * MS_PER_S)
+#define END_OF_DATA_TIMEOUT_MS (10 * MS_PER_MIN)
+#define DELIVERY_TIMEOUT_MS (15 * MS_PER_MIN)
 
 /* ---- envelope ---- */
 
 /* Renders an address list and replaces line breaks with spaces, because a template may write one
  * address per line. */
-static struct str one_line(struct message *m, struct str text)
+static struct str render_one_line(struct message *m, struct str text)
 {
     struct str s = message_text(m, text);
     char *p = arena_alloc(m->call->arena, s.n + 1);
@@ -32,18 +32,18 @@ static struct str one_line(struct message *m, struct str text)
     return str_trim((struct str){p, s.n});
 }
 
-static int envelope(struct message *m, const struct email_config *c, struct engine_mail *ret,
-                    struct err *err)
+static int build_envelope(struct message *m, const struct email_config *c, struct engine_mail *ret,
+                          struct err *err)
 {
     struct arena *a = m->call->arena;
     struct str from, to;
     const struct str *list;
     size_t n;
 
-    from = one_line(m, c->from);
+    from = render_one_line(m, c->from);
     if (message_check(m, err) < 0)
         return err_wrap(err, "execute 'from' template");
-    to = one_line(m, c->to);
+    to = render_one_line(m, c->to);
     if (message_check(m, err) < 0)
         return err_wrap(err, "execute 'to' template");
     if (address_list_parse(a, from, &list, &n, err) < 0)
@@ -78,8 +78,8 @@ static int read_secret(const struct integration_call *call, const struct email_c
     return 0;
 }
 
-static int credentials(const struct integration_call *call, const struct email_config *c,
-                       struct engine_mail *ret, struct err *err)
+static int read_credentials(const struct integration_call *call, const struct email_config *c,
+                            struct engine_mail *ret, struct err *err)
 {
     int r;
 
@@ -112,8 +112,8 @@ static void smarthost(const struct email_config *c, struct engine_mail *ret)
     ret->require_tls = c->require_tls == CONFIG_YES;
     ret->tls = c->tls;
     ret->hello = c->hello.n > 0 ? c->hello : STR("localhost");
-    ret->step_ms = STEP_MS;
-    ret->end_ms = END_MS;
+    ret->step_ms = STEP_TIMEOUT_MS;
+    ret->end_ms = END_OF_DATA_TIMEOUT_MS;
 }
 
 /* ---- headers ---- */
@@ -129,7 +129,7 @@ static bool has_header(const struct email_config *c, const char *name)
 
 /* Returns true for the MIME headers that are always generated. Configured values for them are
  * ignored, because duplicate headers would make the message ambiguous. */
-static bool is_own(struct str name)
+static bool is_generated_header(struct str name)
 {
     return str_eq_c(name, "Content-Type") || str_eq_c(name, "Content-Transfer-Encoding") ||
            str_eq_c(name, "Mime-Version");
@@ -150,7 +150,7 @@ static struct labels all_headers(const struct email_config *c, bool page, struct
     size_t n = 0;
 
     LABELS_EACH (&c->headers, it) {
-        if (!is_own(it->name))
+        if (!is_generated_header(it->name))
             v[n++] = *it;
     }
     if (!has_header(c, "Subject"))
@@ -177,7 +177,7 @@ static int add_headers(struct message *m, const struct email_config *c, struct b
         if (!email_header_name(it->name))
             return err_set(err, -EINVAL, "\"" STR_FMT "\" is no name of a header",
                            STR_ARG(str_sub(it->name, 0, 128)));
-        value = addresses ? one_line(m, it->value) : message_text(m, it->value);
+        value = addresses ? render_one_line(m, it->value) : message_text(m, it->value);
         if (message_check(m, err) < 0)
             return err_wrap(err, "execute \"" STR_FMT "\" header template",
                             STR_ARG(str_sub(it->name, 0, 128)));
@@ -287,7 +287,7 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
 
     message_init(&m, call);
     smarthost(c, mail);
-    if (envelope(&m, c, mail, err) < 0 || credentials(call, c, mail, err) < 0)
+    if (build_envelope(&m, c, mail, err) < 0 || read_credentials(call, c, mail, err) < 0)
         return err->code;
     r = write_mail(&m, c, &b, err);
     if (r == 0 && b.overflow)
@@ -296,7 +296,7 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
         *ret = (struct engine_send){.method = "MAIL",
                                     .mail = mail,
                                     .body = arena_str(call->arena, buf_str(&b)),
-                                    .timeout_ms = WHOLE_MS};
+                                    .timeout_ms = DELIVERY_TIMEOUT_MS};
     sent = ARENA_NEW(call->arena, struct engine_send);
     *sent = *ret;
     call->flow = sent;
@@ -312,10 +312,10 @@ struct judgement email_judge(struct integration_call *c, const struct engine_del
                              struct engine_send *next)
 {
     const struct engine_send *sent = c->flow;
-    struct email_answer answer = email_answer_read(d, sent->mail->to_n, c->arena);
-    const struct engine_mail *rest = email_put_off(sent->mail, &answer, c->arena);
-    bool nobody = (answer.refused_n == sent->mail->to_n && rest == NULL) ||
-                  (c->notice->page != NULL && d->status >= 500);
+    struct email_answer response = email_answer_read(d, sent->mail->to_n, c->arena);
+    const struct engine_mail *rest = email_put_off(sent->mail, &response, c->arena);
+    bool permanent = (response.refused_n == sent->mail->to_n && rest == NULL) ||
+                     (c->notice->page != NULL && d->status >= 500);
 
     if (d->status >= 200 && d->status < 300) {
         if (rest != NULL) {
@@ -323,10 +323,10 @@ struct judgement email_judge(struct integration_call *c, const struct engine_del
             next->mail = rest;
         }
         return (struct judgement){.verdict = VERDICT_SENT,
-                                  .partly = email_refused(sent->mail, &answer, c->arena)};
+                                  .partly = email_refused(sent->mail, &response, c->arena)};
     }
-    return message_refused(c->arena, nobody ? VERDICT_GIVE_UP : VERDICT_RETRY,
-                           nobody ? "clientError" : "other", "the mail server answers %d%s" STR_FMT,
-                           d->status, answer.text.n > 0 ? ": " : "",
-                           STR_ARG(str_sub(answer.text, 0, 500)));
+    return message_refused(
+        c->arena, permanent ? VERDICT_GIVE_UP : VERDICT_RETRY, permanent ? "clientError" : "other",
+        "the mail server answers %d%s" STR_FMT, d->status, response.text.n > 0 ? ": " : "",
+        STR_ARG(str_sub(response.text, 0, 500)));
 }

@@ -43,7 +43,7 @@ static bool is_literal_in_word(char c, bool phrase)
     return c >= ' ' && c <= '~' && c != '=' && c != '?' && c != '_';
 }
 
-static void add_words(struct buf *b, struct str value, const char *between, bool phrase)
+static void add_encoded_words(struct buf *b, struct str value, const char *between, bool phrase)
 {
     static const struct str open = STR_INIT("=?utf-8?q?"), close = STR_INIT("?=");
     size_t length = 0;
@@ -76,7 +76,7 @@ void email_add_q_words(struct buf *b, struct str value)
     if (is_plain(value))
         buf_add_str(b, value);
     else
-        add_words(b, value, " ", false);
+        add_encoded_words(b, value, " ", false);
 }
 
 bool email_header_name(struct str name)
@@ -88,7 +88,7 @@ bool email_header_name(struct str name)
     return name.n > 0 && name.n <= HEADER_NAME_MAX;
 }
 
-static void cut_back(struct buf *b, size_t n)
+static void truncate_buffer(struct buf *b, size_t n)
 {
     b->n = n;
     b->p[n] = '\0';
@@ -122,8 +122,8 @@ static void add_long_value(struct buf *b, size_t line, struct str value)
 
     if (is_plain(value) && add_folded(b, line, value))
         return;
-    cut_back(b, before);
-    add_words(b, value, "\r\n ", false);
+    truncate_buffer(b, before);
+    add_encoded_words(b, value, "\r\n ", false);
 }
 
 void email_add_header(struct buf *b, struct str name, struct str value)
@@ -135,7 +135,7 @@ void email_add_header(struct buf *b, struct str name, struct str value)
     before = b->n;
     email_add_q_words(b, value);
     if (line + b->n - before > TEXT_LINE_MAX) {
-        cut_back(b, before);
+        truncate_buffer(b, before);
         add_long_value(b, line, value);
     }
     buf_add_str(b, STR("\r\n"));
@@ -174,7 +174,7 @@ static void add_address(struct buf *b, const struct address *a)
         return;
     }
     if (!is_plain(a->name))
-        add_words(b, a->name, " ", true);
+        add_encoded_words(b, a->name, " ", true);
     else if (str_starts(a->name, STR("=?"))) /* The name is already an encoded word. */
         buf_add_str(b, a->name);
     else
@@ -202,7 +202,7 @@ void email_add_address_header(struct buf *b, struct str name, struct str value, 
     if (add_folded(b, name.n + 2, buf_str(&list))) {
         buf_add_str(b, STR("\r\n"));
     } else {
-        cut_back(b, before);
+        truncate_buffer(b, before);
         email_add_header(b, name, value);
     }
 }

@@ -5,8 +5,8 @@
 
 /* Parses the rejection of one recipient. Returns false if it is malformed or its recipient index is
  * out of range. */
-static bool read_refusal(struct json_object *o, size_t to_n, struct arena *a,
-                         struct email_refusal *ret)
+static bool read_rejection(struct json_object *o, size_t to_n, struct arena *a,
+                           struct email_refusal *ret)
 {
     struct str text = STR_EMPTY;
     uint64_t to = to_n;
@@ -33,7 +33,7 @@ struct email_answer email_answer_read(const struct engine_delivery *d, size_t to
         v = ARENA_ARRAY(a, struct email_refusal, n);
         for (size_t i = 0; i < n; i++)
             ret.refused_n +=
-                read_refusal(json_object_array_get_idx(list, i), to_n, a, &v[ret.refused_n]);
+                read_rejection(json_object_array_get_idx(list, i), to_n, a, &v[ret.refused_n]);
         ret.refused = v;
     }
     if (!message_answer_text(o, "answer", &ret.text))
@@ -43,36 +43,36 @@ struct email_answer email_answer_read(const struct engine_delivery *d, size_t to
     return ret;
 }
 
-static bool passes(const struct email_refusal *r)
+static bool is_temporary(const struct email_refusal *r)
 {
     return r->code < 500;
 }
 
 const struct engine_mail *email_put_off(const struct engine_mail *m,
-                                        const struct email_answer *answer, struct arena *a)
+                                        const struct email_answer *response, struct arena *a)
 {
     struct engine_mail *ret = ARENA_NEW(a, struct engine_mail);
-    struct str *to = ARENA_ARRAY(a, struct str, answer->refused_n);
+    struct str *to = ARENA_ARRAY(a, struct str, response->refused_n);
 
     *ret = *m;
     ret->to = to;
     ret->to_n = 0;
-    for (size_t i = 0; i < answer->refused_n; i++) {
-        if (passes(&answer->refused[i]))
-            to[ret->to_n++] = m->to[answer->refused[i].to];
+    for (size_t i = 0; i < response->refused_n; i++) {
+        if (is_temporary(&response->refused[i]))
+            to[ret->to_n++] = m->to[response->refused[i].to];
     }
     return ret->to_n > 0 ? ret : NULL;
 }
 
-struct str email_refused(const struct engine_mail *m, const struct email_answer *answer,
+struct str email_refused(const struct engine_mail *m, const struct email_answer *response,
                          struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
-    for (size_t i = 0; i < answer->refused_n; i++) {
-        const struct email_refusal *r = &answer->refused[i];
+    for (size_t i = 0; i < response->refused_n; i++) {
+        const struct email_refusal *r = &response->refused[i];
 
-        if (!passes(r))
+        if (!is_temporary(r))
             buf_add_fmt(&b, "%s" STR_FMT ": %d " STR_FMT, b.n > 0 ? "; " : "",
                         STR_ARG(m->to[r->to]), r->code, STR_ARG(r->text));
     }

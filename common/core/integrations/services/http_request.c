@@ -91,7 +91,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 
 /* ---- request ---- */
 
-struct built {
+struct rendered {
     struct str url, method, body;
     const char *content_type;
 };
@@ -101,7 +101,7 @@ static bool has_query_only(struct str method)
     return str_eq_c(method, "GET") || str_eq_c(method, "HEAD") || str_eq_c(method, "DELETE");
 }
 
-static int build_form(struct message *m, const struct request_config *c, struct built *ret,
+static int build_form(struct message *m, const struct request_config *c, struct rendered *ret,
                       struct err *err)
 {
     struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
@@ -126,7 +126,7 @@ static int build_form(struct message *m, const struct request_config *c, struct 
     return 0;
 }
 
-static int build_json(struct message *m, const struct request_config *c, struct built *ret,
+static int build_json(struct message *m, const struct request_config *c, struct rendered *ret,
                       struct err *err)
 {
     struct message_json body;
@@ -142,7 +142,7 @@ static int build_json(struct message *m, const struct request_config *c, struct 
     return r;
 }
 
-static int build_body(struct message *m, const struct request_config *c, struct built *ret,
+static int build_body(struct message *m, const struct request_config *c, struct rendered *ret,
                       struct err *err)
 {
     struct str type;
@@ -162,7 +162,7 @@ static int build_body(struct message *m, const struct request_config *c, struct 
     return r;
 }
 
-static int build_target(struct message *m, const struct request_config *c, struct built *ret,
+static int build_target(struct message *m, const struct request_config *c, struct rendered *ret,
                         struct err *err)
 {
     struct str url;
@@ -183,20 +183,20 @@ static int build_target(struct message *m, const struct request_config *c, struc
 static int request_build(struct integration_call *call, struct engine_send *ret, struct err *err)
 {
     const struct request_config *c = call->config;
-    struct built built = {0};
+    struct rendered rendered = {0};
     struct message m;
     int r;
 
     message_init(&m, call);
-    r = build_target(&m, c, &built, err);
+    r = build_target(&m, c, &rendered, err);
     if (r == 0)
-        r = build_body(&m, c, &built, err);
+        r = build_body(&m, c, &rendered, err);
     if (r < 0)
         return r;
-    *ret = (struct engine_send){.method = arena_str(call->arena, built.method).p,
-                                .url = built.url,
-                                .content_type = built.content_type,
-                                .body = built.body,
+    *ret = (struct engine_send){.method = arena_str(call->arena, rendered.method).p,
+                                .url = rendered.url,
+                                .content_type = rendered.content_type,
+                                .body = rendered.body,
                                 .http = c->http_config,
                                 .timeout_ms = max_i64(c->timeout_ms, 0)};
     LABELS_EACH (&c->headers, it) {
@@ -286,9 +286,9 @@ static enum verdict verdict_of(struct str body, struct str accepted)
     return negated || has_rejection_word(body) ? VERDICT_GIVE_UP : VERDICT_RETRY;
 }
 
-static struct judgement request_judge(struct integration_call *call,
-                                      const struct engine_delivery *d,
-                                      struct engine_send *next UNUSED)
+static struct judgement request_handle_response(struct integration_call *call,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next UNUSED)
 {
     const struct request_config *c = call->config;
     struct judgement j = message_judge(call, d, NULL, d->body);
@@ -315,5 +315,5 @@ const struct integration integration_request = {
     .section = {"request_configs", KEYS(fields), .check = check},
     .own = true,
     .build = request_build,
-    .judge = request_judge,
+    .judge = request_handle_response,
 };

@@ -127,27 +127,28 @@ static int incidentio_build(struct integration_call *call, struct engine_send *r
 /* Returns the error details from a JSON response, or an empty string if there are none. */
 static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
 {
-    struct str said[3];
+    struct str details[3];
     struct json_object *o = NULL;
     struct str ret = STR_EMPTY;
 
     if (!message_answer(d, false, &o))
         return STR_EMPTY;
-    if (message_answer_text(o, "message", &said[0]) && message_answer_text(o, "error", &said[1]) &&
-        message_answer_texts(o, "errors", ", ", call->arena, &said[2])) {
-        for (size_t i = 0; i < ARRAY_SIZE(said); i++) {
-            if (said[i].n > 0)
+    if (message_answer_text(o, "message", &details[0]) &&
+        message_answer_text(o, "error", &details[1]) &&
+        message_answer_texts(o, "errors", ", ", call->arena, &details[2])) {
+        for (size_t i = 0; i < ARRAY_SIZE(details); i++) {
+            if (details[i].n > 0)
                 ret = arena_fmt(call->arena, STR_FMT "%s" STR_FMT, STR_ARG(ret),
-                                ret.n > 0 ? ": " : "", STR_ARG(said[i]));
+                                ret.n > 0 ? ": " : "", STR_ARG(details[i]));
         }
     }
     json_object_put(o);
     return ret;
 }
 
-static struct judgement incidentio_judge(struct integration_call *call,
-                                         const struct engine_delivery *d,
-                                         struct engine_send *next UNUSED)
+static struct judgement incidentio_handle_response(struct integration_call *call,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next UNUSED)
 {
     return message_judge(call, d, NULL, error_details(call, d));
 }
@@ -158,5 +159,5 @@ const struct integration integration_incidentio = {
     .is_itemized = true,
     .complete = complete,
     .build = incidentio_build,
-    .judge = incidentio_judge,
+    .judge = incidentio_handle_response,
 };

@@ -48,7 +48,7 @@ static struct engine_send request(const struct integration_call *call, const cha
     return s;
 }
 
-static struct str path_to(const struct integration_call *call, struct str path)
+static struct str api_url_for(const struct integration_call *call, struct str path)
 {
     const struct jira_config *c = call->config;
 
@@ -101,7 +101,7 @@ static bool is_cloud(const struct jira_config *c)
 static struct str search_url(const struct integration_call *call, bool cloud)
 {
     static const struct str v2 = STR_INIT("/rest/api/2/");
-    struct str url = path_to(call, cloud ? STR("search/jql") : STR("search"));
+    struct str url = api_url_for(call, cloud ? STR("search/jql") : STR("search"));
 
     for (size_t i = 0; cloud && i + v2.n <= url.n; i++) {
         if (str_starts(str_sub(url, i, url.n), v2))
@@ -173,10 +173,10 @@ int jira_build(struct integration_call *call, struct engine_send *ret, struct er
 
 /* ---- handling responses ---- */
 
-static struct judgement unreadable(struct integration_call *call, const char *of_what)
+static struct judgement invalid_response(struct integration_call *call, const char *prefix)
 {
     return message_refused(call->arena, VERDICT_GIVE_UP, "other",
-                           "%sthe answer is not the JSON that was expected", of_what);
+                           "%sthe answer is not the JSON that was expected", prefix);
 }
 
 static bool read_status(struct json_object *fields, struct flow *f)
@@ -200,9 +200,10 @@ static bool read_status(struct json_object *fields, struct flow *f)
 
 /* Reads the first issue of a search response into *f, if there is one. Returns false if the
  * response is malformed. */
-static bool read_issue(struct integration_call *call, struct json_object *answer, struct flow *f)
+static bool read_issue(struct integration_call *call, struct json_object *response, struct flow *f)
 {
-    struct json_object *list = answer != NULL ? json_find_nocase(answer, "issues") : NULL, *first;
+    struct json_object *list = response != NULL ? json_find_nocase(response, "issues") : NULL,
+                       *first;
     struct str key;
 
     if (list == NULL)
@@ -225,10 +226,10 @@ static bool read_issue(struct integration_call *call, struct json_object *answer
 
 static struct str issue_path(struct integration_call *call, const struct flow *f, const char *more)
 {
-    return path_to(call, arena_fmt(call->arena, "issue/" STR_FMT "%s", STR_ARG(f->key), more));
+    return api_url_for(call, arena_fmt(call->arena, "issue/" STR_FMT "%s", STR_ARG(f->key), more));
 }
 
-static struct str write_words(struct integration_call *call, const struct flow *f)
+static struct str write_error_prefix(struct integration_call *call, const struct flow *f)
 {
     struct buf b = BUF_EMPTY;
 
@@ -251,34 +252,35 @@ static struct judgement write_issue(struct integration_call *call, struct flow *
     const struct jira_issue_body *b = f->without_priority ? &f->issue.plain : &f->issue.whole;
 
     *next = f->found ? request(call, "PUT", issue_path(call, f, ""), b->updated)
-                     : request(call, "POST", path_to(call, STR("issue")), b->created);
+                     : request(call, "POST", api_url_for(call, STR("issue")), b->created);
     return next_step(f, STEP_WRITE);
 }
 
 static struct judgement after_search(struct integration_call *call, struct flow *f,
                                      const struct engine_delivery *d, struct engine_send *next)
 {
-    struct json_object *answer = NULL;
-    bool good = message_answer(d, true, &answer) && read_issue(call, answer, f);
+    struct json_object *response = NULL;
+    bool good = message_answer(d, true, &response) && read_issue(call, response, f);
 
-    json_object_put(answer);
+    json_object_put(response);
     if (!good)
-        return unreadable(call, "failed to look up existing issues: ");
+        return invalid_response(call, "failed to look up existing issues: ");
     if (!f->found && !f->firing)
         return (struct judgement){.verdict = VERDICT_SENT};
     if (f->issue_failed < 0) {
         struct judgement j =
             message_refused(call->arena, VERDICT_GIVE_UP, "other", "%s", f->issue_err.text);
 
-        return f->issue_failed == -EDOM ? message_wrap(j, call->arena, write_words(call, f)) : j;
+        return f->issue_failed == -EDOM ? message_wrap(j, call->arena, write_error_prefix(call, f))
+                                        : j;
     }
     return write_issue(call, f, next);
 }
 
 /* Repeats the search at the Jira Cloud endpoint if the other endpoint returned 410 Gone, which
  * happens for a Cloud site with a custom domain. Returns true if *next holds the new request. */
-static bool search_has_moved(const struct integration_call *call, struct flow *f,
-                             const struct engine_delivery *d, struct engine_send *next)
+static bool retry_search_on_cloud(const struct integration_call *call, struct flow *f,
+                                  const struct engine_delivery *d, struct engine_send *next)
 {
     const struct jira_config *c = call->config;
     struct err err;
@@ -303,7 +305,7 @@ static bool search_without_created(struct integration_call *call, struct flow *f
     return search(call, f, next, &err) == 0;
 }
 
-static void keep_created(struct integration_call *call, const struct engine_delivery *d)
+static void save_created_id(struct integration_call *call, const struct engine_delivery *d)
 {
     struct str id = STR_EMPTY;
     const struct message_member member = {"id", MESSAGE_TEXT, &id};
@@ -319,8 +321,8 @@ static void keep_created(struct integration_call *call, const struct engine_deli
 
 /* Returns true if Jira rejected the priority. Each project defines its own priorities, and an issue
  * without a priority is better than no issue. */
-static bool refuses_priority(const struct integration_call *call, const struct flow *f,
-                             const struct engine_delivery *d)
+static bool is_priority_rejected(const struct integration_call *call, const struct flow *f,
+                                 const struct engine_delivery *d)
 {
     struct str why = STR_EMPTY;
     struct err err;
@@ -344,9 +346,9 @@ static struct judgement after_write(struct integration_call *call, struct flow *
 
 /* Stores the ID of the first transition named f->transition in *ret, which is left unchanged if
  * there is none. Returns false if the response is malformed. */
-static bool read_transition(struct json_object *answer, const struct flow *f, struct str *ret)
+static bool read_transition(struct json_object *response, const struct flow *f, struct str *ret)
 {
-    struct json_object *list = answer != NULL ? json_find_nocase(answer, "transitions") : NULL;
+    struct json_object *list = response != NULL ? json_find_nocase(response, "transitions") : NULL;
     bool found = false;
 
     if (list != NULL && !json_object_is_type(list, json_type_array))
@@ -383,14 +385,14 @@ static struct str transition_body(struct integration_call *call, struct str id)
 static struct judgement after_transitions(struct integration_call *call, struct flow *f,
                                           const struct engine_delivery *d, struct engine_send *next)
 {
-    struct json_object *answer = NULL;
+    struct json_object *response = NULL;
     struct str id = STR_EMPTY;
-    bool good = message_answer(d, true, &answer) && read_transition(answer, f, &id);
+    bool good = message_answer(d, true, &response) && read_transition(response, f, &id);
 
     id = arena_str(call->arena, id);
-    json_object_put(answer);
+    json_object_put(response);
     if (!good)
-        return unreadable(call, "");
+        return invalid_response(call, "");
     if (id.n == 0)
         return message_refused(call->arena, VERDICT_GIVE_UP, "other",
                                "can't find transition " STR_FMT " for issue " STR_FMT,
@@ -408,21 +410,21 @@ struct judgement jira_judge(struct integration_call *call, const struct engine_d
 
     switch (f->step) {
     case STEP_SEARCH:
-        if (search_has_moved(call, f, d, next) || search_without_created(call, f, d, next))
+        if (retry_search_on_cloud(call, f, d, next) || search_without_created(call, f, d, next))
             return next_step(f, STEP_SEARCH);
         return good ? after_search(call, f, d, next)
                     : message_wrap(
                           j, call->arena,
                           STR("failed to look up existing issues: HTTP request to JIRA API: "));
     case STEP_WRITE:
-        if (refuses_priority(call, f, d)) {
+        if (is_priority_rejected(call, f, d)) {
             f->without_priority = true;
             return write_issue(call, f, next);
         }
         if (good && !f->found)
-            keep_created(call, d);
+            save_created_id(call, d);
         return good ? after_write(call, f, next)
-                    : message_wrap(j, call->arena, write_words(call, f));
+                    : message_wrap(j, call->arena, write_error_prefix(call, f));
     case STEP_FIND_TRANSITION:
         return good ? after_transitions(call, f, d, next) : j;
     case STEP_TRANSITION:

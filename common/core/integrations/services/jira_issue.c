@@ -20,7 +20,7 @@ struct field {
     struct str key;
     struct str json;
     /* True for a built-in field. A field of the same name in the `fields` setting overrides it. */
-    bool own;
+    bool builtin;
     bool not_updated; /* True if the field is omitted from updates. */
     bool priority;
 };
@@ -30,7 +30,7 @@ struct issue {
     size_t n;
 };
 
-static struct str taken(struct buf *b, struct arena *a)
+static struct str move_to_arena(struct buf *b, struct arena *a)
 {
     struct str ret = arena_str(a, buf_str(b));
 
@@ -44,7 +44,7 @@ static struct str json_text(struct arena *a, struct str text)
     struct json_writer w = {.out = &b};
 
     json_add_str(&w, text);
-    return taken(&b, a);
+    return move_to_arena(&b, a);
 }
 
 /* Returns the JSON object {"KEY":"TEXT"}, or {} if `text` is empty and `always` is false. */
@@ -57,8 +57,8 @@ static struct str json_named(struct arena *a, const char *key, struct str text, 
 
 static void add_field(struct issue *issue, const char *key, struct str json, bool not_updated)
 {
-    issue->v[issue->n++] =
-        (struct field){.key = str_from(key), .json = json, .own = true, .not_updated = not_updated};
+    issue->v[issue->n++] = (struct field){
+        .key = str_from(key), .json = json, .builtin = true, .not_updated = not_updated};
 }
 
 /* Renders a template. On failure, the error message is prefixed with the setting's name. */
@@ -80,7 +80,7 @@ static int add_custom_fields(struct message *m, const struct yaml_node *fields, 
         if (r == 0 && b.overflow)
             r = err_set(err, -E2BIG, "it is larger than %zu bytes", MESSAGE_BYTES_MAX);
         issue->v[issue->n++] =
-            (struct field){.key = fields->keys[i], .json = taken(&b, m->call->arena)};
+            (struct field){.key = fields->keys[i], .json = move_to_arena(&b, m->call->arena)};
         if (r == -EDOM)
             return r;
         if (r < 0)
@@ -129,7 +129,8 @@ static int add_description(struct message *m, const struct jira_config *c, struc
     if (r < 0 || text.n == 0)
         return r;
     if (json_compact(text, &b))
-        add_field(issue, "description", taken(&b, m->call->arena), !c->description.enable_update);
+        add_field(issue, "description", move_to_arena(&b, m->call->arena),
+                  !c->description.enable_update);
     else
         r = err_set(err, -EINVAL, "description template: invalid JSON for API v3");
     return r;
@@ -144,7 +145,7 @@ static int compare_texts(const void *x, const void *y)
 
 /* Renders a label and replaces white space with underscores, because Jira labels cannot contain
  * spaces. */
-static struct str label_of(struct message *m, struct str text)
+static struct str render_label(struct message *m, struct str text)
 {
     struct str s = service_text(m, "label", text);
     char *p = arena_alloc(m->call->arena, s.n + 1);
@@ -163,7 +164,7 @@ static int add_labels(struct message *m, const struct jira_config *c, struct iss
     struct json_writer w = {.out = &b};
 
     for (size_t i = 0; i < c->labels.n; i++) {
-        v[n] = label_of(m, c->labels.v[i]);
+        v[n] = render_label(m, c->labels.v[i]);
         if (message_check(m, err) < 0)
             return err_wrap(err, "labels[%zu] template", i);
         n += v[n].n > 0;
@@ -174,7 +175,7 @@ static int add_labels(struct message *m, const struct jira_config *c, struct iss
     for (size_t i = 0; i < n; i++)
         json_add_str(&w, v[i]);
     json_close_array(&w);
-    add_field(issue, "labels", taken(&b, m->call->arena), false);
+    add_field(issue, "labels", move_to_arena(&b, m->call->arena), false);
     return 0;
 }
 
@@ -220,7 +221,7 @@ static int compare_fields(const void *x, const void *y)
     const struct field *a = x, *b = y;
     int order = str_cmp(a->key, b->key);
 
-    return order != 0 ? order : (int)a->own - (int)b->own;
+    return order != 0 ? order : (int)a->builtin - (int)b->builtin;
 }
 
 static int write_issue(struct arena *a, const struct issue *issue, bool update, bool plain,
@@ -245,14 +246,14 @@ static int write_issue(struct arena *a, const struct issue *issue, bool update, 
     return message_body(&b, a, ret, err);
 }
 
-#define OWN_FIELDS 6
+#define BUILTIN_FIELDS 6
 
 int jira_make_issue(struct message *m, struct jira_issue *ret, struct err *err)
 {
     const struct jira_config *c = m->call->config;
     struct arena *a = m->call->arena;
     size_t custom = c->fields != NULL ? c->fields->n : 0;
-    struct issue issue = {.v = ARENA_ARRAY(a, struct field, custom + OWN_FIELDS)};
+    struct issue issue = {.v = ARENA_ARRAY(a, struct field, custom + BUILTIN_FIELDS)};
     int r = render_issue(m, c, &issue, err);
 
     if (r < 0)

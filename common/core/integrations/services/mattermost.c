@@ -296,8 +296,9 @@ static int mattermost_build(struct integration_call *call, struct engine_send *r
     return message_json_post(&body, call, url, c.http_config, ret, err);
 }
 
-static struct judgement mattermost_judge(struct integration_call *c,
-                                         const struct engine_delivery *d, struct engine_send *next)
+static struct judgement mattermost_handle_response(struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
     return chat_in_channel(c, chat_judge(c, d, next));
 }
@@ -307,5 +308,5 @@ const struct integration integration_mattermost = {
     .section = {"mattermost_configs", KEYS(fields)},
     .complete = complete,
     .build = mattermost_build,
-    .judge = mattermost_judge,
+    .judge = mattermost_handle_response,
 };

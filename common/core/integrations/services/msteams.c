@@ -24,7 +24,7 @@ static const struct config_field fields[] = {
 static void put_card(struct json_writer *w, const void *config, enum chat_state state)
 {
     static const char *const colors[] = {
-        [CHAT_FIRING] = "8C1A1A", [CHAT_SEEN_TO] = "E0A100", [CHAT_OVER] = "2DC72D"};
+        [CHAT_FIRING] = "8C1A1A", [CHAT_HANDLED] = "E0A100", [CHAT_RESOLVED] = "2DC72D"};
     const struct msteams_config *c = config;
 
     JSON_OBJECT(w, KV("@context", STR("http://schema.org/extensions")),
@@ -53,7 +53,7 @@ static int msteams_build(struct integration_call *call, struct engine_send *ret,
                      ret, err);
 }
 
-#define REFUSED "Webhook message delivery failed with error"
+#define DELIVERY_FAILED "Webhook message delivery failed with error"
 
 /* An incomplete response also counts as an error if its body is a prefix of Teams' error
  * message. */
@@ -61,9 +61,10 @@ struct judgement chat_judge_teams(struct integration_call *c, const struct engin
                                   struct engine_send *next)
 {
     struct judgement j = chat_judge(c, d, next);
-    bool untold = d->outcome != SEND_ANSWERED && str_starts(STR(REFUSED), d->body);
+    bool maybe_failed = d->outcome != SEND_ANSWERED && str_starts(STR(DELIVERY_FAILED), d->body);
 
-    if (j.verdict != VERDICT_SENT || (!untold && !str_contains(d->body, STR(REFUSED))))
+    if (j.verdict != VERDICT_SENT ||
+        (!maybe_failed && !str_contains(d->body, STR(DELIVERY_FAILED))))
         return j;
     j = (struct judgement){.verdict = VERDICT_RETRY, .reason = "serverError"};
     if (str_contains(d->body, STR("HTTP error 429")))

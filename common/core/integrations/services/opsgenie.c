@@ -28,12 +28,12 @@
 /* ---- rendering ---- */
 
 /* A list of rendered responders. */
-struct names {
+struct responder_list {
     struct opsgenie_responder *v;
     size_t n, cap;
 };
 
-static void add_responder(struct arena *a, struct names *to, struct opsgenie_responder r)
+static void add_responder(struct arena *a, struct responder_list *to, struct opsgenie_responder r)
 {
     if (to->n == to->cap) {
         size_t cap = to->cap * 2 + 8;
@@ -49,7 +49,7 @@ static void add_responder(struct arena *a, struct names *to, struct opsgenie_res
 
 /* Gets the next non-empty item of a comma-separated list, or returns false at the end. Items are
  * not trimmed. */
-static bool next_piece(struct str *rest, struct str *ret)
+static bool next_item(struct str *rest, struct str *ret)
 {
     while (str_split(rest, ',', ret)) {
         if (ret->n > 0)
@@ -58,10 +58,10 @@ static bool next_piece(struct str *rest, struct str *ret)
     return false;
 }
 
-static struct names render_responders(struct message *m, const struct config_list *list)
+static struct responder_list render_responders(struct message *m, const struct config_list *list)
 {
     const struct opsgenie_responder *from = list->v;
-    struct names to = {0};
+    struct responder_list to = {0};
 
     for (size_t i = 0; i < list->n; i++) {
         struct opsgenie_responder r = {.id = message_headline(m, from[i].id),
@@ -81,7 +81,7 @@ static struct names render_responders(struct message *m, const struct config_lis
             continue;
         }
         /* Team names are not rendered again, because they may come from a label. */
-        while (next_piece(&rest, &team))
+        while (next_item(&rest, &team))
             add_responder(m->call->arena, &to,
                           (struct opsgenie_responder){.name = team, .type = STR("team")});
     }
@@ -97,19 +97,20 @@ static int compare_labels(const void *x, const void *y)
 
 /* Truncates the long values if the details together exceed Opsgenie's limit, so that the short ones
  * still fit. */
-static void shorten(struct message *m, struct label *v, size_t n)
+static void truncate_details(struct message *m, struct label *v, size_t n)
 {
-    size_t all = 0, most = DETAILS_RUNES_MAX / (n + 1);
+    size_t all = 0, limit = DETAILS_RUNES_MAX / (n + 1);
 
     for (size_t i = 0; i < n; i++)
         all += v[i].name.n + v[i].value.n;
     for (size_t i = 0; i < n && all > DETAILS_RUNES_MAX; i++) {
-        if (v[i].name.n + v[i].value.n > most)
-            v[i].value = message_runes(m, v[i].value, v[i].name.n < most ? most - v[i].name.n : 0);
+        if (v[i].name.n + v[i].value.n > limit)
+            v[i].value =
+                message_runes(m, v[i].value, v[i].name.n < limit ? limit - v[i].name.n : 0);
     }
 }
 
-static bool is_among(const struct label *v, size_t n, struct str name)
+static bool has_name(const struct label *v, size_t n, struct str name)
 {
     for (size_t i = 0; i < n; i++) {
         if (str_eq(v[i].name, name))
@@ -123,23 +124,24 @@ static bool is_among(const struct label *v, size_t n, struct str name)
 static struct labels render_details(struct message *m, const struct opsgenie_config *c)
 {
     struct labels common = m->call->notice->common_labels;
-    struct page_field said[PAGE_FIELDS_MAX];
-    size_t said_n = page_fields(m->call->notice, said), n = 0;
-    struct label *v = ARENA_ARRAY(m->call->arena, struct label, common.n + c->details.n + said_n);
+    struct page_field incident_fields[PAGE_FIELDS_MAX];
+    size_t incident_fields_n = page_fields(m->call->notice, incident_fields), n = 0;
+    struct label *v =
+        ARENA_ARRAY(m->call->arena, struct label, common.n + c->details.n + incident_fields_n);
 
     LABELS_EACH (&c->details, it)
         v[n++] = (struct label){it->name, message_headline(m, it->value)};
     LABELS_EACH (&common, it) {
-        if (!is_among(v, c->details.n, it->name))
+        if (!has_name(v, c->details.n, it->name))
             v[n++] = *it;
     }
-    for (size_t i = 0; i < said_n; i++) {
-        if (!is_among(v, n, str_from(said[i].name)))
-            v[n++] = (struct label){str_from(said[i].name),
-                                    message_headline(m, str_from(said[i].value))};
+    for (size_t i = 0; i < incident_fields_n; i++) {
+        if (!has_name(v, n, str_from(incident_fields[i].name)))
+            v[n++] = (struct label){str_from(incident_fields[i].name),
+                                    message_headline(m, str_from(incident_fields[i].value))};
     }
     qsort(v, n, sizeof(*v), compare_labels);
-    shorten(m, v, n);
+    truncate_details(m, v, n);
     return (struct labels){.v = v, .n = n};
 }
 
@@ -147,7 +149,7 @@ static struct labels render_details(struct message *m, const struct opsgenie_con
 struct texts {
     struct labels details;
     struct str message, description, source, tags, note, priority, entity, actions;
-    struct names responders;
+    struct responder_list responders;
 };
 
 static struct texts render_texts(struct message *m, const struct opsgenie_config *c)
@@ -189,7 +191,7 @@ static int render_key(struct message *m, const struct opsgenie_config *c, struct
 /* Returns true if the alert needs a distinct alias because another route or integration uses the
  * same group key. For a receiver's first integration ("[0]"), notice.apart is set only if another
  * route has the same key. */
-static bool is_apart(const struct integration_call *call)
+static bool needs_distinct_alias(const struct integration_call *call)
 {
     const struct opsgenie_config *c = call->config;
     struct str apart = call->notice->apart;
@@ -208,7 +210,7 @@ static struct str alias(struct integration_call *call)
         return message_key(call);
     if (kept.n > 0)
         return kept;
-    if (!is_apart(call))
+    if (!needs_distinct_alias(call))
         return message_group_hash(call);
     whole = arena_fmt(call->arena, STR_FMT "\n" STR_FMT, STR_ARG(n->group_key), STR_ARG(n->apart));
     sha256_hex(whole.p, whole.n, hex);
@@ -220,24 +222,24 @@ static struct str alias(struct integration_call *call)
 
 /* ---- request bodies ---- */
 
-static void put_pieces(struct json_writer *w, struct message *m, const char *key, const char *one,
-                       struct str list, size_t most)
+static void put_items(struct json_writer *w, struct message *m, const char *key, const char *one,
+                      struct str list, size_t limit)
 {
-    struct str rest = str_trim(list), piece;
+    struct str rest = str_trim(list), item;
     size_t n = 0;
 
-    while (n < most && next_piece(&rest, &piece)) {
+    while (n < limit && next_item(&rest, &item)) {
         if (n++ == 0) {
             json_key(w, key);
             json_open_array(w);
         }
-        json_add_str(w, service_fit(m, one, piece));
+        json_add_str(w, service_fit(m, one, item));
     }
     if (n > 0)
         json_close_array(w);
 }
 
-static void put_responders(struct json_writer *w, const struct names *responders)
+static void put_responders(struct json_writer *w, const struct responder_list *responders)
 {
     if (responders->n == 0)
         return;
@@ -263,11 +265,11 @@ static void put_creation(struct json_writer *w, struct message *m, const struct 
     labels_put_json(w, "details", t->details);
     json_put_str(w, "source", t->source);
     put_responders(w, &t->responders);
-    put_pieces(w, m, "tags", "tag", t->tags, TAGS_MAX);
+    put_items(w, m, "tags", "tag", t->tags, TAGS_MAX);
     message_put_nonempty(w, "note", t->note);
     message_put_nonempty(w, "priority", t->priority);
     message_put_nonempty(w, "entity", t->entity);
-    put_pieces(w, m, "actions", "action", t->actions, ACTIONS_MAX);
+    put_items(w, m, "actions", "action", t->actions, ACTIONS_MAX);
     json_close_object(w);
 }
 
@@ -315,7 +317,7 @@ static int add_request(struct integration_call *call, struct flow *f, const stru
 }
 
 /* Writes an object with one string member. An empty value is omitted unless `always` is set. */
-static void put_only(struct json_writer *w, const char *key, struct str v, bool always)
+static void put_single_member(struct json_writer *w, const char *key, struct str v, bool always)
 {
     json_open_object(w);
     if (always)
@@ -327,7 +329,7 @@ static void put_only(struct json_writer *w, const char *key, struct str v, bool 
 
 /* Writes the body of an acknowledge or close request, including the user and their comment if a
  * person performed the action. */
-static void put_deed(struct json_writer *w, struct message *m, struct str source)
+static void put_action(struct json_writer *w, struct message *m, struct str source)
 {
     const struct notice_page *p = m->call->notice->page;
 
@@ -350,7 +352,7 @@ static int add_requests(struct message *m, struct flow *f, const struct texts *t
     int r;
 
     if (call->notice->resolved || notice_is_ack(call->notice)) {
-        put_deed(&w, m, t->source);
+        put_action(&w, m, t->source);
         return add_request(call, f, call->notice->resolved ? &closing : &acknowledging, key, &b,
                            err);
     }
@@ -359,12 +361,12 @@ static int add_requests(struct message *m, struct flow *f, const struct texts *t
     if (r < 0 || !c->update_alerts)
         return r;
     json_writer_init(&w, &b);
-    put_only(&w, "message", t->message, false);
+    put_single_member(&w, "message", t->message, false);
     r = add_request(call, f, &new_message, key, &b, err);
     if (r < 0 || t->description.n == 0) /* Opsgenie rejects an empty description. */
         return r;
     json_writer_init(&w, &b);
-    put_only(&w, "description", t->description, false);
+    put_single_member(&w, "description", t->description, false);
     return add_request(call, f, &new_description, key, &b, err);
 }
 
@@ -390,7 +392,8 @@ int opsgenie_build(struct integration_call *call, struct engine_send *ret, struc
 /* Reports success although an update request was rejected. The alert has been created and must be
  * closed later, so the notification must not count as failed. Jira Service Management, the
  * successor of Opsgenie, does not support these updates. */
-static struct judgement without_update(const struct integration_call *call, struct judgement j)
+static struct judgement ignore_update_failure(const struct integration_call *call,
+                                              struct judgement j)
 {
     return (struct judgement){
         .verdict = VERDICT_SENT,
@@ -406,7 +409,7 @@ struct judgement opsgenie_judge(struct integration_call *call, const struct engi
     struct flow *f = call->flow;
 
     if (j.verdict == VERDICT_GIVE_UP && f->at > 0)
-        return without_update(call, j);
+        return ignore_update_failure(call, j);
     if (j.verdict != VERDICT_SENT || f->at + 1 == f->n)
         return j;
     *next = f->sends[++f->at];

@@ -35,7 +35,7 @@ struct event {
 
 /* Adjusts the details of a message that omits alerts. The default firing and resolved counts are
  * rendered from all alerts, and a truncated_alerts detail is added. */
-static const struct yaml_node *whole_counts(struct message *m, const struct yaml_node *details)
+static const struct yaml_node *with_total_counts(struct message *m, const struct yaml_node *details)
 {
     static const struct str counts[] = {STR_INIT("{{ .Alerts.Firing | len }}"),
                                         STR_INIT("{{ .Alerts.Resolved | len }}")};
@@ -77,10 +77,11 @@ static void add_detail(struct arena *a, struct yaml_node *to, const char *name, 
 }
 
 /* Appends a page's incident fields to the details, except for names that are already present. */
-static const struct yaml_node *with_page(const struct message *m, const struct yaml_node *details)
+static const struct yaml_node *with_page_fields(const struct message *m,
+                                                const struct yaml_node *details)
 {
-    struct page_field said[PAGE_FIELDS_MAX];
-    size_t n = page_fields(m->call->notice, said);
+    struct page_field incident_fields[PAGE_FIELDS_MAX];
+    size_t n = page_fields(m->call->notice, incident_fields);
     struct arena *a = m->call->arena;
     struct yaml_node *ret;
 
@@ -95,8 +96,8 @@ static const struct yaml_node *with_page(const struct message *m, const struct y
         ret->keys[i] = details->keys[i];
     }
     for (size_t i = 0; i < n; i++) {
-        if (yaml_find(details, said[i].name) == NULL)
-            add_detail(a, ret, said[i].name, said[i].value);
+        if (yaml_find(details, incident_fields[i].name) == NULL)
+            add_detail(a, ret, incident_fields[i].name, incident_fields[i].value);
     }
     return ret;
 }
@@ -110,8 +111,8 @@ static int render_details(struct integration_call *call, const struct pagerduty_
     int r;
 
     message_init(&m, call);
-    r = message_deep(&m, with_page(&m, whole_counts(&m, c->details)), MESSAGE_KEYS_LITERAL, &w,
-                     err);
+    r = message_deep(&m, with_page_fields(&m, with_total_counts(&m, c->details)),
+                     MESSAGE_KEYS_LITERAL, &w, err);
     if (r == 0 && b.overflow)
         r = err_set(err, -E2BIG, "they are larger than %zu bytes", MESSAGE_BYTES_MAX);
     if (r == -EDOM)

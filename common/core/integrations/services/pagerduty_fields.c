@@ -28,35 +28,35 @@ static const struct config_section link_section = {"link", KEYS(link_fields)};
  * default. */
 static const struct {
     const char *key, *text;
-} usual_details[] = {
+} default_details[] = {
     {"firing", "{{ .Alerts.Firing | toJson }}"},
     {"resolved", "{{ .Alerts.Resolved | toJson }}"},
     {"num_firing", "{{ .Alerts.Firing | len }}"},
     {"num_resolved", "{{ .Alerts.Resolved | len }}"},
 };
 
-static struct yaml_node *add_usual_details(struct arena *a, const struct yaml_node *own)
+static struct yaml_node *add_default_details(struct arena *a, const struct yaml_node *configured)
 {
     struct yaml_node *all = ARENA_NEW(a, struct yaml_node);
-    size_t n = own != NULL ? own->n : 0;
+    size_t n = configured != NULL ? configured->n : 0;
 
     all->kind = YAML_MAP;
-    all->items = ARENA_ARRAY(a, struct yaml_node *, n + ARRAY_SIZE(usual_details));
-    all->keys = ARENA_ARRAY(a, struct str, n + ARRAY_SIZE(usual_details));
+    all->items = ARENA_ARRAY(a, struct yaml_node *, n + ARRAY_SIZE(default_details));
+    all->keys = ARENA_ARRAY(a, struct str, n + ARRAY_SIZE(default_details));
     for (size_t i = 0; i < n; i++) {
-        all->items[i] = own->items[i];
-        all->keys[i] = own->keys[i];
+        all->items[i] = configured->items[i];
+        all->keys[i] = configured->keys[i];
     }
     all->n = n;
-    for (size_t i = 0; i < ARRAY_SIZE(usual_details); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(default_details); i++) {
         struct yaml_node *text;
 
-        if (own != NULL && yaml_find(own, usual_details[i].key) != NULL)
+        if (configured != NULL && yaml_find(configured, default_details[i].key) != NULL)
             continue;
         text = ARENA_NEW(a, struct yaml_node);
         *text = (struct yaml_node){
-            .kind = YAML_SCALAR, .quoted = true, .text = str_from(usual_details[i].text)};
-        all->keys[all->n] = str_from(usual_details[i].key);
+            .kind = YAML_SCALAR, .quoted = true, .text = str_from(default_details[i].text)};
+        all->keys[all->n] = str_from(default_details[i].key);
         all->items[all->n++] = text;
     }
     return all;
@@ -110,7 +110,7 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 {
     struct pagerduty_config *c = config;
 
-    c->details = add_usual_details(a, c->details);
+    c->details = add_default_details(a, c->details);
     if (c->url.n == 0)
         return err_set(err, -EINVAL, "no global PagerDuty URL set");
     return 0;

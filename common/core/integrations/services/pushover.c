@@ -110,7 +110,7 @@ static void add_seconds(struct buf *b, struct arena *a, const char *name, int64_
 }
 
 /* Returns the Pushover tag that all pages for one incident and one target share. */
-static struct str tag_of(const struct integration_call *call)
+static struct str page_tag(const struct integration_call *call)
 {
     const struct notice_page *p = call->notice->page;
 
@@ -140,7 +140,7 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
     add_seconds(b, a, "retry", max_i64(c->retry_ms, RETRY_MS_MIN));
     query_add(b, "sound", t->sound);
     if (is_page(call->notice))
-        query_add(b, "tags", tag_of(call));
+        query_add(b, "tags", page_tag(call));
     query_add(b, "title", t->title);
     query_add(b, "token", t->token);
     if (c->ttl_ms >= MS_PER_S)
@@ -152,23 +152,23 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
 
 struct flow {
     struct engine_send message;
-    bool calling_off; /* True while the cancel request is in flight. `message` is sent next. */
+    bool canceling; /* True while the cancel request is in flight. `message` is sent next. */
 };
 
-static void call_off_first(struct integration_call *call, struct str token,
-                           struct engine_send *send)
+static void cancel_page_first(struct integration_call *call, struct str token,
+                              struct engine_send *send)
 {
     struct flow *f = ARENA_NEW(call->arena, struct flow);
     struct buf form CLEARED = BUF_EMPTY;
 
-    *f = (struct flow){.message = *send, .calling_off = true};
+    *f = (struct flow){.message = *send, .canceling = true};
     call->flow = f;
     query_add(&form, "token", token);
     *send = (struct engine_send){
         .method = "POST",
         .http = send->http,
         .url = arena_fmt(call->arena, PUSHOVER_URL "receipts/cancel_by_tag/" STR_FMT ".json",
-                         STR_ARG(tag_of(call))),
+                         STR_ARG(page_tag(call))),
         .content_type = "application/x-www-form-urlencoded",
         .body = arena_str(call->arena, buf_str(&form))};
 }
@@ -203,14 +203,15 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
         ret->body = arena_str(call->arena, buf_str(&query));
     }
     if (call->notice->page != NULL && !is_page(call->notice))
-        call_off_first(call, t.token, ret);
+        cancel_page_first(call, t.token, ret);
     if (query.overflow)
         r = err_set(err, -E2BIG, "the message is larger than %zu bytes", MESSAGE_BYTES_MAX);
     return r;
 }
 
-static struct judgement pushover_judge(struct integration_call *call,
-                                       const struct engine_delivery *d, struct engine_send *next)
+static struct judgement pushover_handle_response(struct integration_call *call,
+                                                 const struct engine_delivery *d,
+                                                 struct engine_send *next)
 {
     int64_t status = 1;
     const struct message_member member = {"status", MESSAGE_NUMBER, &status};
@@ -218,10 +219,10 @@ static struct judgement pushover_judge(struct integration_call *call,
     struct flow *f = call->flow;
     struct err err;
 
-    if (f != NULL && f->calling_off && j.verdict != VERDICT_RETRY) {
+    if (f != NULL && f->canceling && j.verdict != VERDICT_RETRY) {
         /* Continue even if the cancel request was rejected, because there may have been nothing to
          * cancel. */
-        f->calling_off = false;
+        f->canceling = false;
         *next = f->message;
         return (struct judgement){.verdict = VERDICT_NEXT};
     }
@@ -238,5 +239,5 @@ const struct integration integration_pushover = {
     .name = "pushover",
     .section = {"pushover_configs", KEYS(fields), .check = check},
     .build = pushover_build,
-    .judge = pushover_judge,
+    .judge = pushover_handle_response,
 };

@@ -25,7 +25,7 @@ struct rocketchat_action {
     struct str msgprocessingtype;
 };
 
-#define USUAL_COLOR "{{ if eq .Status \"firing\" }}red{{ else }}green{{ end }}"
+#define DEFAULT_COLOR "{{ if eq .Status \"firing\" }}red{{ else }}green{{ end }}"
 #define PAGE_COLOR \
     "{{ if eq .Status \"firing\" }}red{{ else if eq .Status \"resolved\" }}green{{ else }}orange" \
     "{{ end }}"
@@ -72,7 +72,7 @@ static const struct config_field fields[] = {
     KEY(token_file, FILE, "The same from a file; wins.", .apart = true,
         .global = "rocketchat_token_file"),
     KEY(channel, TEMPLATE, "A channel or a user."),
-    KEY(color, TEMPLATE, "Of the bar beside the message.", .fallback = USUAL_COLOR),
+    KEY(color, TEMPLATE, "Of the bar beside the message.", .fallback = DEFAULT_COLOR),
     KEY(title, TEMPLATE, "Of the attachment.",
         .fallback = TEMPLATE_CALL("rocketchat.default.title")),
     KEY(title_link, TEMPLATE, "Where the title leads.",
@@ -113,7 +113,7 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 
 struct flow {
     struct str channel; /* Must be the first member, because chat_in_channel reads it. */
-    bool has_picture, refused_picture;
+    bool has_avatar, avatar_rejected;
 };
 
 /* Returns a rendered copy of the actions, because the original list belongs to the
@@ -135,7 +135,7 @@ static struct config_list render_actions(struct message *m, struct config_list a
 
 /* Returns only the fields that have both a title and a value. Rocket.Chat rejects the whole message
  * for an incomplete field, as it does for an invalid link. */
-static struct config_list with_both_texts(struct config_list all, struct arena *a)
+static struct config_list complete_fields(struct config_list all, struct arena *a)
 {
     const struct chat_field *from = all.v;
     struct chat_field *v = ARENA_ARRAY(a, struct chat_field, all.n);
@@ -150,7 +150,7 @@ static struct config_list with_both_texts(struct config_list all, struct arena *
 
 /* Returns `url` if it is a valid URL or a path on the Rocket.Chat server, and an empty string
  * otherwise. */
-static struct str picture(struct str url)
+static struct str avatar_url(struct str url)
 {
     return str_starts(url, STR("/")) ? url : required_url(url);
 }
@@ -165,18 +165,18 @@ static void render(struct message *m, struct rocketchat_config *c)
                                   offsetof(struct rocketchat_config, icon_url)};
 
     c->fields = chat_page_fields(m, c->fields, c->text, TEMPLATE_CALL("rocketchat.default.text"));
-    c->color = page_text(m, c->color, USUAL_COLOR, PAGE_COLOR);
+    c->color = page_text(m, c->color, DEFAULT_COLOR, PAGE_COLOR);
     c->title = service_text(m, "title", c->title);
     c->title_link = required_url(message_text(m, c->title_link));
     c->text = service_text(m, "text", c->text);
     message_render(m, c, attachment, ARRAY_SIZE(attachment));
     c->image_url = required_url(c->image_url);
     c->thumb_url = required_url(c->thumb_url);
-    c->fields = with_both_texts(
+    c->fields = complete_fields(
         chat_render_fields(m, c->fields, c->short_fields ? CONFIG_YES : CONFIG_NO), m->call->arena);
     c->actions = render_actions(m, c->actions);
     message_render(m, c, rest, ARRAY_SIZE(rest));
-    c->icon_url = picture(c->icon_url);
+    c->icon_url = avatar_url(c->icon_url);
     c->message_text = service_text(m, "message_text", c->message_text);
 }
 
@@ -222,16 +222,16 @@ static void put_message(struct json_writer *w, const struct rocketchat_config *c
     json_close_object(w);
 }
 
-static void remember(struct integration_call *call, struct rocketchat_config *c)
+static void update_flow(struct integration_call *call, struct rocketchat_config *c)
 {
     struct flow *flow = call->flow;
 
     if (flow == NULL)
         call->flow = flow = ARENA_NEW(call->arena, struct flow);
-    if (flow->refused_picture)
+    if (flow->avatar_rejected)
         c->icon_url = STR_EMPTY;
     flow->channel = c->channel;
-    flow->has_picture = c->icon_url.n > 0;
+    flow->has_avatar = c->icon_url.n > 0;
 }
 
 static int rocketchat_build(struct integration_call *call, struct engine_send *ret, struct err *err)
@@ -250,7 +250,7 @@ static int rocketchat_build(struct integration_call *call, struct engine_send *r
     if (message_secret(call, c.token, c.token_file, &c.token, err) < 0 ||
         message_secret(call, c.token_id, c.token_id_file, &c.token_id, err) < 0)
         return -EAGAIN;
-    remember(call, &c);
+    update_flow(call, &c);
     message_json_init(&body);
     put_message(&body.w, &c);
     r = message_json_post(&body, call,
@@ -265,8 +265,8 @@ static int rocketchat_build(struct integration_call *call, struct engine_send *r
 
 /* ---- response ---- */
 
-static struct judgement read_answer(const struct integration_call *c,
-                                    const struct engine_delivery *d)
+static struct judgement read_response(const struct integration_call *c,
+                                      const struct engine_delivery *d)
 {
     bool success = false;
     struct str error = STR_EMPTY;
@@ -285,29 +285,30 @@ static struct judgement read_answer(const struct integration_call *c,
 
 /* Rebuilds the message without the avatar if the user lacks the permission to set one. Returns true
  * if *next holds the new request. */
-static bool leave_out(struct integration_call *c, const struct engine_delivery *d,
-                      struct engine_send *next)
+static bool retry_without_avatar(struct integration_call *c, const struct engine_delivery *d,
+                                 struct engine_send *next)
 {
     struct flow *flow = c->flow;
     struct err err = {0};
 
-    if (!flow->has_picture || !str_contains(d->body, STR("Not enough permission")))
+    if (!flow->has_avatar || !str_contains(d->body, STR("Not enough permission")))
         return false;
-    flow->refused_picture = true;
+    flow->avatar_rejected = true;
     return integration_build(&integration_rocketchat, c, next, &err) == 0;
 }
 
-static struct judgement rocketchat_judge(struct integration_call *c,
-                                         const struct engine_delivery *d, struct engine_send *next)
+static struct judgement rocketchat_handle_response(struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
     const struct flow *flow = c->flow;
     struct judgement j = chat_judge(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
-        j = read_answer(c, d);
-    if (j.verdict == VERDICT_GIVE_UP && leave_out(c, d, next))
+        j = read_response(c, d);
+    if (j.verdict == VERDICT_GIVE_UP && retry_without_avatar(c, d, next))
         return (struct judgement){.verdict = VERDICT_NEXT};
-    if (j.verdict == VERDICT_SENT && flow->refused_picture)
+    if (j.verdict == VERDICT_SENT && flow->avatar_rejected)
         j.outdated = STR("icon_url needs the permission message-impersonate");
     return chat_in_channel(c, j);
 }
@@ -317,5 +318,5 @@ const struct integration integration_rocketchat = {
     .section = {"rocketchat_configs", KEYS(fields)},
     .complete = complete,
     .build = rocketchat_build,
-    .judge = rocketchat_judge,
+    .judge = rocketchat_handle_response,
 };

@@ -33,7 +33,7 @@ static void sort_pairs(struct pairs *p)
         qsort(p->v, p->n, sizeof(*p->v), cmp_pair);
 }
 
-static struct str finish(struct arena *a, struct buf *b)
+static struct str move_to_arena(struct arena *a, struct buf *b)
 {
     struct str s = arena_str(a, buf_str(b));
 
@@ -69,7 +69,7 @@ static void add_query(struct buf *b, struct str query)
 }
 
 /* Trims a header value and collapses each run of spaces into one space. */
-static struct str squeezed(struct arena *a, struct str value)
+static struct str collapse_spaces(struct arena *a, struct str value)
 {
     struct buf b = BUF_EMPTY;
 
@@ -78,7 +78,7 @@ static struct str squeezed(struct arena *a, struct str value)
         if (value.p[i] != ' ' || value.p[i - 1] != ' ')
             buf_add_char(&b, value.p[i]);
     }
-    return finish(a, &b);
+    return move_to_arena(a, &b);
 }
 
 static struct pairs signed_headers(struct arena *a, const struct sigv4_request *r,
@@ -88,7 +88,7 @@ static struct pairs signed_headers(struct arena *a, const struct sigv4_request *
 
     for (size_t i = 0; i < r->headers_n; i++)
         *VEC_PUSH(&p) = (struct pair){ascii_lower_copy(str_from(r->headers[i].name), a),
-                                      squeezed(a, r->headers[i].value)};
+                                      collapse_spaces(a, r->headers[i].value)};
     *VEC_PUSH(&p) = (struct pair){STR("x-amz-date"), date};
     if (keys->session_token.n > 0)
         *VEC_PUSH(&p) = (struct pair){STR("x-amz-security-token"), keys->session_token};
@@ -105,7 +105,7 @@ static struct str names_of(struct arena *a, const struct pairs *p)
             buf_add_char(&b, ';');
         buf_add_str(&b, p->v[i].name);
     }
-    return finish(a, &b);
+    return move_to_arena(a, &b);
 }
 
 /* Computes the hash of the canonical request, which is signed together with the time and the
@@ -158,7 +158,7 @@ struct sigv4_signature sigv4_sign(struct arena *a, const struct sigv4_request *r
     struct buf b = BUF_EMPTY;
 
     go_time_format(&b, STR("20060102T150405Z"), go_time_from_ms(r->wall_ms));
-    s.date = finish(a, &b);
+    s.date = move_to_arena(a, &b);
     day = str_sub(s.date, 0, 8);
     scope = arena_fmt(a, STR_FMT "/" STR_FMT "/" STR_FMT "/aws4_request", STR_ARG(day),
                       STR_ARG(r->region), STR_ARG(r->service));

@@ -39,7 +39,7 @@ static struct config_list render_actions(struct message *m, struct config_list f
     return (struct config_list){.v = v, .n = from.n};
 }
 
-#define USUAL_TEXT TEMPLATE_CALL("slack.default.text")
+#define DEFAULT_TEXT TEMPLATE_CALL("slack.default.text")
 
 /* Returns the buttons for the message. A page with the default text and no configured buttons gets
  * an "Open the incident" button, which is easier to tap than the title link. */
@@ -48,7 +48,7 @@ static struct config_list page_actions(const struct message *m, const struct sla
     const struct notice_page *p = m->call->notice->page;
     struct slack_action *open;
 
-    if (p == NULL || p->url.n == 0 || c->actions.n > 0 || !str_eq_c(c->text, USUAL_TEXT))
+    if (p == NULL || p->url.n == 0 || c->actions.n > 0 || !str_eq_c(c->text, DEFAULT_TEXT))
         return c->actions;
     open = ARENA_NEW(m->call->arena, struct slack_action);
     *open = (struct slack_action){
@@ -78,7 +78,7 @@ static void render(struct message *m, struct slack_config *c)
         offsetof(struct slack_config, channel), offsetof(struct slack_config, username),
         offsetof(struct slack_config, icon_emoji), offsetof(struct slack_config, icon_url)};
 
-    c->fields = chat_page_fields(m, c->fields, c->text, USUAL_TEXT);
+    c->fields = chat_page_fields(m, c->fields, c->text, DEFAULT_TEXT);
     c->actions = page_actions(m, c);
     c->title = service_text(m, "title", c->title);
     c->title_link = message_text(m, c->title_link);
@@ -266,7 +266,7 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
 
 /* Stores the message's channel and timestamp, so that the next notification for the incident can
  * update the message or reply to it. */
-static void keep(struct integration_call *c, struct str channel, struct str ts)
+static void save_first_message(struct integration_call *c, struct str channel, struct str ts)
 {
     struct label *v = ARENA_ARRAY(c->arena, struct label, 2);
 
@@ -301,12 +301,12 @@ static bool cannot_be_changed(struct str error)
     return false;
 }
 
-static struct judgement refused(const struct integration_call *c, const char *words,
-                                struct str error)
+static struct judgement rejected(const struct integration_call *c, const char *prefix,
+                                 struct str error)
 {
     return (struct judgement){.verdict = VERDICT_GIVE_UP,
                               .reason = "clientError",
-                              .error = arena_fmt(c->arena, "%s: " STR_FMT, words, STR_ARG(error))};
+                              .error = arena_fmt(c->arena, "%s: " STR_FMT, prefix, STR_ARG(error))};
 }
 
 static struct judgement continue_with(struct integration_call *c, enum step step,
@@ -316,14 +316,14 @@ static struct judgement continue_with(struct integration_call *c, enum step step
 
     flow_of(c)->step = step;
     if (integration_build(&integration_slack, c, next, &err) < 0)
-        return refused(c, "building the next request", str_from(err.text));
+        return rejected(c, "building the next request", str_from(err.text));
     return (struct judgement){.verdict = VERDICT_NEXT};
 }
 
 /* Interprets the body of a 2xx response, because Slack also reports errors with status 200. The bot
  * API responds with JSON, and a webhook with a single word. */
-static struct judgement read_answer(struct integration_call *c, const struct engine_delivery *d,
-                                    struct engine_send *next)
+static struct judgement read_response(struct integration_call *c, const struct engine_delivery *d,
+                                      struct engine_send *next)
 {
     const struct slack_config *config = c->config;
     enum step step = flow_of(c)->step;
@@ -337,7 +337,7 @@ static struct judgement read_answer(struct integration_call *c, const struct eng
 
     if (!str_starts(d->content_type, STR("application/json"))) {
         if (!str_eq_c(d->body, "ok"))
-            return refused(c, "received an error response from Slack", d->body);
+            return rejected(c, "received an error response from Slack", d->body);
         return (struct judgement){.verdict = VERDICT_SENT};
     }
     if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
@@ -349,9 +349,9 @@ static struct judgement read_answer(struct integration_call *c, const struct eng
         return continue_with(c, STEP_POST, next);
     }
     if (!ok)
-        return refused(c, "error response from Slack", error);
+        return rejected(c, "error response from Slack", error);
     if (step == STEP_POST && (config->update_message || config->post_updates_to_thread))
-        keep(c, channel, ts);
+        save_first_message(c, channel, ts);
     if (step == STEP_UPDATE && config->post_updates_to_thread)
         return continue_with(c, STEP_REPLY, next);
     /* A page is never updated, so it needs no copy in the thread. */
@@ -367,7 +367,7 @@ struct judgement slack_judge(struct integration_call *c, const struct engine_del
     struct judgement j = chat_judge(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
-        j = read_answer(c, d, next);
+        j = read_response(c, d, next);
     /* If only the thread copy failed, report success. The message is already in the channel, and a
      * retry would post it again. */
     if (flow_of(c)->step == STEP_COPY && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)

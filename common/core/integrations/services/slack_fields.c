@@ -142,9 +142,9 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
 {
     struct slack_config *c = config;
 
-    bool authorised = c->http_config != g->http_config && c->http_config->authorization != NULL;
+    bool authorized = c->http_config != g->http_config && c->http_config->authorization != NULL;
 
-    if (!slack_has_token(c) && c->api_url.n == 0 && !authorised) {
+    if (!slack_has_token(c) && c->api_url.n == 0 && !authorized) {
         c->app_token = g->slack_app_token;
         c->app_token_file = g->slack_app_token_file;
     }

@@ -19,8 +19,8 @@
 #define SMS_RUNES 1600
 #define NAME_BYTES 256
 /* Queues with raw message delivery do not receive messages with more attributes. */
-#define ATTRIBUTES 10
-#define ROLE_S 900 /* Lifetime requested for temporary credentials, in seconds. */
+#define ATTRIBUTES_MAX 10
+#define ROLE_DURATION_S 900 /* Lifetime requested for temporary credentials, in seconds. */
 
 /* ---- requests ---- */
 
@@ -30,10 +30,10 @@ struct sns_flow {
     struct aws_keys keys;         /* The base credentials, before any role is assumed. */
     struct aws_keys signed_by;    /* The credentials that signed the last request. */
     /* How far the local clock is behind the AWS clock, or 0 if AWS has reported no skew. */
-    int64_t behind_ms;
-    bool assuming; /* True if the request in flight is AssumeRole. */
+    int64_t clock_skew_ms;
+    bool assuming_role; /* True if the request in flight is AssumeRole. */
     /* True if Publish was signed with role credentials cached by an earlier attempt. */
-    bool remembered;
+    bool used_cached_keys;
 };
 
 /* Extracts the host and the path to sign. The host includes the port unless it is the scheme's
@@ -70,7 +70,7 @@ static struct engine_send signed_post(struct integration_call *call, const char 
                               .body = body,
                               .region = region,
                               .service = str_from(service),
-                              .wall_ms = call->env->now.wall_ms + flow->behind_ms};
+                              .wall_ms = call->env->now.wall_ms + flow->clock_skew_ms};
     struct engine_send ret = {.method = "POST", .url = url, .content_type = type, .body = body};
     struct sigv4_signature s;
 
@@ -105,7 +105,7 @@ static struct engine_send assume_role(struct integration_call *call)
     struct buf b = BUF_EMPTY;
 
     query_add(&b, "Action", STR("AssumeRole"));
-    query_add(&b, "DurationSeconds", arena_fmt(call->arena, "%d", ROLE_S));
+    query_add(&b, "DurationSeconds", arena_fmt(call->arena, "%d", ROLE_DURATION_S));
     if (c->sigv4.external_id.n > 0)
         query_add(&b, "ExternalId", c->sigv4.external_id);
     query_add(&b, "RoleArn", c->sigv4.role_arn);
@@ -113,7 +113,7 @@ static struct engine_send assume_role(struct integration_call *call)
               arena_fmt(call->arena, "aws-go-sdk-%lld000000", (long long)call->env->now.wall_ms));
     query_add(&b, "Version", STR("2011-06-15"));
     body = buf_take(&b, call->arena);
-    f->assuming = true;
+    f->assuming_role = true;
     return signed_post(call, "sts", url, f->region, body, &f->keys);
 }
 
@@ -164,7 +164,7 @@ static bool is_bad_dot(struct str s, size_t i)
 
 /* Returns true for an attribute that SNS itself interprets, such as the type or sender of an SMS.
  * See https://docs.aws.amazon.com/sns/latest/dg/sms_publish-to-phone.html */
-static bool is_of_service(struct str name)
+static bool is_reserved_attribute(struct str name)
 {
     return str_starts(name, STR("AWS.SNS.")) || str_starts(name, STR("AWS.MM."));
 }
@@ -176,7 +176,7 @@ static struct str attribute_name(struct message *m, struct str template)
     struct str s = str_sub(message_headline(m, template), 0, NAME_BYTES);
     char *p = arena_alloc(m->call->arena, s.n + 1);
 
-    if (is_of_service(s))
+    if (is_reserved_attribute(s))
         return s;
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
@@ -198,7 +198,7 @@ static size_t attribute_bytes(const struct publication *p)
     return ret;
 }
 
-static struct str repaired(struct arena *a, struct str s)
+static struct str repair_utf8(struct arena *a, struct str s)
 {
     struct buf b = BUF_EMPTY;
 
@@ -212,11 +212,11 @@ static struct str repaired(struct arena *a, struct str s)
  * together with the current attributes. */
 static size_t message_room(const struct sns_config *c, const struct publication *p)
 {
-    size_t taken = attribute_bytes(p), ret = 0;
+    size_t used = attribute_bytes(p), ret = 0;
     uint32_t rune;
 
     if (c->phone_number.n == 0)
-        return utf8_cut(p->message, taken < MESSAGE_BYTES ? MESSAGE_BYTES - taken : 1);
+        return utf8_cut(p->message, used < MESSAGE_BYTES ? MESSAGE_BYTES - used : 1);
     for (size_t i = 0; i < SMS_RUNES && ret < p->message.n; i++)
         ret += utf8_decode(str_sub(p->message, ret, p->message.n), &rune);
     return ret;
@@ -229,21 +229,21 @@ static int render_message(struct message *m, const struct sns_config *c, struct 
 {
     struct integration_call *call = m->call;
     bool whole = call->notice->alerts_n == call->whole->alerts_n && call->text_max == 0;
-    size_t most;
+    size_t limit;
 
-    p->message = repaired(call->arena, required_text(m, "message", c->message));
+    p->message = repair_utf8(call->arena, required_text(m, "message", c->message));
     if (check_text(m, "message", err) < 0)
         return err->code;
     if (whole && p->message.n <= message_room(c, p))
         return 0;
-    if (p->attributes_n < ATTRIBUTES)
+    if (p->attributes_n < ATTRIBUTES_MAX)
         set_attribute(p, STR("truncated"), STR("true"));
-    most = message_room(c, p);
-    if (p->message.n <= most)
+    limit = message_room(c, p);
+    if (p->message.n <= limit)
         return 0;
     if (service_needs_fewer_alerts(call, p->message))
-        return err_set(err, -E2BIG, "the message is longer than %zu bytes", most);
-    p->message.n = most;
+        return err_set(err, -E2BIG, "the message is longer than %zu bytes", limit);
+    p->message.n = limit;
     call->cut = true;
     return 0;
 }
@@ -276,7 +276,7 @@ static int render(struct message *m, const struct sns_config *c, struct publicat
     if (render_message(m, c, p, err) < 0)
         return err->code;
     qsort(p->attributes, p->attributes_n, sizeof(*p->attributes), cmp_name);
-    p->subject = required_line(repaired(a, service_text(m, "subject", c->subject)), a);
+    p->subject = required_line(repair_utf8(a, service_text(m, "subject", c->subject)), a);
     return check_text(m, "subject", err);
 }
 
@@ -325,8 +325,8 @@ static struct str deduplication_id(const struct integration_call *call)
     return arena_str(call->arena, str_from(hex));
 }
 
-static struct str form_of(const struct integration_call *call, const struct sns_config *c,
-                          const struct publication *p)
+static struct str build_form(const struct integration_call *call, const struct sns_config *c,
+                             const struct publication *p)
 {
     struct form_fields f = {0};
     struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
@@ -356,8 +356,8 @@ static struct str form_of(const struct integration_call *call, const struct sns_
 
 /* Sets f->url from api_url, the environment or the region's default endpoint, in that order of
  * preference. The path is normalized the same way as in the AWS SDK. */
-static int endpoint(struct message *m, const struct sns_config *c, struct sns_flow *f,
-                    struct err *err)
+static int resolve_endpoint(struct message *m, const struct sns_config *c, struct sns_flow *f,
+                            struct err *err)
 {
     const struct aws_environment *e = m->call->env->aws;
     struct str url = message_text(m, c->api_url), host, path;
@@ -381,8 +381,8 @@ static int endpoint(struct message *m, const struct sns_config *c, struct sns_fl
 
 /* ---- credentials ---- */
 
-static int own_keys(const struct integration_call *call, const struct sns_config *c,
-                    struct aws_keys *ret, struct err *err)
+static int base_keys(const struct integration_call *call, const struct sns_config *c,
+                     struct aws_keys *ret, struct err *err)
 {
     struct arena *a = call->arena;
     int r;
@@ -398,7 +398,7 @@ static int own_keys(const struct integration_call *call, const struct sns_config
 }
 
 /* Gets the role credentials cached by an earlier attempt. Returns false if there are none. */
-static bool remembered_keys(const struct integration_call *call, struct aws_keys *ret)
+static bool cached_role_keys(const struct integration_call *call, struct aws_keys *ret)
 {
     struct str rest = message_remembered(call);
 
@@ -422,15 +422,15 @@ int sns_build(struct integration_call *call, struct engine_send *ret, struct err
     message_init(&m, call);
     call->flow = f;
     if (aws_find_region(call->env->aws, c->sigv4.region, c->sigv4.profile, &f->region, err) < 0 ||
-        endpoint(&m, c, f, err) < 0 || render(&m, c, &p, err) < 0 ||
-        own_keys(call, c, &f->keys, err) < 0)
+        resolve_endpoint(&m, c, f, err) < 0 || render(&m, c, &p, err) < 0 ||
+        base_keys(call, c, &f->keys, err) < 0)
         return err->code;
     f->region = arena_str(call->arena, f->region);
-    f->body = form_of(call, c, &p);
+    f->body = build_form(call, c, &p);
     if (c->sigv4.role_arn.n == 0) {
         *ret = publish(call, &f->keys);
-    } else if (remembered_keys(call, &keys)) {
-        f->remembered = true;
+    } else if (cached_role_keys(call, &keys)) {
+        f->used_cached_keys = true;
         *ret = publish(call, &keys);
     } else {
         *ret = assume_role(call);
@@ -455,7 +455,8 @@ static bool is_throttled(struct str code)
     return false;
 }
 
-static struct judgement refused(struct integration_call *call, const struct engine_delivery *d)
+static struct judgement classify_response(struct integration_call *call,
+                                          const struct engine_delivery *d)
 {
     struct str code = aws_xml_text(call->arena, d->body, "Code");
     struct judgement j =
@@ -468,8 +469,9 @@ static struct judgement refused(struct integration_call *call, const struct engi
     return j;
 }
 
-static struct judgement role_assumed(struct integration_call *call, const struct engine_delivery *d,
-                                     struct engine_send *next)
+static struct judgement handle_assume_role(struct integration_call *call,
+                                           const struct engine_delivery *d,
+                                           struct engine_send *next)
 {
     struct arena *a = call->arena;
     struct sns_flow *f = call->flow;
@@ -478,7 +480,7 @@ static struct judgement role_assumed(struct integration_call *call, const struct
                             aws_xml_text(a, d->body, "SessionToken")};
 
     if (d->status / 100 != 2) {
-        struct judgement j = refused(call, d);
+        struct judgement j = classify_response(call, d);
 
         j.error = arena_fmt(a, "assume role: " STR_FMT, STR_ARG(j.error));
         return j;
@@ -490,8 +492,8 @@ static struct judgement role_assumed(struct integration_call *call, const struct
     message_remember(call,
                      arena_fmt(a, STR_FMT "\n" STR_FMT "\n" STR_FMT, STR_ARG(keys.access_key),
                                STR_ARG(keys.secret_key), STR_ARG(keys.session_token)),
-                     (ROLE_S - 60) * MS_PER_S);
-    f->assuming = false;
+                     (ROLE_DURATION_S - 60) * MS_PER_S);
+    f->assuming_role = false;
     *next = publish(call, &keys);
     return (struct judgement){.verdict = VERDICT_NEXT};
 }
@@ -499,18 +501,18 @@ static struct judgement role_assumed(struct integration_call *call, const struct
 /* Signs the request again with the server's time if AWS reported clock skew, and returns true in
  * that case. A signature is valid for only a few minutes, so with a wrong local clock every request
  * would otherwise fail. */
-static bool sign_by_their_clock(struct integration_call *call, const struct engine_delivery *d,
-                                struct engine_send *next)
+static bool retry_with_server_time(struct integration_call *call, const struct engine_delivery *d,
+                                   struct engine_send *next)
 {
     struct sns_flow *f = call->flow;
     struct aws_keys keys = f->signed_by;
     int64_t wall_ms;
 
-    if (d->status / 100 != 4 || f->behind_ms != 0 ||
+    if (d->status / 100 != 4 || f->clock_skew_ms != 0 ||
         !aws_server_time(aws_xml_text(call->arena, d->body, "Message"), &wall_ms))
         return false;
-    f->behind_ms = wall_ms - call->env->now.wall_ms;
-    *next = f->assuming ? assume_role(call) : publish(call, &keys);
+    f->clock_skew_ms = wall_ms - call->env->now.wall_ms;
+    *next = f->assuming_role ? assume_role(call) : publish(call, &keys);
     return true;
 }
 
@@ -520,13 +522,14 @@ struct judgement sns_judge(struct integration_call *call, const struct engine_de
     struct sns_flow *f = call->flow;
     struct judgement j;
 
-    if (sign_by_their_clock(call, d, next))
+    if (retry_with_server_time(call, d, next))
         return (struct judgement){.verdict = VERDICT_NEXT};
-    if (f->assuming)
-        return role_assumed(call, d, next);
-    j = refused(call, d);
+    if (f->assuming_role)
+        return handle_assume_role(call, d, next);
+    j = classify_response(call, d);
     /* The cached role credentials may have been revoked, so discard them and retry. */
-    if (j.verdict == VERDICT_GIVE_UP && f->remembered && (d->status == 401 || d->status == 403)) {
+    if (j.verdict == VERDICT_GIVE_UP && f->used_cached_keys &&
+        (d->status == 401 || d->status == 403)) {
         message_remember(call, STR_EMPTY, 0);
         j.verdict = VERDICT_RETRY;
     }

@@ -10,8 +10,8 @@
 /* For Telegram, Alertmanager sends the default User-Agent of Go's HTTP client instead of its usual
  * one. */
 #define USER_AGENT "Go-http-client/1.1"
-#define REMEMBERED_MS (365 * MS_PER_DAY)
-#define FOLLOWED_MAX 3
+#define CHAT_ID_CACHE_MS (365 * MS_PER_DAY)
+#define MIGRATIONS_MAX 3
 
 struct telegram_config {
     bool send_resolved;
@@ -93,9 +93,9 @@ static int build_text(struct integration_call *call, const struct telegram_confi
 struct flow {
     int64_t chat_id; /* Chat ID used in the request, or 0 if not yet known. */
     bool moved;      /* True if chat_id differs from the configured one. */
-    int followed;    /* Number of chat migrations followed in this attempt. */
+    int migrations;  /* Number of chat migrations followed in this attempt. */
     /* Telegram's markup error. If it is not empty, the message is sent as plain text. */
-    struct str markup;
+    struct str markup_error;
     bool without_topic; /* True if the configured topic is closed or does not exist. */
 };
 
@@ -142,7 +142,7 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
 
     if (flow == NULL)
         call->flow = flow = ARENA_NEW(call->arena, struct flow);
-    if (flow->markup.n > 0)
+    if (flow->markup_error.n > 0)
         c.parse_mode = STR_EMPTY;
     if (flow->without_topic)
         c.message_thread_id = 0;
@@ -176,8 +176,8 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
  * reported with the code from this table, and without the prefix before the colon. */
 static const struct {
     int code;
-    const char *words;
-} refusals[] = {
+    const char *text;
+} known_errors[] = {
     {400, "Request Entity Too Large"},
     {401, "Unauthorized"},
     {404, "Not Found"},
@@ -198,7 +198,7 @@ static const struct {
     {403, "Forbidden: bot is not a member of the channel chat"},
 };
 
-struct answer {
+struct response {
     bool ok;
     int64_t code;
     struct str description;
@@ -207,7 +207,7 @@ struct answer {
 
 /* Removes a prefix such as "Bad Request: " from an error description. The string is returned
  * unchanged unless it contains exactly one ": ". */
-static struct str without_class(struct str s)
+static struct str without_error_prefix(struct str s)
 {
     size_t at = 0;
 
@@ -222,74 +222,75 @@ static struct str without_class(struct str s)
  * error, because an administrator may grant the bot access in the meantime. A page fails
  * immediately after a 4xx other than 429, so that the user's other contact methods are not
  * delayed. */
-static struct judgement refused(const struct integration_call *c, const struct answer *a)
+static struct judgement rejected(const struct integration_call *c, const struct response *a)
 {
     struct judgement j = {.verdict = VERDICT_RETRY, .reason = "other"};
-    struct str words = a->description;
+    struct str text = a->description;
     int64_t code = a->code;
     bool known = code == 429;
 
-    for (size_t i = 0; i < ARRAY_SIZE(refusals) && !known; i++) {
-        known = str_eq_c(a->description, refusals[i].words);
-        code = known ? refusals[i].code : code;
+    for (size_t i = 0; i < ARRAY_SIZE(known_errors) && !known; i++) {
+        known = str_eq_c(a->description, known_errors[i].text);
+        code = known ? known_errors[i].code : code;
     }
     if (known) {
         j.reason = message_reason((int)code);
-        words = without_class(words);
+        text = without_error_prefix(text);
     }
     if (c->notice->page != NULL && code >= 400 && code < 500 && code != 429)
         j.verdict = VERDICT_GIVE_UP;
-    j.error = arena_fmt(c->arena, "telegram: " STR_FMT " (%lld)", STR_ARG(words), (long long)code);
+    j.error = arena_fmt(c->arena, "telegram: " STR_FMT " (%lld)", STR_ARG(text), (long long)code);
     return j;
 }
 
 /* Caches the chat's new ID and rebuilds the message for it. Returns true if *next holds the new
  * request. */
-static bool follow(struct integration_call *c, int64_t chat_id, struct engine_send *next)
+static bool follow_migration(struct integration_call *c, int64_t chat_id, struct engine_send *next)
 {
     struct flow *flow = c->flow;
     struct err err = {0};
 
-    if (chat_id == 0 || chat_id == flow->chat_id || flow->followed == FOLLOWED_MAX)
+    if (chat_id == 0 || chat_id == flow->chat_id || flow->migrations == MIGRATIONS_MAX)
         return false;
     flow->chat_id = chat_id;
     flow->moved = true;
-    flow->followed++;
-    message_remember(c, arena_fmt(c->arena, "%lld", (long long)chat_id), REMEMBERED_MS);
+    flow->migrations++;
+    message_remember(c, arena_fmt(c->arena, "%lld", (long long)chat_id), CHAT_ID_CACHE_MS);
     return integration_build(&integration_telegram, c, next, &err) == 0;
 }
 
 /* Rebuilds the message without its markup or its topic if Telegram rejected either, because a plain
  * retry would fail again. Returns true if *next holds the new request. */
-static bool leave_out(struct integration_call *c, const struct answer *a, struct engine_send *next)
+static bool retry_simplified(struct integration_call *c, const struct response *a,
+                             struct engine_send *next)
 {
     static const char *const no_topic[] = {"message thread not found", "TOPIC_CLOSED",
                                            "TOPIC_DELETED"};
     const struct telegram_config *config = c->config;
     struct flow *flow = c->flow;
     struct err err = {0};
-    bool less = false;
+    bool changed = false;
 
-    if (str_contains(a->description, STR("can't parse entities")) && flow->markup.n == 0) {
-        flow->markup = a->description;
-        less = config->parse_mode.n > 0;
+    if (str_contains(a->description, STR("can't parse entities")) && flow->markup_error.n == 0) {
+        flow->markup_error = a->description;
+        changed = config->parse_mode.n > 0;
     }
     for (size_t i = 0; i < ARRAY_SIZE(no_topic) && !flow->without_topic; i++) {
         flow->without_topic = str_contains(a->description, str_from(no_topic[i]));
-        less = less || (flow->without_topic && config->message_thread_id != 0);
+        changed = changed || (flow->without_topic && config->message_thread_id != 0);
     }
-    return less && integration_build(&integration_telegram, c, next, &err) == 0;
+    return changed && integration_build(&integration_telegram, c, next, &err) == 0;
 }
 
-static struct judgement sent(struct integration_call *c)
+static struct judgement sent_result(struct integration_call *c)
 {
     const struct telegram_config *config = c->config;
     const struct flow *flow = c->flow;
     struct judgement j = {.verdict = VERDICT_SENT};
 
-    if (flow->markup.n > 0)
+    if (flow->markup_error.n > 0)
         c->ignored = arena_fmt(c->arena, "parse_mode " STR_FMT ": " STR_FMT,
-                               STR_ARG(config->parse_mode), STR_ARG(flow->markup));
+                               STR_ARG(config->parse_mode), STR_ARG(flow->markup_error));
     if (flow->moved)
         j.outdated = arena_fmt(c->arena, "the chat has moved, its chat_id is %lld",
                                (long long)flow->chat_id);
@@ -299,10 +300,11 @@ static struct judgement sent(struct integration_call *c)
     return j;
 }
 
-static struct judgement telegram_judge(struct integration_call *c, const struct engine_delivery *d,
-                                       struct engine_send *next)
+static struct judgement telegram_handle_response(struct integration_call *c,
+                                                 const struct engine_delivery *d,
+                                                 struct engine_send *next)
 {
-    struct answer a = {0};
+    struct response a = {0};
     const struct message_member members[] = {
         {"ok", MESSAGE_BOOL, &a.ok},
         {"error_code", MESSAGE_NUMBER, &a.code},
@@ -319,10 +321,10 @@ static struct judgement telegram_judge(struct integration_call *c, const struct 
         return j;
     }
     if (a.ok)
-        return sent(c);
-    if (follow(c, a.moved_to, next) || leave_out(c, &a, next))
+        return sent_result(c);
+    if (follow_migration(c, a.moved_to, next) || retry_simplified(c, &a, next))
         return (struct judgement){.verdict = VERDICT_NEXT};
-    return refused(c, &a);
+    return rejected(c, &a);
 }
 
 const struct integration integration_telegram = {
@@ -330,5 +332,5 @@ const struct integration integration_telegram = {
     .section = {"telegram_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = telegram_build,
-    .judge = telegram_judge,
+    .judge = telegram_handle_response,
 };

@@ -15,9 +15,10 @@
  * https://www.twilio.com/docs/voice/api/call-resource */
 
 #define TIMES_SPOKEN 2
-#define LAST_LINE_MAX 400 /* Enough for a link with its access key. */
-#define SERVICE_N 34      /* Length of a messaging service SID. */
-#define VALID_S "3600"    /* Seconds that a page or follow-up may wait in Twilio's queue. */
+#define LAST_LINE_MAX 400     /* Enough for a link with its access key. */
+#define SERVICE_SID_LENGTH 34 /* Length of a messaging service SID. */
+/* Seconds that a page or follow-up may wait in Twilio's queue. */
+#define VALIDITY_PERIOD_S "3600"
 
 #define KEYS_OF struct twilio_config
 static const struct config_field fields[] = {
@@ -70,7 +71,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 
 /* ---- requests ---- */
 
-static bool may_answer(const struct message *m, const struct twilio_config *c)
+static bool can_acknowledge(const struct message *m, const struct twilio_config *c)
 {
     const struct notice_page *p = m->call->notice->page;
 
@@ -90,7 +91,7 @@ static size_t last_line(struct str text)
 /* Assembles the SMS text and inserts the reply instructions `hint` above the last line. If the
  * result is too long, only the part before the hint and the last line is truncated, because the
  * last line has the link to the details. */
-static struct str whole_text(struct message *m, struct str text, struct str hint)
+static struct str assemble_sms(struct message *m, struct str text, struct str hint)
 {
     struct arena *a = m->call->arena;
     size_t at = last_line(text);
@@ -109,9 +110,9 @@ static struct str whole_text(struct message *m, struct str text, struct str hint
 
 /* Returns true if `from` is a messaging service SID, which is "MG" and 32 hex digits. The prefix
  * alone is not enough, because a sender name may also start with "MG". */
-static bool is_service(struct str from)
+static bool is_messaging_service(struct str from)
 {
-    bool ret = from.n == SERVICE_N && str_starts(from, STR("MG"));
+    bool ret = from.n == SERVICE_SID_LENGTH && str_starts(from, STR("MG"));
 
     for (size_t i = 2; ret && i < from.n; i++)
         ret = hex_digit(from.p[i]) >= 0;
@@ -131,11 +132,11 @@ static bool is_number(struct str from)
 /* Returns true if the sender can receive replies. Phone numbers and messaging services can, but
  * alphanumeric sender names cannot. See
  * https://www.twilio.com/docs/glossary/what-alphanumeric-sender-id */
-static bool takes_replies(struct message *m, const struct twilio_config *c)
+static bool accepts_replies(struct message *m, const struct twilio_config *c)
 {
     struct str from = phone_number(message_headline(m, c->from), m->call->arena);
 
-    return is_number(from) || is_service(from);
+    return is_number(from) || is_messaging_service(from);
 }
 
 static void add_message(struct buf *form, struct message *m, const struct twilio_config *c)
@@ -144,17 +145,17 @@ static void add_message(struct buf *form, struct message *m, const struct twilio
 
     if (text.n == 0)
         text = message_headline(m, STR(TEMPLATE_CALL("__subject")));
-    if (may_answer(m, c) && takes_replies(m, c))
+    if (can_acknowledge(m, c) && accepts_replies(m, c))
         hint = message_headline(m, STR(TEMPLATE_CALL("twilio.default.answer")));
-    query_add(form, "Body", whole_text(m, text, hint));
+    query_add(form, "Body", assemble_sms(m, text, hint));
     /* Without this limit, the SMS could arrive ten hours late and wake the user for nothing. */
     if (m->call->notice->page != NULL)
-        query_add(form, "ValidityPeriod", STR(VALID_S));
+        query_add(form, "ValidityPeriod", STR(VALIDITY_PERIOD_S));
 }
 
 /* Opens a <Gather> element, so that the user can press a key at any time while the text is
  * spoken. */
-static void add_question(struct buf *b, struct message *m, const struct twilio_config *c)
+static void open_gather(struct buf *b, struct message *m, const struct twilio_config *c)
 {
     const struct notice *n = m->call->notice;
     struct str user = n->user != NULL ? n->user->name : n->receiver;
@@ -172,13 +173,13 @@ static void add_call(struct buf *form, struct message *m, const struct twilio_co
 
     /* Pause first to give the user time to put the phone to their ear. */
     buf_add_str(&b, STR("<Response><Pause length=\"1\"/>"));
-    if (may_answer(m, c)) {
-        add_question(&b, m, c);
+    if (can_acknowledge(m, c)) {
+        open_gather(&b, m, c);
         speech = arena_fmt(m->call->arena, STR_FMT " " STR_FMT, STR_ARG(speech),
                            STR_ARG(message_headline(m, STR(TEMPLATE_CALL("twilio.default.key")))));
     }
     twiml_add_say(&b, &voice, TIMES_SPOKEN, speech);
-    buf_add_str(&b, may_answer(m, c) ? STR("</Gather></Response>") : STR("</Response>"));
+    buf_add_str(&b, can_acknowledge(m, c) ? STR("</Gather></Response>") : STR("</Response>"));
     query_add(form, "Twiml", buf_str(&b));
 }
 
@@ -192,11 +193,11 @@ static int add_numbers(struct buf *form, struct message *m, const struct twilio_
     if (r == 0 && (to.n == 0 || from.n == 0))
         r = err_set(err, -EINVAL, "%s is empty", to.n == 0 ? "to" : "from");
     query_add(form, "To", to);
-    query_add(form, is_service(from) ? "MessagingServiceSid" : "From", from);
+    query_add(form, is_messaging_service(from) ? "MessagingServiceSid" : "From", from);
     return r;
 }
 
-static struct str login(const struct twilio_config *c, struct str secret, struct arena *a)
+static struct str basic_auth(const struct twilio_config *c, struct str secret, struct arena *a)
 {
     struct str name = c->api_key.n > 0 ? c->api_key : c->account_sid;
     struct str pair = arena_fmt(a, STR_FMT ":" STR_FMT, STR_ARG(name), STR_ARG(secret));
@@ -210,16 +211,17 @@ static struct str login(const struct twilio_config *c, struct str secret, struct
 /* State for a page that requests a delivery status callback (see twilio_report_url). If Twilio
  * rejects the callback URL, the page is sent again without it. */
 struct flow {
-    struct engine_send unfollowed;
-    bool refused;
+    struct engine_send without_callback;
+    bool callback_rejected;
 };
 
-static void follow_up(struct integration_call *call, struct buf *form, struct engine_send *send)
+static void add_status_callback(struct integration_call *call, struct buf *form,
+                                struct engine_send *send)
 {
     const struct twilio_config *c = call->config;
     struct flow *f = ARENA_NEW(call->arena, struct flow);
 
-    f->unfollowed = *send;
+    f->without_callback = *send;
     call->flow = f;
     query_add(form, "StatusCallback", twilio_report_url(c, call->notice->page, call->arena));
     send->body = arena_str(call->arena, buf_str(form));
@@ -251,39 +253,40 @@ static int twilio_build(struct integration_call *call, struct engine_send *ret, 
                                 .content_type = "application/x-www-form-urlencoded",
                                 .body = arena_str(call->arena, buf_str(&form)),
                                 .http = c->http_config};
-    message_add_header(ret, "Authorization", login(c, secret, call->arena));
-    if (may_answer(&m, c))
-        follow_up(call, &form, ret);
+    message_add_header(ret, "Authorization", basic_auth(c, secret, call->arena));
+    if (can_acknowledge(&m, c))
+        add_status_callback(call, &form, ret);
     return message_check(&m, err);
 }
 
 /* ---- response ---- */
 
 /* Invalid StatusCallback URL. See https://www.twilio.com/docs/api/errors/21609 */
-#define REFUSES_CALLBACK 21609
+#define INVALID_CALLBACK_URL 21609
 
-static struct judgement twilio_judge(struct integration_call *call, const struct engine_delivery *d,
-                                     struct engine_send *next)
+static struct judgement twilio_handle_response(struct integration_call *call,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next)
 {
-    struct str words = STR_EMPTY, said = d->body;
+    struct str description = STR_EMPTY, details = d->body;
     struct flow *f = call->flow;
     int64_t code = 0;
-    const struct message_member members[] = {{"message", MESSAGE_TEXT, &words},
+    const struct message_member members[] = {{"message", MESSAGE_TEXT, &description},
                                              {"code", MESSAGE_NUMBER, &code}};
     struct judgement j;
     struct err err;
 
     if (d->status / 100 != 2 &&
         message_read_answer(call, d->body, members, ARRAY_SIZE(members), &err) == 0 && code > 0)
-        said = arena_fmt(call->arena, STR_FMT " (Twilio's error %lld)", STR_ARG(words),
-                         (long long)code);
-    if (code == REFUSES_CALLBACK && f != NULL && !f->refused) {
-        f->refused = true;
-        *next = f->unfollowed;
+        details = arena_fmt(call->arena, STR_FMT " (Twilio's error %lld)", STR_ARG(description),
+                            (long long)code);
+    if (code == INVALID_CALLBACK_URL && f != NULL && !f->callback_rejected) {
+        f->callback_rejected = true;
+        *next = f->without_callback;
         return (struct judgement){.verdict = VERDICT_NEXT};
     }
-    j = message_judge(call, d, NULL, said);
-    if (j.verdict == VERDICT_SENT && f != NULL && f->refused)
+    j = message_judge(call, d, NULL, details);
+    if (j.verdict == VERDICT_SENT && f != NULL && f->callback_rejected)
         j.outdated = STR("Twilio cannot reach answer_url (its error 21609): nobody can acknowledge "
                          "by phone, and it does not say what it could not deliver");
     return j;
@@ -294,5 +297,5 @@ const struct integration integration_twilio = {
     .section = {"twilio_configs", KEYS(fields), .check = check},
     .own = true,
     .build = twilio_build,
-    .judge = twilio_judge,
+    .judge = twilio_handle_response,
 };

@@ -58,7 +58,7 @@ static bool add_fields(struct buf *b, struct str form, struct arena *a)
 /* Returns the URL without its port, or with the default port if it has none. Twilio may sign either
  * form, regardless of the URL that it was given. See
  * https://github.com/twilio/twilio-node/blob/main/src/webhooks/webhooks.ts */
-static struct str other_port(struct str url, struct arena *a)
+static struct str toggle_port(struct str url, struct arena *a)
 {
     size_t host = str_find_char(url, ':') + 3;
     size_t end = host + str_find_char(str_sub(url, host, url.n), '/'), digits = end;
@@ -85,7 +85,8 @@ static struct str with_query(struct str url, struct str query, struct arena *a)
                      STR_ARG(str_sub(url, fragment, url.n)));
 }
 
-static bool is_signature(struct str signature, struct str token, struct str url, struct str fields)
+static bool signature_matches(struct str signature, struct str token, struct str url,
+                              struct str fields)
 {
     struct buf text CLEARED = BUF_EMPTY, want CLEARED = BUF_EMPTY;
     uint8_t digest[SHA1_BYTES];
@@ -100,25 +101,25 @@ static bool is_signature(struct str signature, struct str token, struct str url,
 bool twilio_has_signed(const struct twilio_config *c, const struct secret_files *files,
                        const struct twilio_posted *p, struct arena *a)
 {
-    bool own = c->auth_token.n > 0 || c->auth_token_file.n > 0;
+    bool has_auth_token = c->auth_token.n > 0 || c->auth_token_file.n > 0;
     /* Twilio does not document whether it signs the fragment, so both forms are accepted. */
     struct str bare = str_sub(c->answer_url, 0, str_find_char(c->answer_url, '#'));
-    const struct str urls[] = {bare, other_port(bare, a), c->answer_url,
-                               other_port(c->answer_url, a)};
+    const struct str urls[] = {bare, toggle_port(bare, a), c->answer_url,
+                               toggle_port(c->answer_url, a)};
     const struct integration_env env = {.files = files};
     const struct integration_call call = {.env = &env};
     struct buf fields CLEARED = BUF_EMPTY;
     struct str token = STR_EMPTY;
     struct err err;
 
-    if (message_secret(&call, own ? c->auth_token : c->secret,
-                       own ? c->auth_token_file : c->secret_file, &token, &err) < 0 ||
+    if (message_secret(&call, has_auth_token ? c->auth_token : c->secret,
+                       has_auth_token ? c->auth_token_file : c->secret_file, &token, &err) < 0 ||
         token.n == 0 || !add_fields(&fields, p->body, a))
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
         struct str url = with_query(urls[i], p->query, a);
 
-        if (is_signature(p->signature, token, url, buf_str(&fields)))
+        if (signature_matches(p->signature, token, url, buf_str(&fields)))
             return true;
     }
     return false;

@@ -4,7 +4,7 @@
 
 /* Returns true if the character can be written to XML (https://www.w3.org/TR/xml/#charsets).
  * Invalid UTF-8 has already been decoded as U+FFFD. */
-static bool is_taken(uint32_t rune)
+static bool is_xml_char(uint32_t rune)
 {
     return rune >= ' ' ? rune != 0xFFFE && rune != 0xFFFF : rune == '\t' || rune == '\n';
 }
@@ -24,7 +24,7 @@ void twiml_add_text(struct buf *b, struct str text)
         else if (rune == '"')
             buf_add_str(b, STR("&#34;"));
         else
-            utf8_encode(b, is_taken(rune) ? rune : ' ');
+            utf8_encode(b, is_xml_char(rune) ? rune : ' ');
     }
 }
 

@@ -106,7 +106,7 @@ static struct str message_type(struct message *m, const struct victorops_config 
     return str_eq_c(type, "INFO") || str_eq_c(type, "WARNING") ? type : STR("CRITICAL");
 }
 
-#define OWN_FIELDS 5
+#define BUILTIN_FIELDS 5
 
 static int compare(const void *x, const void *y)
 {
@@ -120,7 +120,7 @@ static int compare(const void *x, const void *y)
 static struct labels render_fields(struct message *m, const struct victorops_config *c)
 {
     struct arena *a = m->call->arena;
-    struct label *v = ARENA_ARRAY(a, struct label, OWN_FIELDS + c->custom_fields.n);
+    struct label *v = ARENA_ARRAY(a, struct label, BUILTIN_FIELDS + c->custom_fields.n);
     size_t n = 0;
 
     v[n++] = (struct label){STR("message_type"), message_type(m, c)};
@@ -158,9 +158,9 @@ static int victorops_build(struct integration_call *call, struct engine_send *re
     return r;
 }
 
-static struct judgement victorops_judge(struct integration_call *call,
-                                        const struct engine_delivery *d,
-                                        struct engine_send *next UNUSED)
+static struct judgement victorops_handle_response(struct integration_call *call,
+                                                  const struct engine_delivery *d,
+                                                  struct engine_send *next UNUSED)
 {
     return message_judge(call, d, NULL, d->body);
 }
@@ -171,5 +171,5 @@ const struct integration integration_victorops = {
     .keeps_pages = true,
     .complete = complete,
     .build = victorops_build,
-    .judge = victorops_judge,
+    .judge = victorops_handle_response,
 };

@@ -60,15 +60,15 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
 {
     const struct webhook_config *c = call->config;
     struct notice cut = message_cut_alerts(call->notice, c->max_alerts, call->arena);
-    struct integration_call as_cut = *call;
+    struct integration_call limited_call = *call;
     struct message m;
     struct str url = STR_EMPTY, body = STR_EMPTY;
     struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
     struct json_writer w = {.out = &b};
     int r;
 
-    as_cut.notice = &cut;
-    message_init(&m, &as_cut);
+    limited_call.notice = &cut;
+    message_init(&m, &limited_call);
     r = build_url(&m, c, &url, err);
     if (r < 0) /* There is no fallback for a URL whose template fails. */
         return r;
@@ -81,8 +81,8 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
     }
     if (r == 0)
         r = message_body(&b, call->arena, &body, err);
-    call->fault = as_cut.fault;
-    call->astray = as_cut.astray;
+    call->fault = limited_call.fault;
+    call->address_error = limited_call.address_error;
     *ret = message_post_json(url, body, c->http_config);
     ret->timeout_ms = max_i64(c->timeout_ms, 0);
     if (cut.page != NULL)
@@ -134,8 +134,9 @@ static int webhook_build(struct integration_call *call, struct engine_send *ret,
     return looks_like_a_page(call) ? 1 : build_request(call, ret, err);
 }
 
-static struct judgement webhook_judge(struct integration_call *c, const struct engine_delivery *d,
-                                      struct engine_send *next UNUSED)
+static struct judgement webhook_handle_response(struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next UNUSED)
 {
     return message_judge(c, d, NULL, d->body);
 }
@@ -146,5 +147,5 @@ const struct integration integration_webhook = {
     .section = {"webhook_configs", KEYS(webhook_fields), .check = check},
     .is_itemized = true,
     .build = webhook_build,
-    .judge = webhook_judge,
+    .judge = webhook_handle_response,
 };

@@ -12,8 +12,8 @@
 #define TOKEN_EXPIRED 42001
 #define TOKEN_INVALID 40014 /* The token was revoked before it expired. */
 #define BUSY (-1)
-#define TOO_OFTEN 45009
-#define TOO_MANY 45033 /* Too many concurrent requests. */
+#define RATE_LIMITED 45009
+#define TOO_MANY_CONCURRENT 45033 /* Too many concurrent requests. */
 
 struct wechat_config {
     bool send_resolved;
@@ -74,22 +74,22 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 /* ---- requests ---- */
 
 struct wechat_flow {
-    struct str body; /* Body of the request that sends the message. */
-    bool asking;     /* True if the request in flight is the token request. */
+    struct str body;       /* Body of the request that sends the message. */
+    bool requesting_token; /* True if the request in flight is the token request. */
 };
 
 /* Appends `path` and `query` to the API URL, and keeps any query that the URL already has. */
-static struct str url_of(struct arena *a, struct str api, const char *path, struct str query)
+static struct str build_url(struct arena *a, struct str api, const char *path, struct str query)
 {
-    struct str base = str_sub(api, 0, str_find_char(api, '#')), own;
+    struct str base = str_sub(api, 0, str_find_char(api, '#')), existing;
 
-    own = str_sub(base, str_find_char(base, '?') + 1, base.n);
+    existing = str_sub(base, str_find_char(base, '?') + 1, base.n);
     base = str_sub(base, 0, str_find_char(base, '?'));
-    return arena_fmt(a, STR_FMT "%s?" STR_FMT "%s" STR_FMT, STR_ARG(base), path, STR_ARG(own),
-                     own.n > 0 ? "&" : "", STR_ARG(query));
+    return arena_fmt(a, STR_FMT "%s?" STR_FMT "%s" STR_FMT, STR_ARG(base), path, STR_ARG(existing),
+                     existing.n > 0 ? "&" : "", STR_ARG(query));
 }
 
-static struct str query_of(struct arena *a, struct buf *b)
+static struct str move_to_arena(struct arena *a, struct buf *b)
 {
     struct str ret = arena_str(a, buf_str(b));
 
@@ -97,7 +97,7 @@ static struct str query_of(struct arena *a, struct buf *b)
     return ret;
 }
 
-static int ask_for_token(struct message *m, struct engine_send *ret, struct err *err)
+static int request_token(struct message *m, struct engine_send *ret, struct err *err)
 {
     const struct wechat_config *c = m->call->config;
     struct wechat_flow *f = m->call->flow;
@@ -113,9 +113,9 @@ static int ask_for_token(struct message *m, struct engine_send *ret, struct err 
     query_add(&b, "corpsecret", secret);
     *ret = (struct engine_send){
         .method = "GET",
-        .url = url_of(m->call->arena, c->api_url, "gettoken", query_of(m->call->arena, &b)),
+        .url = build_url(m->call->arena, c->api_url, "gettoken", move_to_arena(m->call->arena, &b)),
         .http = c->http_config};
-    f->asking = true;
+    f->requesting_token = true;
     return 0;
 }
 
@@ -127,7 +127,7 @@ static struct engine_send send_message(const struct integration_call *call, stru
 
     query_add(&b, "access_token", token);
     return message_post_json(
-        url_of(call->arena, c->api_url, "message/send", query_of(call->arena, &b)), f->body,
+        build_url(call->arena, c->api_url, "message/send", move_to_arena(call->arena, &b)), f->body,
         c->http_config);
 }
 
@@ -186,7 +186,7 @@ static int wechat_build(struct integration_call *call, struct engine_send *ret, 
     message_init(&m, call);
     call->flow = f;
     if (token.n == 0)
-        r = ask_for_token(&m, ret, err);
+        r = request_token(&m, ret, err);
     if (r == 0)
         r = write_body(&m, &f->body, err);
     if (r == 0 && message_check(&m, err) < 0)
@@ -199,8 +199,8 @@ static int wechat_build(struct integration_call *call, struct engine_send *ret, 
 /* ---- responses ---- */
 
 /* Parses a response body that must be a JSON object or null. For null, *ret is NULL. */
-static int parse_answer(struct str body, bool ignore_trailing, struct json_object **ret,
-                        struct err *err)
+static int parse_response(struct str body, bool ignore_trailing, struct json_object **ret,
+                          struct err *err)
 {
     struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = ignore_trailing};
     int r = json_parse(body, opt, ret, err);
@@ -220,7 +220,7 @@ static int read_token(struct str body, struct arena *a, struct str *ret, int64_t
     struct json_object *o = NULL;
     struct str token = STR_EMPTY;
     int64_t seconds = 0;
-    int r = parse_answer(body, true, &o, err);
+    int r = parse_response(body, true, &o, err);
 
     if (r < 0)
         return r;
@@ -234,43 +234,45 @@ static int read_token(struct str body, struct arena *a, struct str *ret, int64_t
     return r;
 }
 
-static bool passes(int64_t code)
+static bool is_temporary(int64_t code)
 {
-    return code == BUSY || code == TOO_OFTEN || code == TOO_MANY;
+    return code == BUSY || code == RATE_LIMITED || code == TOO_MANY_CONCURRENT;
 }
 
 /* Returns true if the token request failed temporarily, so that a retry may succeed. */
-static bool token_may_come(const struct integration_call *call, const struct engine_delivery *d)
+static bool is_token_error_temporary(const struct integration_call *call,
+                                     const struct engine_delivery *d)
 {
     int64_t code = 0;
     const struct message_member member = {"errcode", MESSAGE_NUMBER, &code};
     struct err err;
 
     return d->status / 100 == 5 || d->status == 429 ||
-           (message_read_answer(call, d->body, &member, 1, &err) == 0 && passes(code));
+           (message_read_answer(call, d->body, &member, 1, &err) == 0 && is_temporary(code));
 }
 
-static struct judgement token_came(struct integration_call *call, const struct engine_delivery *d,
-                                   struct engine_send *next)
+static struct judgement handle_token_response(struct integration_call *call,
+                                              const struct engine_delivery *d,
+                                              struct engine_send *next)
 {
     const struct wechat_config *c = call->config;
     struct wechat_flow *f = call->flow;
-    enum verdict without = token_may_come(call, d) ? VERDICT_RETRY : VERDICT_GIVE_UP;
+    enum verdict on_failure = is_token_error_temporary(call, d) ? VERDICT_RETRY : VERDICT_GIVE_UP;
     struct err err = {0};
     struct str token;
     int64_t ms;
 
     if (read_token(d->body, call->arena, &token, &ms, &err) < 0)
-        return message_refused(call->arena, without, "other", "%s", err.text);
-    if (token.n == 0 && without == VERDICT_RETRY)
-        return message_refused(call->arena, without, "other", "no token: " STR_FMT,
+        return message_refused(call->arena, on_failure, "other", "%s", err.text);
+    if (token.n == 0 && on_failure == VERDICT_RETRY)
+        return message_refused(call->arena, on_failure, "other", "no token: " STR_FMT,
                                STR_ARG(str_sub(str_trim(d->body), 0, 500)));
     if (token.n == 0)
-        return message_refused(call->arena, without, "other",
+        return message_refused(call->arena, on_failure, "other",
                                "invalid APISecret for CorpID: " STR_FMT,
                                STR_ARG(str_sub(c->corp_id, 0, 200)));
     message_remember(call, token, ms);
-    f->asking = false;
+    f->requesting_token = false;
     *next = send_message(call, token);
     return (struct judgement){.verdict = VERDICT_NEXT};
 }
@@ -279,7 +281,7 @@ static int read_result(struct str body, struct arena *a, int64_t *ret_code, stru
                        struct err *err)
 {
     struct json_object *o = NULL;
-    int r = parse_answer(body, false, &o, err);
+    int r = parse_response(body, false, &o, err);
 
     if (r < 0 || o == NULL)
         return r;
@@ -293,7 +295,8 @@ static int read_result(struct str body, struct arena *a, int64_t *ret_code, stru
 
 /* Returns the unknown or unlicensed recipients that a successful response lists, or an empty string
  * if there are none. */
-static struct str not_told(const struct integration_call *call, const struct engine_delivery *d)
+static struct str rejected_recipients(const struct integration_call *call,
+                                      const struct engine_delivery *d)
 {
     static const char *const keys[] = {"invaliduser", "invalidparty", "invalidtag",
                                        "unlicenseduser"};
@@ -311,16 +314,17 @@ static struct str not_told(const struct integration_call *call, const struct eng
     return ret;
 }
 
-static struct judgement wechat_judge(struct integration_call *call, const struct engine_delivery *d,
-                                     struct engine_send *next)
+static struct judgement wechat_handle_response(struct integration_call *call,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next)
 {
     const struct wechat_flow *f = call->flow;
     struct str text = STR_EMPTY;
     struct err err = {0};
     int64_t code = 0;
 
-    if (f->asking)
-        return token_came(call, d, next);
+    if (f->requesting_token)
+        return handle_token_response(call, d, next);
     if (d->status != 200) {
         struct judgement j = message_refused(call->arena, VERDICT_RETRY, message_reason(d->status),
                                              "unexpected status code %d", d->status);
@@ -331,11 +335,11 @@ static struct judgement wechat_judge(struct integration_call *call, const struct
     if (read_result(d->body, call->arena, &code, &text, &err) < 0)
         return message_refused(call->arena, VERDICT_RETRY, "other", "%s", err.text);
     if (code == 0)
-        return (struct judgement){.verdict = VERDICT_SENT, .partly = not_told(call, d)};
+        return (struct judgement){.verdict = VERDICT_SENT, .partly = rejected_recipients(call, d)};
     text = text.n > 0 ? text : arena_fmt(call->arena, "errcode %lld", (long long)code);
     if (code != TOKEN_EXPIRED && code != TOKEN_INVALID)
-        return message_refused(call->arena, passes(code) ? VERDICT_RETRY : VERDICT_GIVE_UP, "other",
-                               STR_FMT, STR_ARG(str_sub(text, 0, 900)));
+        return message_refused(call->arena, is_temporary(code) ? VERDICT_RETRY : VERDICT_GIVE_UP,
+                               "other", STR_FMT, STR_ARG(str_sub(text, 0, 900)));
     message_remember(call, STR_EMPTY, 0);
     return message_refused(call->arena, VERDICT_RETRY, "other", STR_FMT,
                            STR_ARG(str_sub(text, 0, 900)));
@@ -346,5 +350,5 @@ const struct integration integration_wechat = {
     .section = {"wechat_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = wechat_build,
-    .judge = wechat_judge,
+    .judge = wechat_handle_response,
 };

@@ -11,13 +11,14 @@ struct line {
 #define FONT "font-family: 'Helvetica Neue', Helvetica, Arial, sans-serif; box-sizing: border-box;"
 #define BASE "margin: 0; " FONT " font-size: 14px;"
 #define STYLE(s) " style=\"" s "\""
-#define BASED(more) STYLE(BASE " " more)
+#define BASE_STYLE_WITH(more) STYLE(BASE " " more)
 #define OPEN(tag) "<" tag STYLE(BASE) ">"
 #define BR OPEN("br")
 #define TOP " valign=\"top\""
 #define WIDE_TABLE "<table width=\"100%\" cellpadding=\"0\" cellspacing=\"0\"" STYLE(BASE) ">"
 
-#define CELL "<td class=\"content-block\"" BASED("vertical-align: top; padding: 0 0 20px;") TOP ">"
+#define CELL \
+    "<td class=\"content-block\"" BASE_STYLE_WITH("vertical-align: top; padding: 0 0 20px;") TOP ">"
 #define ROW \
     {16, OPEN("tr")}, \
     { \
@@ -37,7 +38,7 @@ struct line {
             "                {{ end }}" \
     }
 
-#define SIDE "<td" BASED("vertical-align: top;") TOP "></td>"
+#define SIDE "<td" BASE_STYLE_WITH("vertical-align: top;") TOP "></td>"
 
 #define RULE(text) \
     { \
@@ -63,7 +64,7 @@ struct line {
     "border-width: 10px 20px; line-height: 2em; font-weight: bold; text-align: center; " \
     "cursor: pointer; display: inline-block; border-radius: 5px; text-transform: capitalize;"
 #define BUTTON \
-    "<a href=\"{{ template \"__alertmanagerURL\" . }}\" class=\"btn-primary\"" BASED( \
+    "<a href=\"{{ template \"__alertmanagerURL\" . }}\" class=\"btn-primary\"" BASE_STYLE_WITH( \
         BUTTON_STYLE) ">View in {{ template \"__alertmanager\" . }}</a>"
 
 #define FOOTER_CELL_STYLE \
@@ -149,15 +150,16 @@ static const struct line head[] = {
 };
 
 static const struct line frame[] = {
-    {0, "<body itemscope itemtype=\"https://schema.org/EmailMessage\"" BASED(BODY_STYLE) ">"},
+    {0, "<body itemscope itemtype=\"https://schema.org/EmailMessage\"" BASE_STYLE_WITH(
+            BODY_STYLE) ">"},
     {0, ""},
-    {0, "<table class=\"body-wrap\"" BASED(
+    {0, "<table class=\"body-wrap\"" BASE_STYLE_WITH(
             "background-color: #f6f6f6; width: 100%;") " width=\"100%\" bgcolor=\"#f6f6f6\">"},
     {2, OPEN("tr")},
     {4, SIDE},
     {4, "<td class=\"container\" width=\"600\"" STYLE(CONTAINER_STYLE) TOP ">"},
     {6, "<div class=\"content\"" STYLE(CONTENT_STYLE) ">"},
-    {8, "<table class=\"main\" width=\"100%\" cellpadding=\"0\" cellspacing=\"0\"" BASED(
+    {8, "<table class=\"main\" width=\"100%\" cellpadding=\"0\" cellspacing=\"0\"" BASE_STYLE_WITH(
             MAIN_STYLE) " bgcolor=\"#fff\">"},
     {10, OPEN("tr")},
     {12, "{{ if .Alerts.Firing }}"},
@@ -175,7 +177,8 @@ static const struct line frame[] = {
     {12, "{{ end }}"},
     {10, "</tr>"},
     {10, OPEN("tr")},
-    {12, "<td class=\"content-wrap\"" BASED("vertical-align: top; padding: 30px;") TOP ">"},
+    {12,
+     "<td class=\"content-wrap\"" BASE_STYLE_WITH("vertical-align: top; padding: 30px;") TOP ">"},
     {14, WIDE_TABLE},
 };
 
@@ -211,7 +214,7 @@ static const struct line alert[] = {
     {20, "{{ range .Labels.SortedPairs }}{{ .Name }} = {{ .Value }}" BR "{{ end }}"},
     {20, "{{ if .Annotations }}" OPEN("strong") "Annotations</strong>" BR "{{ end }}"},
     {20, "{{ range .Annotations.SortedPairs }}{{ .Name }} = {{ .Value }}" BR "{{ end }}"},
-    {20, "<a href=\"{{ .GeneratorURL }}\"" BASED(
+    {20, "<a href=\"{{ .GeneratorURL }}\"" BASE_STYLE_WITH(
              "color: #348eda; text-decoration: underline;") ">Source</a>" BR},
     ROW_END,
 };
@@ -222,7 +225,8 @@ static const struct line foot[] = {
     {10, "</tr>"},
     {8, "</table>"},
     {0, ""},
-    {8, "<div class=\"footer\"" BASED("width: 100%; clear: both; color: #999; padding: 20px;") ">"},
+    {8, "<div class=\"footer\"" BASE_STYLE_WITH(
+            "width: 100%; clear: both; color: #999; padding: 20px;") ">"},
     {10, "<table width=\"100%\"" STYLE(BASE) ">"},
     {12, OPEN("tr")},
     {14, FOOTER_CELL},

@@ -13,12 +13,12 @@
 
 /* Truncates the value `of` to `n` characters and adds "..", so that a long name does not push the
  * rest of the title off the screen. */
-#define SHORT(of, n) \
+#define TRUNCATED(of, n) \
     "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
 
 /* Explains why the user is paged, unless this is the first step. Sets $again to a short phrase for
  * the title, and $sentence to a full sentence for the body. */
-#define AGAIN \
+#define PAGE_REASON \
     "{{ $why := reReplaceAll \":.*\" \"\" .Incident.Reason }}" \
     "{{ $again := \"\" }}{{ $sentence := \"\" }}" \
     "{{ if ne .Status \"firing\" }}{{ if eq $why \"fires_again\" }}" \
@@ -60,25 +60,25 @@
     "{{ if eq .PossibleDuplicate \"site_silent\" }}" \
         "{{ $sentence = trimSpace (printf \"The site is unreachable. %s\" $sentence) }}{{ end }}"
 
-#define BY "{{ with .Incident.By }} by " SHORT(".", "10") "{{ end }}: "
+#define BY "{{ with .Incident.By }} by " TRUNCATED(".", "10") "{{ end }}: "
 
 #define TITLE \
-    AGAIN "{{ $room := 24 }}" \
+    PAGE_REASON "{{ $room := 24 }}" \
     "{{ if eq .Status \"acknowledged\" }}Acknowledged" BY \
-    "{{ else if eq .Status \"reassigned\" }}Reassigned to " SHORT(".Incident.Team", "12") BY \
+    "{{ else if eq .Status \"reassigned\" }}Reassigned to " TRUNCATED(".Incident.Team", "12") BY \
     "{{ else if eq .Status \"replaced\" }}Paged again: " \
     "{{ else if ne .Status \"firing\" }}" \
         "{{ if eq $why \"fires_again\" }}Fires again: " \
         "{{ else if .Incident.By }}Closed" BY "{{ else }}Over: {{ end }}" \
     "{{ else if $again }}" \
-        "{{ with .Incident.Team }}" SHORT(".", "12") ", {{ end }}{{ $again }}: " \
+        "{{ with .Incident.Team }}" TRUNCATED(".", "12") ", {{ end }}{{ $again }}: " \
     "{{ else }}{{ $room = 30 }}" \
-        "{{ with .Incident.Team }}" SHORT(".", "20") ": {{ end }}" \
+        "{{ with .Incident.Team }}" TRUNCATED(".", "20") ": {{ end }}" \
     "{{ end }}" \
     "{{ if not (or .Incident.Sites (eq .Status \"reassigned\")) }}{{ $room = 42 }}{{ end }}" \
-    SHORT(".Incident.Title", "$room") \
+    TRUNCATED(".Incident.Title", "$room") \
     "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 2 }}" \
-        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" SHORT("$site", "18") \
+        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" TRUNCATED("$site", "18") \
     "{{ end }}{{ end }}" \
     "{{ if gt (len .Incident.Sites) 2 }} and {{ len (slice .Incident.Sites 2) }} more{{ end }}"
 
@@ -90,9 +90,9 @@
 #define SINCE "{{ .Incident.OpenedAt | date \"2 Jan 15:04 MST\" }}"
 #define STEP \
     "{{ .Incident.Step }}{{ if gt .Incident.Round 1 }} of round {{ .Incident.Round }}{{ end }}"
-#define TOOK \
+#define DURATION \
     "{{ (.Incident.EndedAt.Sub .Incident.OpenedAt).Truncate 1000000000 | humanizeDuration }}"
-#define NAME \
+#define INCIDENT_NAME \
     "incident {{ printf \"%.8s\" .Incident.ID }}" \
     "{{ with .PossibleDuplicate }}, perhaps sent before: {{ . }}{{ end }}"
 
@@ -105,13 +105,13 @@
 
 /* ---- alerts ---- */
 
-#define SAID(alert) \
+#define ALERT_SUMMARY(alert) \
     alert ".Annotations.summary " alert ".Annotations.description " alert ".Annotations.message"
 #define LABELS(alert) "(join \" \" " alert ".Labels.Values)"
 
 /* Sets $at to the text that distinguishes this alert from the others: its instance, or else the
  * values of its labels that are not common to all alerts. */
-#define AT(alert) \
+#define ALERT_IDENTITY(alert) \
     "{{ $at := " alert ".Labels.instance }}" \
     "{{ if not $at }}" \
         "{{ $at = join \" \" (" alert ".Labels.Remove $.CommonLabels.Names).Values }}" \
@@ -122,22 +122,22 @@
 /* The alert summaries of a page. add_in_style replaces "@l" with the style's line separator, and
  * "@e" with the pipeline that escapes user-supplied text. */
 static const char summaries[] =
-    AGAIN "{{ $begun := false }}"
+    PAGE_REASON "{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
     "{{ with .Incident.Comment }}@l{{ with $.Incident.By }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
     "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
         "@l{{ .CommonAnnotations.summary@e }}@l{{ .AlertsBeyond 0 }} alerts: "
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}"
-            AT("$alert") "{{ if $i }}, {{ end }}{{ $at@e }}"
+            ALERT_IDENTITY("$alert") "{{ if $i }}, {{ end }}{{ $at@e }}"
         "{{ end }}{{ end }}"
         "{{ with .AlertsBeyond $most }} and {{ . }} more{{ end }}"
     "{{ else }}"
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}@l"
             "{{ if gt (len $.Alerts) 1 }}- {{ end }}"
-            "{{ $said := or " SAID("$alert") " }}"
+            "{{ $said := or " ALERT_SUMMARY("$alert") " }}"
             "{{ if not $said }}{{ " LABELS("$alert") "@e }}"
             "{{ else }}{{ $said@e }}"
-                "{{ if gt (len $.Alerts) 1 }}" AT("$alert") "{{ with $at }} ({{ .@e }}){{ end }}{{ end }}"
+                "{{ if gt (len $.Alerts) 1 }}" ALERT_IDENTITY("$alert") "{{ with $at }} ({{ .@e }}){{ end }}{{ end }}"
             "{{ end }}"
         "{{ end }}{{ end }}"
         "{{ with .AlertsBeyond $most }}@land {{ . }} more alert{{ if gt . 1 }}s{{ end }}{{ end }}"
@@ -167,9 +167,9 @@ static const struct style {
 
 /* Appends the summary of the first alert, or its label values if it has no summary, description or
  * message. */
-#define FIRST \
+#define FIRST_SUMMARY \
     "{{ range $i, $alert := .Alerts }}{{ if eq $i 0 }} - " \
-    "{{ or " SAID("$alert") " " LABELS("$alert") " }}{{ end }}{{ end }}"
+    "{{ or " ALERT_SUMMARY("$alert") " " LABELS("$alert") " }}{{ end }}{{ end }}"
 
 /* ---- email ---- */
 
@@ -206,7 +206,7 @@ static const char mail[] =
 
 /* The HTML email that notifies a user that another user has changed their on-call shifts. The
  * subject contains the essential information. */
-static const char news[] =
+static const char shift_change_mail[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width\">\n"
     "<meta name=\"color-scheme\" content=\"light dark\">\n"
@@ -225,10 +225,10 @@ const struct defaults_row defaults_page[] = {
     {"__tocsin_since", SINCE},
     {"__tocsin_sites", SITES},
     {"__tocsin_step", STEP},
-    {"__tocsin_took", TOOK},
-    {"__tocsin_name", NAME},
+    {"__tocsin_took", DURATION},
+    {"__tocsin_name", INCIDENT_NAME},
     {"__tocsin_facts", FACTS},
-    {"__tocsin_line", CALL("__subject") FIRST},
+    {"__tocsin_line", CALL("__subject") FIRST_SUMMARY},
     {"__tocsin_slack_title", ESCAPED("__subject", SLACK)},
     {"__tocsin_slack_line", ESCAPED("__tocsin_line", SLACK)},
     {"__tocsin_markdown_title", ESCAPED("__subject", MARKDOWN)},
@@ -248,7 +248,7 @@ const struct defaults_row defaults_page[] = {
      "**" CALL("__tocsin_markdown_title") "**\n\n"
      CALL("__tocsin_paragraphs") "\n\n" CALL("__tocsin_facts") OPEN_LINK("\n\n")},
     {"__tocsin_mail", mail},
-    {"__tocsin_news", news},
+    {"__tocsin_news", shift_change_mail},
     {0},
 };
 
