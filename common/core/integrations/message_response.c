@@ -1,11 +1,10 @@
+/* Parses and classifies the responses of services (see message.h). JSON is read the way Go decodes
+ * it into a struct: keys are case-insensitive, null is treated as missing, and a member of the
+ * wrong type makes the whole response invalid. */
 #include "common/core/integrations/message.h"
 
 #include <errno.h>
 #include <stdarg.h>
-
-/* Parses and classifies the responses of services (see message.h). JSON is read the way Go decodes
- * it into a struct: keys are case-insensitive, null is treated as missing, and a member of the
- * wrong type makes the whole response invalid. */
 
 /* Parses `body` as a JSON object. Sets *ret to NULL if the body is a JSON null. */
 static int parse(struct str body, bool whole, struct json_object **ret, struct err *err)

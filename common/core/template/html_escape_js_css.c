@@ -171,8 +171,8 @@ int html_escape_css_string(struct tv_call *c)
             buf_add_char(&b, ch);
         } else if (ch == '\\') {
             buf_add_str(&b, STR("\\\\"));
-        } else { /* Write a hex escape, ending it with a space if the next character could be read
-                    as part of it. */
+        } else {
+            /* End the hex escape with a space if the next character could be read as part of it. */
             buf_add_fmt(&b, "\\%x", (unsigned char)ch);
             if (i + 1 == s.n || hex_digit(s.p[i + 1]) >= 0 || ascii_is_space(s.p[i + 1]))
                 buf_add_char(&b, ' ');

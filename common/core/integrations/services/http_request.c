@@ -1,3 +1,7 @@
+/* The generic HTTP request integration, for services without a dedicated integration. The
+ * configuration defines the whole request. Alert data cannot change the structure of a form, a JSON
+ * body or a header: form values are escaped, rendered JSON values are always strings, and header
+ * values are reduced to one line. */
 #include "common/base/ascii.h"
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
@@ -5,11 +9,6 @@
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
-
-/* The generic HTTP request integration, for services without a dedicated integration. The
- * configuration defines the whole request. Alert data cannot change the structure of a form, a JSON
- * body or a header: form values are escaped, rendered JSON values are always strings, and header
- * values are reduced to one line. */
 
 /* Leaves room for User-Agent and Idempotency-Key. */
 #define HEADERS_MAX (ENGINE_SEND_HEADERS_MAX - 2)

@@ -1,12 +1,11 @@
+/* The incident.io integration. It sends alert events in the format of Alertmanager's webhook, with
+ * a different version number. */
 #include "common/core/integrations/message.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/http_config.h"
 
 #include <errno.h>
-
-/* The incident.io integration. It sends alert events in the format of Alertmanager's webhook, with
- * a different version number. */
 
 struct incidentio_config {
     bool send_resolved;

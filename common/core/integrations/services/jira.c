@@ -1,11 +1,3 @@
-#include "common/base/utf8.h"
-#include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/services/jira_fields.h"
-#include "common/core/integrations/services/jira_issue.h"
-
-#include <errno.h>
-
 /* The Jira integration. It maintains one issue per alert group, and finds the issue by a label that
  * contains the group's hash.
  *
@@ -13,6 +5,13 @@
  * match the alerts, the attempt also looks up the configured transition by name and applies it. All
  * templates are rendered at the start, so that the requests of one attempt are consistent, but an
  * error in the issue's templates is reported only if the issue has to be written. */
+#include "common/base/utf8.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/integrations/services/jira_issue.h"
+
+#include <errno.h>
 
 /* ---- attempt state ---- */
 

@@ -1,12 +1,11 @@
+/* The Mattermost integration. It posts to an incoming webhook, with either the configured
+ * attachments or a single attachment built from the top-level settings. See
+ * https://developers.mattermost.com/integrate/webhooks/incoming */
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
-
-/* The Mattermost integration. It posts to an incoming webhook, with either the configured
- * attachments or a single attachment built from the top-level settings. See
- * https://developers.mattermost.com/integrate/webhooks/incoming */
 
 struct mattermost_attachment {
     struct str fallback, color, pretext, text, author_name, author_link, author_icon;

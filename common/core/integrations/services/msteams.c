@@ -1,8 +1,7 @@
+/* The Microsoft Teams integration for legacy connectors. It posts a MessageCard. */
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
-
-/* The Microsoft Teams integration for legacy connectors. It posts a MessageCard. */
 
 struct msteams_config {
     bool send_resolved;

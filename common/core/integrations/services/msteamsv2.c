@@ -1,9 +1,8 @@
+/* The Microsoft Teams integration for workflows. It posts a full-width Adaptive Card with a heading
+ * and a text. */
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
-
-/* The Microsoft Teams integration for workflows. It posts a full-width Adaptive Card with a heading
- * and a text. */
 
 struct msteamsv2_config {
     bool send_resolved;

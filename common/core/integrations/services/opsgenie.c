@@ -1,13 +1,3 @@
-#include "common/base/hash.h"
-#include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/page_fields.h"
-#include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/opsgenie_fields.h"
-
-#include <errno.h>
-#include <stdlib.h>
-
 /* The Opsgenie integration. It maintains one Opsgenie alert per group or per page, identified by an
  * alias. For a group, the alias is the hash of the group key. Creating an alert again only
  * increases its count, so update_alerts sends separate requests to update the message and
@@ -17,6 +7,15 @@
  * acknowledging or closing the alert affects all senders. So if another route or integration has
  * the same group key, the alert gets a distinct alias. That alias is stored until the incident is
  * resolved, so that the alert is closed even if the configuration changes in the meantime. */
+#include "common/base/hash.h"
+#include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/services/opsgenie_fields.h"
+
+#include <errno.h>
+#include <stdlib.h>
 
 #define DETAILS_RUNES_MAX 8000 /* Limit for all names and values together. */
 #define USER_RUNES_MAX 100

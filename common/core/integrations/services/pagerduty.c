@@ -1,13 +1,12 @@
+/* The PagerDuty integration. It uses Events API v1 if a service key is set, and v2 otherwise.
+ * Alertmanager uses one struct for both versions, so v1 events also contain the empty v2 fields
+ * event_action and payload. */
 #include "common/core/integrations/page_address.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/pagerduty_fields.h"
 
 #include <errno.h>
-
-/* The PagerDuty integration. It uses Events API v1 if a service key is set, and v2 otherwise.
- * Alertmanager uses one struct for both versions, so v1 events also contain the empty v2 fields
- * event_action and payload. */
 
 #define V1_URL "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 

@@ -1,3 +1,8 @@
+/* The Pushover integration. As in Alertmanager, all parameters go in the URL query and the body is
+ * empty. If the URL would be too long for servers to accept, they go in the body instead.
+ *
+ * A priority 2 message repeats until the user acknowledges it in Pushover, so a follow-up first
+ * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
 #include "common/base/hash.h"
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/page_address.h"
@@ -6,12 +11,6 @@
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
-
-/* The Pushover integration. As in Alertmanager, all parameters go in the URL query and the body is
- * empty. If the URL would be too long for servers to accept, they go in the body instead.
- *
- * A priority 2 message repeats until the user acknowledges it in Pushover, so a follow-up first
- * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
 
 #define PUSHOVER_URL "https://api.pushover.net/1/"
 #define QUERY_BYTES_MAX 6000

@@ -1,11 +1,10 @@
+/* The Rocket.Chat integration. It posts a message with one attachment as a user, through
+ * chat.postMessage in the REST API. */
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
-
-/* The Rocket.Chat integration. It posts a message with one attachment as a user, through
- * chat.postMessage in the REST API. */
 
 #define KEYS_OF struct chat_field
 static const struct config_field rocketchat_field_fields[] = {

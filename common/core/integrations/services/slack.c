@@ -1,13 +1,12 @@
+/* The Slack integration. It posts a message with one attachment, either to an incoming webhook or
+ * as a bot through chat.postMessage. With update_message, later notifications edit that message
+ * through chat.update. With post_updates_to_thread, they are posted as replies to it. */
 #include "common/core/integrations/services/slack.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
-
-/* The Slack integration. It posts a message with one attachment, either to an incoming webhook or
- * as a bot through chat.postMessage. With update_message, later notifications edit that message
- * through chat.update. With post_updates_to_thread, they are posted as replies to it. */
 
 #define SLACK_UPDATE_URL "https://slack.com/api/chat.update"
 

@@ -1,3 +1,5 @@
+/* The Amazon SNS integration. It sends a signed Publish request. If a role is configured, it first
+ * calls AssumeRole and caches the temporary credentials until shortly before they expire. */
 #include "common/core/integrations/services/sns.h"
 
 #include "common/base/ascii.h"
@@ -11,9 +13,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-
-/* The Amazon SNS integration. It sends a signed Publish request. If a role is configured, it first
- * calls AssumeRole and caches the temporary credentials until shortly before they expire. */
 
 #define MESSAGE_BYTES 262144 /* Maximum size of a message, including its attributes. */
 #define SMS_RUNES 1600

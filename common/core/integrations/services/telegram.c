@@ -1,11 +1,10 @@
+/* The Telegram integration. It sends a message as a bot. See
+ * https://core.telegram.org/bots/api#sendmessage */
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
-
-/* The Telegram integration. It sends a message as a bot. See
- * https://core.telegram.org/bots/api#sendmessage */
 
 /* For Telegram, Alertmanager sends the default User-Agent of Go's HTTP client instead of its usual
  * one. */

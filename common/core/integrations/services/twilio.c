@@ -1,3 +1,7 @@
+/* The Twilio integration. It sends an SMS or makes a phone call. A call speaks its text twice, and
+ * is made only when the recipient has to act, so never for a resolution or an acknowledgement. See
+ * https://www.twilio.com/docs/messaging/api/message-resource and
+ * https://www.twilio.com/docs/voice/api/call-resource */
 #include "common/core/integrations/services/twilio.h"
 #include "common/base/ascii.h"
 #include "common/core/integrations/form_encoding.h"
@@ -8,11 +12,6 @@
 #include "common/core/integrations/services/twiml.h"
 
 #include <errno.h>
-
-/* The Twilio integration. It sends an SMS or makes a phone call. A call speaks its text twice, and
- * is made only when the recipient has to act, so never for a resolution or an acknowledgement. See
- * https://www.twilio.com/docs/messaging/api/message-resource and
- * https://www.twilio.com/docs/voice/api/call-resource */
 
 #define TIMES_SPOKEN 2
 #define LAST_LINE_MAX 400     /* Enough for a link with its access key. */

@@ -1,9 +1,8 @@
+/* The Webex integration. It posts a Markdown message to a room, and authenticates with the
+ * credentials in http_config. */
 #include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat.h"
 #include "common/core/integrations/services/registry.h"
-
-/* The Webex integration. It posts a Markdown message to a room, and authenticates with the
- * credentials in http_config. */
 
 struct webex_config {
     bool send_resolved;

@@ -1,12 +1,11 @@
+/* The WeCom (WeChat Work) integration. An attempt first requests an access token, unless one is
+ * cached, and then sends the message. All templates are rendered before the first request, unlike
+ * in Alertmanager, which requests a token even if a template then fails. */
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global.h"
 #include "common/core/schema/scalar.h"
-
-/* The WeCom (WeChat Work) integration. An attempt first requests an access token, unless one is
- * cached, and then sends the message. All templates are rendered before the first request, unlike
- * in Alertmanager, which requests a token even if a template then fails. */
 
 #define TOKEN_MS (2 * MS_PER_H) /* Maximum time to cache a token. WeCom may specify less. */
 #define TOKEN_EXPIRED 42001
