@@ -16,7 +16,8 @@ struct aws_env {
     struct aws_environment environment;
 };
 
-/* The first of the two variables that says something. */
+/* Returns the value of the environment variable `name`, or the value of `other` if the first
+ * variable is unset or empty. */
 static struct str variable(struct arena *a, const char *name, const char *other)
 {
     const char *v = getenv(name);

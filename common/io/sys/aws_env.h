@@ -1,4 +1,5 @@
-/* What Amazon's tools take from a process: AWS_… variables and the shared files below ~/.aws. */
+/* Reads the AWS settings of the process in the same way as the AWS tools do, from the AWS_*
+ * environment variables and the shared files in ~/.aws. The aws_env owns the strings. */
 #pragma once
 
 #include "common/core/integrations/services/aws_credentials.h"
@@ -8,10 +9,11 @@
 struct aws_env;
 struct receivers;
 
-struct aws_env *aws_env_new(void);    /* empty */
-void aws_env_free(struct aws_env *e); /* NULL is fine */
-/* Reads it all if one of them is Amazon's; it stays empty else. At a reload again, so that keys can
- * be changed: what was lent before has changed, too. A file that is not there is empty; one that
- * can't be read is told in the log. */
+struct aws_env *aws_env_new(void);    /* Returns an empty environment. */
+void aws_env_free(struct aws_env *e); /* Accepts NULL. */
+/* Reads the variables and files if any receiver uses Amazon SNS, and otherwise leaves e empty. Call
+ * it again on each reload so that keys can be rotated. Each call invalidates the strings borrowed
+ * from e. A missing file is treated as empty, and an unreadable file is logged. */
 void aws_env_read(struct aws_env *e, const struct receivers *receivers);
-const struct aws_environment *aws_env_get(const struct aws_env *e); /* lent; lives as long as e */
+/* Returns a borrowed pointer that is valid until e is freed. */
+const struct aws_environment *aws_env_get(const struct aws_env *e);

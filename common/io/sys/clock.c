@@ -53,8 +53,10 @@ void entropy_fill(void *p, size_t n)
 
         if (got < 0 && errno == EINTR)
             continue;
+        /* Every supported kernel has getrandom(2), and aborting is better than using predictable
+         * IDs. */
         if (got <= 0)
-            abort(); /* no kernel we support lacks it; guessable ids would be worse */
+            abort();
         at += got;
         n -= (size_t)got;
     }

@@ -1,12 +1,13 @@
-/* The only place where time and entropy are read. */
+/* Reads the system clocks and the kernel's random number generator. No other module reads time or
+ * entropy directly. */
 #pragma once
 
 #include "common/base/now.h"
 
-struct now clock_now(void);  /* CLOCK_BOOTTIME and CLOCK_REALTIME */
-int64_t clock_mono_ms(void); /* CLOCK_BOOTTIME: goes on while the machine sleeps */
-int64_t clock_mono_us(void); /* the same, for measuring */
-int64_t clock_wall_ms(void); /* CLOCK_REALTIME */
+struct now clock_now(void);  /* Reads both CLOCK_BOOTTIME and CLOCK_REALTIME. */
+int64_t clock_mono_ms(void); /* Reads CLOCK_BOOTTIME, which also advances during system suspend. */
+int64_t clock_mono_us(void); /* Reads CLOCK_BOOTTIME in microseconds, for measuring durations. */
+int64_t clock_wall_ms(void); /* Reads CLOCK_REALTIME. */
 
-void entropy_fill(void *p, size_t n); /* getrandom(2); aborts when the kernel has none */
-uint64_t entropy_seed(void);          /* for rand_seed */
+void entropy_fill(void *p, size_t n); /* Fills p using getrandom(2). Aborts if that call fails. */
+uint64_t entropy_seed(void);          /* Returns a random seed for rand_seed. */

@@ -1,6 +1,6 @@
-/* What tells that a file was changed or replaced, for those who poll. A file written in place
- * within one clock tick and without a change of size goes unnoticed; writing by rename never does.
- */
+/* Detects that a polled file was modified or replaced, by comparing its inode, size and
+ * modification time. An in-place write is missed if it happens within the same clock tick and keeps
+ * the size. Replacing the file by a rename is always detected. */
 #pragma once
 
 #include "common/base/base.h"
@@ -8,12 +8,13 @@
 #include <sys/types.h>
 #include <time.h>
 
-struct file_mark { /* zeroed: no such file */
+struct file_mark { /* All zero if the file does not exist. */
     dev_t device;
     ino_t inode;
     off_t size;
     struct timespec modified;
 };
 
-void file_mark_take(const char *path, struct file_mark *ret); /* NULL: no file; follows links */
+/* Reads the file's stamp, following symbolic links. A NULL path is treated as a missing file. */
+void file_mark_take(const char *path, struct file_mark *ret);
 bool file_mark_eq(const struct file_mark *a, const struct file_mark *b);

@@ -76,7 +76,8 @@ static const char *user_name(uid_t uid, char *name, size_t size)
     return name;
 }
 
-/* It is mostly a copy that root has made. */
+/* Appends the file's owner and the process's user to the error message, because access usually
+ * fails after root has copied the file. */
 static void add_owner(const char *path, struct err *err)
 {
     char owner[64], us[64];
@@ -188,7 +189,8 @@ int dir_sync(const char *path, struct err *err)
 
     if (fd < 0)
         return fail(err, errno, "open", path);
-    /* Some file systems have no fsync for directories; theirs are written through. */
+    /* Some file systems do not support fsync on directories. They write directories synchronously,
+     * so ignore that error. */
     if (fsync(fd) < 0 && errno != EINVAL && errno != EROFS)
         error = errno;
     close(fd);
@@ -248,7 +250,8 @@ static int refuse_mkdir(const char *path, int error, struct err *err)
     return -error;
 }
 
-/* Makes one folder; an existing one is fine, an existing something else is not. */
+/* Creates one directory. Succeeds if it already exists, but fails if the path is not a
+ * directory. */
 static int make_one(const char *path, mode_t mode, struct err *err)
 {
     struct stat st;
@@ -256,7 +259,8 @@ static int make_one(const char *path, mode_t mode, struct err *err)
     if (mkdir(path, mode) == 0) {
         int rc = sync_parent(path, err);
 
-        return rc == -EACCES ? 0 : rc; /* a parent we may enter but not list */
+        /* A parent directory without read permission cannot be synced, which is acceptable. */
+        return rc == -EACCES ? 0 : rc;
     }
     if (errno != EEXIST)
         return refuse_mkdir(path, errno, err);
@@ -308,7 +312,8 @@ int file_lock(const char *path, int *ret_fd, struct err *err)
         return err_set(err, -EBUSY, "%s is locked: process %s uses this folder", path,
                        pid[0] != '\0' ? pid : "(unknown)");
     }
-    /* For people only: on a full disk the lock holds all the same. */
+    /* The process ID is only informational. Ignore write errors so that locking also works on a
+     * full disk. */
     (void)snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
     if (ftruncate(fd, 0) < 0 || pwrite(fd, pid, strlen(pid), 0) < 0)
         errno = 0;

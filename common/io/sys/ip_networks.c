@@ -55,7 +55,8 @@ bool ip_from_sockaddr(struct ip *ret, const struct sockaddr *a)
     return false;
 }
 
-/* Without what an address may stand for: networks are taken as they are written. */
+/* Parses an address literally, without normalizing embedded IPv4 or unspecified addresses. Networks
+ * need the address as it was written. */
 static bool parse_plain(struct ip *ret, struct str text)
 {
     char s[IP_TEXT_BYTES];

@@ -1,5 +1,5 @@
-/* Lists of IP networks, and whether an address is in one: where requests to receivers may go, and
- * what goes there without a proxy. */
+/* Parses lists of IP networks and tests whether they contain an address. The lists restrict the
+ * destinations of requests to receivers, and select the destinations that bypass the proxy. */
 #pragma once
 
 #include "common/base/err.h"
@@ -9,13 +9,16 @@ struct sockaddr;
 
 struct ip {
     bool v4;
-    uint8_t bytes[16]; /* of IPv4 the first four */
+    uint8_t bytes[16]; /* An IPv4 address uses the first four bytes. */
 };
 
-/* An IPv4 address in an IPv6 one (::ffff:0:0/96, and NAT64's 64:ff9b::/96) is the IPv4 address. An
- * unspecified address is loopback: that is where Linux connects to. */
-bool ip_from_sockaddr(struct ip *ret, const struct sockaddr *a); /* false: neither family */
-bool ip_from_text(struct ip *ret, struct str text); /* brackets around IPv6 are fine, zones not */
+/* Both ip_from_* functions normalize the address. An IPv4 address embedded in IPv6 (::ffff:0:0/96
+ * or the NAT64 prefix 64:ff9b::/96) becomes plain IPv4. The unspecified address becomes loopback,
+ * because Linux connects to loopback in that case. */
+/* Returns false unless `a` is IPv4 or IPv6. */
+bool ip_from_sockaddr(struct ip *ret, const struct sockaddr *a);
+/* Accepts brackets around IPv6, but no zone ID. */
+bool ip_from_text(struct ip *ret, struct str text);
 bool ip_is_loopback(const struct ip *ip);
 
 #define IP_TEXT_BYTES 46
@@ -33,20 +36,21 @@ struct networks {
 
 #define NETWORKS_MAX 1000
 
-bool network_parse(struct network *ret, struct str text); /* a CIDR, or an address alone */
+/* Accepts a CIDR block or a single address. */
+bool network_parse(struct network *ret, struct str text);
 bool network_has(const struct network *n, const struct ip *ip);
-/* CIDRs with commas between; appends. Zeroed is an empty list. */
+/* Parses comma-separated CIDR blocks and appends them to *ret. A zeroed *ret is an empty list. */
 MUST_CHECK int networks_parse(struct networks *ret, struct str list, struct err *err);
 void networks_clear(struct networks *n);
 bool networks_have(const struct networks *n, const struct ip *ip);
 
-/* Where connections may go. Zeroed: everywhere. */
+/* Allow and deny lists for outgoing connections. A zeroed struct allows all destinations. */
 struct destinations {
-    struct networks allow; /* empty: everything */
-    struct networks deny;  /* stands before allow */
+    struct networks allow; /* An empty list allows all destinations. */
+    struct networks deny;  /* Takes precedence over allow. */
 };
 
 void destinations_clear(struct destinations *d);
-/* 0, or -EACCES with words for a person. */
+/* Returns 0 if connections to ip are allowed, or -EACCES with a user-facing error message. */
 MUST_CHECK int destinations_check(const struct destinations *d, const struct ip *ip,
                                   struct err *err);

@@ -9,14 +9,15 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/* stderr may be shared with the shell, so it is not made non-blocking; poll says whether a pipe has
- * room for PIPE_BUF bytes, and no more than that is written at a time. */
+/* stderr is left in blocking mode because it may be shared with the shell. To avoid blocking, the
+ * writer uses poll to check that a pipe has room for PIPE_BUF bytes, and writes at most that much
+ * at a time. */
 static struct {
     pthread_mutex_t mutex;
     _Atomic int level;
     enum log_out_format format;
     int fd;
-    struct buf waiting; /* whole lines, the first perhaps begun */
+    struct buf waiting; /* Buffered lines. The first may be partially written. */
     uint64_t dropped_unsaid;
     struct log_out_stats stats;
 } out = {.mutex = PTHREAD_MUTEX_INITIALIZER,
@@ -77,7 +78,7 @@ static void format(struct buf *line, const struct log_record *record)
         log_format_logfmt(line, clock_wall_ms(), record);
 }
 
-/* A line that was too long ends in its middle, but it ends. */
+/* Makes sure that a truncated line still ends with a newline. */
 static void end_line(struct buf *line)
 {
     if (!line->overflow || line->n == 0)
@@ -93,7 +94,8 @@ static bool append(const struct log_record *record)
     buf_reserve(&line, 512);
     format(&line, record);
     end_line(&line);
-    fits = out.waiting.n + line.n <= LOG_OUT_BUFFER_MAX - KIB(1); /* room for the note below */
+    /* Reserve 1 KiB for the "log records dropped" message. */
+    fits = out.waiting.n + line.n <= LOG_OUT_BUFFER_MAX - KIB(1);
     if (fits)
         buf_add_str(&out.waiting, buf_str(&line));
     return fits;
@@ -111,7 +113,7 @@ static void flush_locked(void)
         if (put < 0 && errno == EINTR)
             continue;
         if (put <= 0)
-            return; /* nobody to tell */
+            return; /* There is nowhere to report this error. */
         buf_drop_front(&out.waiting, (size_t)put);
     }
 }
@@ -139,7 +141,9 @@ void log_out_all(const struct log_record *v, size_t n)
             continue;
         if (!locked)
             lock();
-        if (!locked || out.waiting.n >= PIPE_BUF - KIB(1)) /* whole lines a write, as a rule */
+        /* Flush before the buffer reaches PIPE_BUF, so that each write usually contains whole
+         * lines. */
+        if (!locked || out.waiting.n >= PIPE_BUF - KIB(1))
             flush_locked();
         locked = true;
         say_dropped();

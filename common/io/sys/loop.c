@@ -28,18 +28,18 @@ struct handler {
     void *arg;
 };
 
-/* Timers lie in a heap behind one timerfd, because libevent's own time-outs run on CLOCK_MONOTONIC,
- * which stands still while the machine sleeps. The timerfd is set only when a deadline earlier than
- * the armed one arrives; when it fires early for one that was moved, it is set again. */
+/* Timers are kept in a heap and share one timerfd, because libevent's timeouts use CLOCK_MONOTONIC,
+ * which stops during system suspend. The timerfd is only rearmed for an earlier deadline. If a
+ * timer was postponed, the timerfd fires early and is then rearmed. */
 struct loop {
     struct event_base *base;
     struct now now;
     bool running;
     struct heap timers;
     int timer_fd;
-    int64_t armed_ms; /* TIME_NEVER: not armed */
+    int64_t armed_ms; /* Deadline of timer_fd, or TIME_NEVER if it is not armed. */
     struct event *timer_event;
-    pthread_mutex_t lock; /* of posted */
+    pthread_mutex_t lock; /* Protects `posted`. */
     struct posted_list posted;
     int post_fd;
     struct event *post_event;
@@ -69,16 +69,16 @@ static void timers_arm(struct loop *loop)
 
     if (at_ms >= loop->armed_ms)
         return;
-    at_ms = max_i64(at_ms, 1); /* a time of zero would disarm */
+    at_ms = max_i64(at_ms, 1); /* A time of zero would disarm the timerfd. */
     spec.it_value.tv_sec = at_ms / MS_PER_S;
     spec.it_value.tv_nsec = at_ms % MS_PER_S * 1000000;
     if (timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL) < 0)
-        abort(); /* only a bug can: the descriptor is ours and the time is valid */
+        abort(); /* The descriptor and the time are valid, so only a bug can cause this. */
     loop->armed_ms = at_ms;
 }
 
-/* Callbacks may set timers that are due at once: those wait for the next round, so that I/O gets
- * its turn. */
+/* Runs the timers that are due. A timer set by one of the callbacks waits for the next round even
+ * if it is already due, so that timers cannot starve I/O. */
 static void on_timer(evutil_socket_t fd, short what UNUSED, void *arg)
 {
     struct loop *loop = arg;
@@ -141,7 +141,7 @@ static void on_post(evutil_socket_t fd, short what UNUSED, void *arg)
 {
     uint64_t count;
 
-    /* Reset first: a post that comes after the list was taken raises the event again. */
+    /* Reset the eventfd before draining the list, so that a later post triggers the event again. */
     if (read((int)fd, &count, sizeof(count)) < 0 && errno != EAGAIN)
         abort();
     posted_run(arg);
@@ -158,7 +158,8 @@ void loop_post(struct loop *loop, loop_fn fn, void *arg)
     pthread_mutex_lock(&loop->lock);
     first = STAILQ_EMPTY(&loop->posted);
     STAILQ_INSERT_TAIL(&loop->posted, p, link);
-    /* Under the lock: once it is released the loop may run p and be freed. */
+    /* Write while holding the lock, because after the unlock the loop may run p and then be
+     * freed. */
     if (first && write(loop->post_fd, &one, sizeof(one)) < 0 && errno != EAGAIN)
         abort();
     pthread_mutex_unlock(&loop->lock);
@@ -218,7 +219,8 @@ static int fd_watch(struct loop *loop, int fd, event_callback_fn fn, struct even
     return *ret != NULL && event_add(*ret, NULL) == 0 ? 0 : -ENOMEM;
 }
 
-/* No locks and no notification of threads: other threads come in through the eventfd only. */
+/* Creates a libevent base without locking or thread notification. Other threads reach the loop only
+ * through the eventfd. */
 static struct event_base *base_new(void)
 {
     struct event_config *config = event_config_new();

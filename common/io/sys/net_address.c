@@ -6,7 +6,8 @@
 #include <errno.h>
 #include <netinet/in.h>
 
-static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff}; /* ::ffff:0:0/96 */
+/* Prefix of IPv4-mapped addresses, ::ffff:0:0/96. */
+static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
 
 static void set_v6(struct gossip_address *a, const uint8_t bytes[16])
 {

@@ -1,15 +1,17 @@
-/* Whether files that a running daemon reads again are in force. Each part that does so keeps one of
- * these: a try that fails leaves what was loaded before, and is a state until one succeeds. */
+/* Tracks whether the last reload of a set of files succeeded. Each component that reloads files at
+ * run time keeps one of these structs. After a failed reload the previously loaded content stays
+ * active, and the failure is recorded here until a reload succeeds. */
 #pragma once
 
 #include "common/base/err.h"
 
-struct load_state {          /* all zero: in force */
-    int64_t failing_wall_ms; /* since when every try has failed; 0: the last one was good */
-    char reason[480];        /* of the last try */
+struct load_state {          /* All zero if the last load succeeded. */
+    int64_t failing_wall_ms; /* Time of the first failure since the last success, or 0. */
+    char reason[480];        /* Error message of the last attempt. */
 };
 
-/* True when that is news: it has begun, or has another reason. */
+/* Records a failed load. Returns true if the previous load succeeded or failed for a different
+ * reason. */
 bool load_state_failed(struct load_state *s, const char *reason);
 void load_state_taken(struct load_state *s);
 

@@ -20,8 +20,9 @@ struct message {
     char text[];
 };
 
-/* What found the manager's queue full goes out from a thread that waits for it, and so does what
- * comes after that. Lives while the thread does. */
+/* Backlog of notifications. When systemd's queue is full, a background thread sends the message
+ * with a blocking call. Later messages are queued behind it to keep the order. The thread exits
+ * when the backlog is empty. */
 static struct {
     pthread_mutex_t lock;
     STAILQ_HEAD(, message) messages;
@@ -62,7 +63,7 @@ static void *send_late(void *arg UNUSED)
     return NULL;
 }
 
-/* late.lock is held. */
+/* Appends a message to the backlog. The caller must hold late.lock. */
 static void keep(const char *state)
 {
     struct message *m = xmalloc(sizeof(*m) + strlen(state) + 1);
@@ -71,7 +72,7 @@ static void keep(const char *state)
     STAILQ_INSERT_TAIL(&late.messages, m, link);
 }
 
-/* late.lock is held. */
+/* Starts the thread that sends the backlog. The caller must hold late.lock. */
 static void start_late(void)
 {
     pthread_t thread;
@@ -95,7 +96,8 @@ void service_notify(const char *state)
         to.sun_path[0] = '\0';
     pthread_mutex_lock(&late.lock);
     if (late.running) {
-        if (strcmp(state, "WATCHDOG=1") != 0) /* the next one is as good */
+        /* Do not queue watchdog pings, because the next ping serves the same purpose. */
+        if (strcmp(state, "WATCHDOG=1") != 0)
             keep(state);
     } else if (send_state(state, &to, to_n, SOCK_NONBLOCK) == -EAGAIN) {
         late.to = to;
@@ -111,13 +113,14 @@ void service_notify_reloading(void)
     char text[80];
     struct timespec ts;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &ts); /* systemd's own choice of clock */
+    (void)clock_gettime(CLOCK_MONOTONIC, &ts); /* systemd requires this clock. */
     (void)snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld",
                    (long long)ts.tv_sec * 1000000 + ts.tv_nsec / 1000);
     service_notify(text);
 }
 
-/* A number in the environment that is meant for this process: another variable says for which. */
+/* Parses the environment variable `name` as a number. Returns false if the variable pid_name
+ * contains the ID of another process, or if it is unset and pid_needed is true. */
 static bool number_for_us(const char *name, const char *pid_name, bool pid_needed, uint64_t *ret)
 {
     const char *pid = getenv(pid_name), *value = getenv(name);

@@ -1,18 +1,20 @@
-/* What systemd wants to hear and has to give, without its library: readiness, reloads, the
- * watchdog (NOTIFY_SOCKET, WATCHDOG_USEC), and listening sockets (LISTEN_FDS). See sd_notify(3) and
- * sd_listen_fds(3), whose protocols are stable. Without systemd all of it does nothing. */
+/* Integrates with systemd without linking libsystemd. Sends readiness, reload and watchdog
+ * notifications (NOTIFY_SOCKET, WATCHDOG_USEC) and supports socket activation (LISTEN_FDS). The
+ * protocols are stable and are described in sd_notify(3) and sd_listen_fds(3). Without systemd,
+ * these functions have no effect. */
 #pragma once
 
 #include "common/base/err.h"
 
-/* Lines such as "READY=1\nSTATUS=…". Errors are nobody's business: the manager may be gone. One
- * that is too busy to take them gets them, in their order, as soon as it can. */
+/* Sends a notification such as "READY=1\nSTATUS=text". Errors are ignored, because systemd may be
+ * gone. If systemd's queue is full, notifications are sent later, in order. */
 void service_notify(const char *state);
-/* "RELOADING=1" with the time that Type=notify-reload asks for. */
+/* Sends "RELOADING=1" with the timestamp that Type=notify-reload requires. */
 void service_notify_reloading(void);
 
-/* How often the manager wants a sign of life; 0: not at all. */
+/* Returns systemd's watchdog timeout, or 0 if the watchdog is disabled. */
 int64_t service_watchdog_ms(void);
 
-/* The sockets handed over are the descriptors 3 … 2 + n. -EINVAL when none are. */
+/* Sets *ret_n to the number of sockets passed by systemd. Their file descriptors are consecutive
+ * and start at 3. Returns -EINVAL if there are none. */
 MUST_CHECK int service_listen_fds(int *ret_n, struct err *err);

@@ -1,6 +1,6 @@
-/* The ustar format, of which plain files are enough: a block of 512 bytes with name, size, time and
- * a sum of its own bytes, then the content, filled up with zeros; two blocks of zeros are the end.
- * POSIX.1-2017, pax, "ustar Interchange Format". */
+/* Implements the ustar format for regular files only. Each member has a 512-byte header with its
+ * name, size, time and a header checksum, followed by its content padded with zeros. Two blocks of
+ * zeros end the archive. See POSIX.1-2017, pax, "ustar Interchange Format". */
 #include "common/io/sys/tar_bundle.h"
 
 #include "common/base/buf.h"
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define BLOCK 512
-#define PIECE_BYTES MIB(1) /* a multiple of BLOCK */
+#define PIECE_BYTES MIB(1) /* Must be a multiple of BLOCK. */
 #define SUMS "SHA256SUMS"
 #define SUM_CHARS 64
 #define SUMS_BYTES_MAX (BUNDLE_MEMBERS_MAX * (SUM_CHARS + 2 + BUNDLE_NAME_MAX + 1))
@@ -28,7 +28,7 @@ _Static_assert(sizeof(struct head) == BLOCK, "a tar header is one block");
 struct bundle {
     FILE *file;
     char *path;
-    struct buf sums; /* a line for each member so far */
+    struct buf sums; /* Content of SHA256SUMS, with one line per member processed so far. */
     size_t members;
     EVP_MD_CTX *digest;
     char *piece;
@@ -54,7 +54,7 @@ static struct bundle *make(const char *path, FILE *file)
                          .digest = EVP_MD_CTX_new(),
                          .piece = xmalloc(PIECE_BYTES)};
     if (b->digest == NULL)
-        abort(); /* no memory */
+        abort(); /* Out of memory. */
     return b;
 }
 
@@ -71,12 +71,12 @@ void bundle_free(struct bundle *b)
     free(b);
 }
 
-/* ---- the digest of a member ---- */
+/* ---- Member checksums ---- */
 
 static void digest_begin(struct bundle *b)
 {
     if (EVP_DigestInit_ex(b->digest, EVP_sha256(), NULL) != 1)
-        abort(); /* libcrypto has no SHA-256: no input can cause that */
+        abort(); /* This fails only if libcrypto lacks SHA-256, never because of input. */
 }
 
 static void digest_add(struct bundle *b, const void *p, size_t n)
@@ -85,7 +85,7 @@ static void digest_add(struct bundle *b, const void *p, size_t n)
         abort();
 }
 
-/* Appends the member's line, as sha256sum writes it. */
+/* Finishes the member's checksum and appends it to b->sums in sha256sum format. */
 static void digest_end(struct bundle *b, const char *name)
 {
     unsigned char sum[EVP_MAX_MD_SIZE];
@@ -99,7 +99,7 @@ static void digest_end(struct bundle *b, const char *name)
     b->members++;
 }
 
-/* ---- heads ---- */
+/* ---- Tar headers ---- */
 
 static bool is_name(const char *name)
 {
@@ -129,7 +129,7 @@ static int put_head(struct bundle *b, const char *name, int64_t size, int64_t ti
 
     if (!is_name(name) || b->members >= BUNDLE_MEMBERS_MAX)
         return err_set(err, -EINVAL, "%s: \"%s\" cannot be packed", b->path, name);
-    if (size >= (int64_t)1 << 33) /* eleven octal digits */
+    if (size >= (int64_t)1 << 33) /* The size field has 11 octal digits. */
         return err_set(err, -EFBIG, "%s: %s has 8 GiB or more", b->path, name);
     (void)snprintf(h.name, sizeof(h.name), "%s", name);
     (void)snprintf(h.mode, sizeof(h.mode), "%07o", 0600U);
@@ -156,7 +156,7 @@ static int put_filling(struct bundle *b, int64_t size, struct err *err)
     return put(b, zeros, (size_t)(BLOCK - size % BLOCK) % BLOCK, err);
 }
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
 int bundle_new(const char *path, struct bundle **ret, struct err *err)
 {
@@ -247,7 +247,7 @@ int bundle_finish(struct bundle *b, struct err *err)
     return rc;
 }
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
 static bool read_octal(const char *p, size_t n, int64_t *ret)
 {
@@ -262,7 +262,8 @@ static bool read_octal(const char *p, size_t n, int64_t *ret)
     return p[n - 1] == '\0';
 }
 
-/* 1, 0 at the end, or an error. Only what put_head writes is taken. */
+/* Reads a member header. Returns 1 on success, 0 at the end of the archive, or a negative errno.
+ * Accepts only the kind of header that put_head writes. */
 static int get_head(struct bundle *b, char ret_name[BUNDLE_NAME_MAX + 1], int64_t *ret_size,
                     struct err *err)
 {
@@ -337,7 +338,8 @@ static int unpack_member(struct bundle *b, const char *folder, const char *name,
     return rc;
 }
 
-/* The list of sums has come: it says what the members before it are, and nothing follows it. */
+/* Reads the SHA256SUMS member and checks that it matches the preceding members and that the archive
+ * ends after it. */
 static int check_sums(struct bundle *b, int64_t size, struct err *err)
 {
     char name[BUNDLE_NAME_MAX + 1];

@@ -1,10 +1,11 @@
-/* Files in one file, each with its SHA-256: a tar archive whose last member, SHA256SUMS, lists the
- * others as sha256sum(1) does. So people can look into it, and check it, without us:
+/* Writes and unpacks bundles. A bundle is a tar archive whose last member, SHA256SUMS, lists the
+ * checksums of the other members in sha256sum(1) format. Users can therefore inspect and verify it
+ * with standard tools:
  *
  *     tar xf FILE && sha256sum -c SHA256SUMS
  *
- * A change of any byte, and a missing end, is found when it is read. Names have up to 99 letters,
- * digits, dots, dashes and underscores, and do not begin with a dot. */
+ * Unpacking detects any modified byte and any truncation. A member name consists of up to 99
+ * letters, digits, dots, dashes and underscores, and must not start with a dot. */
 #pragma once
 
 #include "common/base/err.h"
@@ -15,16 +16,18 @@
 
 struct bundle;
 
-/* A new file of mode 0600; -EEXIST when there is one. */
+/* Creates a bundle file with mode 0600. Returns -EEXIST if the file already exists. */
 MUST_CHECK int bundle_new(const char *path, struct bundle **ret, struct err *err);
-/* Size and time are the file's; it must not change meanwhile. */
+/* Adds a file with its size and modification time. The file must not change during the call. */
 MUST_CHECK int bundle_add_file(struct bundle *b, const char *name, const char *path,
                                struct err *err);
 MUST_CHECK int bundle_add_text(struct bundle *b, const char *name, struct str text,
                                struct err *err);
-MUST_CHECK int bundle_finish(struct bundle *b, struct err *err); /* and syncs */
-void bundle_free(struct bundle *b); /* a file that is not finished stays, unfinished */
+/* Writes the checksums and the end of the archive, and syncs the file. */
+MUST_CHECK int bundle_finish(struct bundle *b, struct err *err);
+void bundle_free(struct bundle *b); /* Frees b. An unfinished bundle file is left on disk. */
 
-/* Unpacks it into a folder where none of the members are yet; they get mode 0600. -EBADMSG when it
- * is damaged, cut off, or no such file: what was unpacked by then is not to be used. */
+/* Unpacks a bundle into a directory, which must not already contain any of the members. The files
+ * get mode 0600. Returns -EBADMSG if the file is corrupt, truncated or not a bundle. In that case,
+ * do not use the files that were already unpacked. */
 MUST_CHECK int bundle_unpack(const char *path, const char *folder, struct err *err);

@@ -15,7 +15,7 @@ struct found {
         struct template_doubt *v;
         size_t n, cap;
     } doubts;
-    size_t pattern; /* whose files are read */
+    size_t pattern; /* Index of the pattern being expanded. */
 };
 
 static void doubt(struct found *f, int kind, struct str text)
@@ -24,7 +24,8 @@ static void doubt(struct found *f, int kind, struct str text)
         (struct template_doubt){.kind = kind, .pattern = f->pattern, .text = text};
 }
 
-/* Its text as UTF-8. What is in another encoding stays as it is, as in Alertmanager. */
+/* Returns the file's content as UTF-8. Content in an unsupported encoding is returned unchanged, as
+ * in Alertmanager. */
 static struct str decode(struct found *f, struct arena *a, const char *path, struct str bytes)
 {
     struct str text = bytes;
@@ -50,7 +51,8 @@ static void add_file(struct found *f, struct arena *a, const char *path, struct 
                                               .text = decode(f, a, path, buf_str(&text))};
 }
 
-/* Go's pattern `*` knows no hidden files, but for "." and "..", which are none. */
+/* Returns true if the last path component is "." or "..". As in Go, the pattern `*` matches hidden
+ * files, but it must not match these two entries. */
 static bool is_dots(const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
@@ -58,7 +60,9 @@ static bool is_dots(const char *path)
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
 
-/* A folder for all templates is usual long before there is a first one in it. */
+/* Returns true if the pattern has a wildcard in its file name and its directory exists. Such a
+ * pattern is probably correct even without matches, because users often configure a template
+ * directory long before they add files to it. */
 static bool may_have_files(const char *pattern, struct arena *a)
 {
     const char *slash = strrchr(pattern, '/'), *name = slash != NULL ? slash + 1 : pattern;

@@ -1,11 +1,12 @@
-/* Template files, by patterns as a configuration's `templates` has them. */
+/* Loads the template files that match the glob patterns in the configuration's `templates` list. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 #include "common/core/template/template.h"
 
-/* The defaults and all files that the patterns name, in their order. Every file that can't be read
- * or parsed is a mistake; then -EINVAL and no set. A pattern without files, an empty file and one
- * in an old code page are none, as in Alertmanager, but doubts of the set. */
+/* Loads the default templates and then the files that match the patterns, in order. Each file that
+ * cannot be read or parsed adds an error to m, and the function then returns -EINVAL without a set.
+ * As in Alertmanager, a pattern without matches, an empty file and a file in a legacy encoding are
+ * not errors. They are recorded as warnings in the template set. */
 MUST_CHECK int template_files_load(struct str_list patterns, struct template_set **ret,
                                    struct mistakes *m);

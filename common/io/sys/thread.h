@@ -1,8 +1,10 @@
-/* Threads beside the loop's. Signals are the loop's: they block all. */
+/* Starts background threads. They block all signals, so that signals are always delivered to the
+ * event loop's thread. */
 #pragma once
 
 #include "common/base/base.h"
 
 #include <pthread.h>
 
-MUST_CHECK int thread_start(pthread_t *ret, void *(*run)(void *arg), void *arg); /* 0, or -errno */
+/* Returns 0 or a negative errno. */
+MUST_CHECK int thread_start(pthread_t *ret, void *(*run)(void *arg), void *arg);

@@ -16,12 +16,13 @@ struct job {
 
 struct worker_pool {
     struct loop *loop;
-    pthread_mutex_t lock; /* of everything below but threads and threads_n */
+    pthread_mutex_t lock; /* Protects the queue and `ending`. */
     pthread_cond_t wake;
     STAILQ_HEAD(, job) waiting;
     size_t waiting_n, waiting_max;
     bool ending;
-    size_t unfinished; /* jobs whose done has not run; the loop's thread only */
+    /* Number of jobs whose `done` has not run. Used only on the loop's thread. */
+    size_t unfinished;
     unsigned threads_n;
     pthread_t threads[];
 };
@@ -110,7 +111,8 @@ void worker_pool_free(struct worker_pool *pool)
     pthread_mutex_unlock(&pool->lock);
     for (unsigned i = 0; i < pool->threads_n; i++)
         pthread_join(pool->threads[i], NULL);
-    while (pool->unfinished > 0) /* all are posted by now */
+    /* The threads have exited, so every remaining `done` callback has been posted. */
+    while (pool->unfinished > 0)
         loop_step(pool->loop);
     pthread_mutex_destroy(&pool->lock);
     pthread_cond_destroy(&pool->wake);

@@ -1,5 +1,6 @@
-/* A few threads for work that blocks or burns (bcrypt, commits): a job goes in by value, its result
- * comes back on the loop. Each accepted job's `done` runs exactly once, on the loop's thread. */
+/* A small thread pool for blocking or CPU-intensive work, such as bcrypt and commits. The caller
+ * hands a job over to the pool and gets it back on the event loop. The `done` callback of each
+ * accepted job runs exactly once, on the loop's thread. */
 #pragma once
 
 #include "common/io/sys/loop.h"
@@ -8,10 +9,11 @@ struct worker_pool;
 
 MUST_CHECK int worker_pool_new(struct loop *loop, unsigned threads, size_t queue_max,
                                struct worker_pool **ret);
-/* Finishes what was accepted, calling each `done`, then ends the threads. Call it on the loop's
- * thread and not from a `done`. */
+/* Finishes all accepted jobs, calls their `done` callbacks and stops the threads. Must be called on
+ * the loop's thread, and not from a `done` callback. */
 void worker_pool_free(struct worker_pool *pool);
 
-/* `work` runs on a thread and may touch the job only; `done` then runs on the loop and owns the
- * job. -EAGAIN when queue_max jobs are waiting: the job stays the caller's. */
+/* Queues a job. `work` runs on a worker thread and may access only the job. `done` then runs on the
+ * loop and takes ownership of the job. If queue_max jobs are already waiting, returns -EAGAIN and
+ * the caller keeps the job. */
 MUST_CHECK int worker_submit(struct worker_pool *pool, loop_fn work, loop_fn done, void *job);

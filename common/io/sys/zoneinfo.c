@@ -11,20 +11,20 @@
 #define LOCALTIME "/etc/localtime"
 #define ZIP_BYTES_MAX MIB(16)
 
-/* As in Go. */
+/* The standard time zone directories, the same ones that Go searches. */
 static const char *const usual[] = {ZONEINFO_DIR, "/usr/share/lib/zoneinfo", "/usr/lib/locale/TZ",
                                     "/etc/zoneinfo"};
 
 struct zone {
     struct str name;
-    const struct tzif *data; /* NULL: there is none */
+    const struct tzif *data; /* NULL if the zone could not be loaded. */
     UT_hash_handle hh;
 };
 
 struct zoneinfo {
-    char *first;         /* a folder or a zip; NULL: none */
-    bool only;           /* not the usual folders */
-    struct arena *arena; /* the zones */
+    char *first;         /* Directory or zip file to search first, or NULL. */
+    bool only;           /* If true, the standard directories are not searched. */
+    struct arena *arena; /* Memory for the cached zones. */
     struct zone *zones;
 };
 
@@ -125,7 +125,8 @@ static const struct tzif *find(struct zoneinfo *z, struct str name)
     HASH_FIND(hh, z->zones, name.p, name.n, zone);
     if (zone != NULL)
         return zone->data;
-    if (HASH_COUNT(z->zones) >= ZONEINFO_ZONES_MAX) /* there are 600: somebody makes them up */
+    /* Only about 600 zones exist, so a full cache must contain invalid names. */
+    if (HASH_COUNT(z->zones) >= ZONEINFO_ZONES_MAX)
         forget(z);
     zone = ARENA_NEW(z->arena, struct zone);
     zone->name = arena_str(z->arena, name);

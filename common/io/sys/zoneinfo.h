@@ -1,5 +1,5 @@
-/* The tz database of this machine, for time intervals: its zones are files that are read when first
- * asked for and kept. Not for more than one thread. */
+/* Provides access to the system's time zone database, for time intervals. Each zone file is read on
+ * first use and then cached. Not thread-safe. */
 #pragma once
 
 #include "common/base/err.h"
@@ -10,20 +10,22 @@
 
 struct zoneinfo;
 
-/* dir: it alone. NULL: as in Go first $ZONEINFO, a folder or an uncompressed zip, which may lack
- * some zones or be missing, then the usual folders. */
+/* Creates an empty cache. If dir is not NULL, zones are searched only there. Otherwise the search
+ * order is the same as in Go, first $ZONEINFO and then the standard directories. $ZONEINFO names a
+ * directory or an uncompressed zip file, which may be incomplete or missing. */
 struct zoneinfo *zoneinfo_new(const char *dir);
 void zoneinfo_free(struct zoneinfo *z);
-/* z has from now on what `from` has read, and forgets its own: at a reload, so that a new database
- * comes into force once it has proved good. */
+/* Replaces the content of z with that of `from`, and frees `from`. A reload uses this to activate a
+ * new time zone database after validating it. */
 void zoneinfo_take(struct zoneinfo *z, struct zoneinfo *from);
 
-/* For am_config_check_locations and struct interval_zones, with the zoneinfo as arg. "" and "UTC"
- * are UTC; "Local" is what $TZ says, else /etc/localtime, else UTC, as in Go. A zone whose file is
- * gone or broken since it was known counts as UTC. */
+/* Callbacks for am_config_check_locations and struct interval_zones, where arg is the zoneinfo. The
+ * locations "" and "UTC" mean UTC. As in Go, "Local" uses $TZ if it is set, otherwise
+ * /etc/localtime, and falls back to UTC. A previously valid zone whose file has become missing or
+ * corrupt is treated as UTC. */
 bool zoneinfo_known(struct str location, void *arg);
 int zoneinfo_offset_s(struct str location, int64_t wall_ms, void *arg);
-/* For struct template_zones: false when nobody knows the location. The abbreviation is lent until
- * the next call. */
+/* Callback for struct template_zones. Returns false if the location is unknown. The abbreviation is
+ * borrowed and valid until the next call. */
 bool zoneinfo_at(struct str location, int64_t epoch_s, int *ret_offset_s,
                  struct str *ret_abbreviation, void *arg);

@@ -1,6 +1,7 @@
 #include "common/io/sys/zoneinfo_zip.h"
 
-/* PKWARE's APPNOTE.TXT, 4.3: records and their signatures; numbers are little-endian. */
+/* Record sizes and signatures from PKWARE's APPNOTE.TXT, section 4.3. All numbers are
+ * little-endian. */
 #define END_BYTES 22
 #define END_MAGIC 0x06054b50
 #define ENTRY_BYTES 46
@@ -8,7 +9,8 @@
 #define LOCAL_BYTES 30
 #define LOCAL_MAGIC 0x04034b50
 
-/* 0 behind the end, which no signature is. */
+/* Reads a little-endian integer. Returns 0 if it is out of bounds, which never matches a
+ * signature. */
 static size_t number(struct str s, size_t at, size_t bytes)
 {
     size_t n = 0;

@@ -1,9 +1,9 @@
-/* One member of a zip archive that is not compressed: what $ZONEINFO may name, as Go's own
- * zoneinfo.zip. */
+/* Finds a member in an uncompressed zip archive. $ZONEINFO may name such an archive, for example
+ * Go's zoneinfo.zip. */
 #pragma once
 
 #include "common/base/str.h"
 
-/* False when there is none of that name, or it is compressed, or the archive is damaged. Lent from
- * the archive. */
+/* Sets *ret to the content of the named member, pointing into `archive`. Returns false if the
+ * member is missing or compressed, or if the archive is corrupt. */
 bool zoneinfo_zip_find(struct str archive, struct str name, struct str *ret);
