@@ -11,10 +11,10 @@
 
 static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
 {
-    return -1; /* a daemon cannot ask */
+    return -1; /* A daemon cannot prompt for a passphrase. */
 }
 
-/* Without padding. */
+/* Returns the base64url encoding without padding. */
 static struct str base64url(const void *p, size_t n, struct arena *a)
 {
     struct buf b CLEARED = BUF_EMPTY;

@@ -1,19 +1,21 @@
-/* A signed assertion about us: RFC 7519 in the compact form of RFC 7515, by an RSA key. */
+/* Creates JSON Web Tokens that authenticate this client (RFC 7519). They are signed with an RSA key
+ * and use the compact serialization of RFC 7515. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
 #define JWT_LIFE_S 600
-/* Servers refuse what was issued in their future, and their clocks differ from ours. */
+/* Tokens are backdated by this much to allow for clock skew, because servers reject tokens issued
+ * in the future. */
 #define JWT_EARLIER_S 60
 
 struct jwt {
-    struct str algorithm; /* RS256 (or ""), RS384, RS512 */
+    struct str algorithm; /* "RS256", "RS384" or "RS512". An empty string means RS256. */
     struct str key_pem;
-    struct str key_id;               /* "": no kid */
-    struct str iss, sub, aud, scope; /* scope "": none */
-    struct str claims;               /* JSON of an object that stands before ours; "": none */
+    struct str key_id;               /* The "kid" header, omitted if empty. */
+    struct str iss, sub, aud, scope; /* The scope claim is omitted if empty. */
+    struct str claims; /* JSON object with claims that override the generated ones. May be empty. */
     int64_t now_s;
 };
 

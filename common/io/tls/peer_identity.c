@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <openssl/x509v3.h>
 
-/* The one URI SAN, lent by names. */
+/* Finds the URI SAN, and fails unless there is exactly one. *ret points into `names`. */
 static int find_uri(const GENERAL_NAMES *names, struct str *ret, struct err *err)
 {
     struct str uri = {0};
@@ -40,7 +40,7 @@ int identity_from_x509(X509 *cert, struct str trust_domain, struct identity *ret
         (X509_get_key_usage(cert) & (KU_KEY_CERT_SIGN | KU_CRL_SIGN)) != 0)
         return err_set(err, -EPERM, "certificate may sign certificates or CRLs");
     names = X509_get_ext_d2i(cert, NID_subject_alt_name, &critical, NULL);
-    if (names == NULL) /* -2: the extension is there twice */
+    if (names == NULL) /* OpenSSL sets `critical` to -2 if the extension occurs more than once. */
         return err_set(err, -EPERM, "certificate has %s",
                        critical == -2 ? "two SAN extensions" : "no URI SAN");
     r = find_uri(names, &uri, err);

@@ -15,7 +15,7 @@
 #define INDEX_HEAD "# tocsin pki 1 "
 #define INDEX_COLUMNS "# serial\tstate\tname\tfrom\tuntil\trevoked\tfile\n"
 
-/* A file of the folder; the caller frees. */
+/* Returns the path "dir/file", which the caller must free. */
 static char *path_in(const char *dir, const char *file)
 {
     struct buf b = BUF_EMPTY;
@@ -43,7 +43,7 @@ static int write_in(const char *dir, const char *file, const struct buf *content
     return rc;
 }
 
-/* --- The index --- */
+/* ---- Index ---- */
 
 void pki_index_clear(struct pki_index *x)
 {
@@ -108,15 +108,17 @@ static int parse_index(struct str text, struct pki_index *x, struct err *err)
     return 0;
 }
 
-/* site.fra1.group.db.edge.e1: the URI's path. Unique, since names hold neither slash nor dot. */
+/* Appends the default file name for an identity, for example site.fra1.group.db.edge.e1. It is the
+ * URI path with dots instead of slashes, and is unique because names contain neither character. */
 static void add_file_name(struct buf *b, const char *uri, const char *trust_domain)
 {
     for (const char *p = uri + strlen("spiffe://") + strlen(trust_domain) + 1; *p != '\0'; p++)
         buf_add_char(b, (char)(*p == '/' ? '.' : *p));
 }
 
-/* A file that we have named lies in the folder, wherever that is by now, and from wherever it is
- * named. One of that name elsewhere stays where somebody has put it. */
+/* Corrects e->file if the CA directory has moved or is accessed through a different path. A
+ * certificate with the default file name is looked up in `dir`. The recorded path is kept if that
+ * file exists outside any CA directory, because the user chose that location. */
 static void find_file(const char *dir, const char *trust_domain, struct pki_entry *e)
 {
     const char *slash = strrchr(e->file, '/');
@@ -182,7 +184,7 @@ static int index_write(const char *dir, const struct pki_index *x, struct err *e
     return write_in(dir, "index.tsv", &b, 0644, err);
 }
 
-/* --- CA and CRL --- */
+/* ---- CA and CRL ---- */
 
 static int ca_open(const char *dir, struct pki_ca *ret, struct err *err)
 {
@@ -234,7 +236,7 @@ int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_wall_ms, str
     return rc;
 }
 
-/* The key first: a CA certificate without its key would be of no use to anybody. */
+/* Creates the CA. The key is written first, because a CA certificate is useless without its key. */
 static int ca_write(const char *dir, struct str trust_domain, const struct pki_term *term,
                     struct err *err)
 {
@@ -285,7 +287,7 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_term *te
     return rc;
 }
 
-/* --- Issuing --- */
+/* ---- Issuing certificates ---- */
 
 static int check_term(const struct pki_ca *ca, const struct pki_term *term, struct err *err)
 {
@@ -385,7 +387,7 @@ int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_ter
     return rc;
 }
 
-/* --- Revoking --- */
+/* ---- Revoking certificates ---- */
 
 bool pki_is_named(const struct pki_entry *e, struct str what, const char *trust_domain)
 {
@@ -454,7 +456,9 @@ int pki_revoke(const char *dir, struct str what, int64_t now_wall_ms, int64_t cr
         rc = mark_revoked(&x, what, now_wall_ms, &n, err);
         if (rc == 0 && n > 0)
             rc = index_write(dir, &x, err);
-        if (rc == 0) /* even when nothing is new: a crash may have come between the two */
+        /* Write the CRL even if nothing changed, because an earlier run may have crashed after
+         * writing only the index. */
+        if (rc == 0)
             rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
         if (rc == 0 && n == 0)
             rc = err_set(err, -EEXIST, "\"" STR_FMT "\" is revoked already", STR_ARG(what));

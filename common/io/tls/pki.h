@@ -1,44 +1,46 @@
-/* A private CA in a folder, for those who have no PKI of their own: makes the CA, issues the
- * certificates of edges, global nodes and people, revokes them, lists them. docs/formats/pki.md
- * describes the folder and the certificates. One process at a time: the folder is locked.
+/* A private CA stored in a directory, for installations without an existing PKI. It creates the CA,
+ * and issues, revokes and lists certificates for edges, global nodes and users. docs/formats/pki.md
+ * describes the directory and the certificates. The directory is locked, so only one process can
+ * modify it at a time. It contains these files:
  *
- *     ca.pem ca.key ca.crl index.tsv    and, unless told otherwise, NAME.pem NAME.key
+ *     ca.pem ca.key ca.crl index.tsv    and, by default, NAME.pem NAME.key
  *
- * Files are written whole or not at all; keys have mode 0600. A certificate stands in the index
- * before it stands in a file, so that whatever exists can be revoked. */
+ * Files are written atomically, and keys have mode 0600. A certificate is added to the index before
+ * its file is written, so every existing certificate can be revoked. */
 #pragma once
 
 #include "common/base/err.h"
 #include "common/base/str.h"
 #include "common/core/model/cert_identity.h"
 
-/* Certificates and CRLs are valid from this long before they were made, for clocks that are slow.
- */
+/* Certificates and CRLs are backdated by this much to allow for slow clocks. */
 #define PKI_BACKDATE_MS MS_PER_H
 
-struct pki_term { /* wall clock */
+struct pki_term { /* Validity period, in wall clock time. */
     int64_t from_wall_ms, until_wall_ms;
 };
 
 struct pki_request {
     struct identity identity;
-    const char *const *dns; /* further SANs, for global nodes */
+    const char *const *dns; /* Additional SANs, for global nodes. */
     size_t dns_n;
     const char *const *ip;
     size_t ip_n;
-    struct pki_term term;   /* must lie within the CA's */
-    const char *out_prefix; /* files PREFIX.pem and PREFIX.key; NULL: named in the folder */
+    struct pki_term term; /* Must be within the CA's validity period. */
+    /* The output is written to PREFIX.pem and PREFIX.key. If NULL, the files get default names in
+     * the CA directory. */
+    const char *out_prefix;
 };
 
 #define PKI_SERIAL_HEX 32
 
-struct pki_entry {                   /* a row of the index */
-    char serial[PKI_SERIAL_HEX + 1]; /* lower-case hexadecimal */
+struct pki_entry {                   /* One row of the index. */
+    char serial[PKI_SERIAL_HEX + 1]; /* Lowercase hexadecimal. */
     bool revoked;
     struct identity identity;
     struct pki_term term;
-    int64_t revoked_wall_ms; /* 0: not revoked */
-    char *file;              /* where the certificate was written */
+    int64_t revoked_wall_ms; /* Zero if the certificate is not revoked. */
+    char *file;              /* Path of the certificate file. */
 };
 
 struct pki_index {
@@ -47,36 +49,40 @@ struct pki_index {
     size_t n, cap;
 };
 
-/* Makes the CA, an empty CRL that runs until crl_until_wall_ms, and the index; the folder too.
- * -EEXIST when there is a CA and not `force`. Forcing makes every certificate of the old CA void.
- */
+/* Creates the directory, the CA, the index and an empty CRL that is valid until crl_until_wall_ms.
+ * Returns -EEXIST if a CA already exists, unless `force` is set. Replacing a CA invalidates all of
+ * its certificates. */
 MUST_CHECK int pki_init(const char *dir, struct str trust_domain, const struct pki_term *term,
                         int64_t crl_until_wall_ms, int64_t now_wall_ms, bool force,
                         struct err *err);
 
-/* Fills *ret, whose file the caller frees. An older certificate of the same name stays valid. */
+/* Issues a certificate and fills *ret. The caller must free ret->file. Older certificates with the
+ * same name stay valid. */
 MUST_CHECK int pki_issue(const char *dir, const struct pki_request *r, struct pki_entry *ret,
                          struct err *err);
 
-/* Revokes the certificate with this serial, or all unrevoked ones of a name: SITE/NODE, NODE, the
- * path of the URI (site/SITE/edge/NODE, global/NODE, user/NAME) or the whole URI. -ENOENT when
- * there is none, -EEXIST when all are revoked, -ENOTUNIQ when the short name fits several. The
- * index is written before the CRL; doing it again (even with -EEXIST) mends what a crash left. */
+/* Revokes the certificate with the serial number `what`, or all unrevoked certificates with that
+ * name. A name is SITE/NODE, NODE, the URI path (site/SITE/edge/NODE, global/NODE, user/NAME) or
+ * the full URI.
+ *
+ * Returns -ENOENT if no certificate matches, -EEXIST if all matches are already revoked, and
+ * -ENOTUNIQ if a short name is ambiguous. The index is written before the CRL. After a crash
+ * between the two writes, repeating the call repairs the CRL, even though it returns -EEXIST. */
 MUST_CHECK int pki_revoke(const char *dir, struct str what, int64_t now_wall_ms,
                           int64_t crl_until_wall_ms, size_t *ret_n, struct err *err);
 
-/* Signs the CRL anew, for a later nextUpdate. */
+/* Signs the CRL again with a later nextUpdate. */
 MUST_CHECK int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_wall_ms,
                        struct err *err);
 
-/* When the CRL in that file has its nextUpdate; 0 when it can't be read. */
+/* Returns the nextUpdate time of the CRL in the file, or 0 if the file cannot be read. */
 int64_t pki_crl_until(const char *file);
 
-/* Issues the certificate once more, with a new key, into the same files and for the same names. */
+/* Reissues a certificate with a new key and the same names, overwriting the old files. */
 MUST_CHECK int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_term *term,
                          struct pki_entry *ret, struct err *err);
 
-/* Whether `what` names the certificate, as for pki_revoke. */
+/* Returns true if `what` matches the certificate. Accepts the same forms as pki_revoke. */
 bool pki_is_named(const struct pki_entry *e, struct str what, const char *trust_domain);
 
 MUST_CHECK int pki_index_read(const char *dir, struct pki_index *ret, struct err *err);

@@ -84,7 +84,8 @@ int pki_serial_new(char ret[PKI_SERIAL_HEX + 1], struct err *err)
 
     if (RAND_bytes(bytes, sizeof(bytes)) != 1)
         return openssl_failed(err, "random bytes");
-    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive, always 32 digits */
+    /* Make the number positive and exactly 32 hex digits long. */
+    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40);
     hex_text(bytes, sizeof(bytes), ret);
     return 0;
 }
@@ -124,7 +125,7 @@ static bool set_subject(X509 *x, const char *organisation, const char *name)
                                       0) == 1;
 }
 
-/* value as in OpenSSL's extension syntax; everything in it is checked by now. */
+/* Adds an extension. `value` uses OpenSSL's extension syntax and must already be validated. */
 static bool add_extension(X509 *x, X509 *issuer, int nid, const char *value)
 {
     X509_EXTENSION *e;
@@ -223,7 +224,8 @@ static int make_sans(const char *uri, const struct pki_request *r, struct buf *r
     return 0;
 }
 
-/* The CA's organisation is the trust domain; ours is the same. */
+/* Sets the subject of a leaf certificate. The organization is copied from the CA, where it is the
+ * trust domain. */
 static bool set_leaf_subject(X509 *x, const struct pki_ca *ca, const char *name)
 {
     char organisation[256] = "";

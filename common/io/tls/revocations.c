@@ -49,7 +49,7 @@ static void on_poll(void *arg)
     struct file_mark mark;
 
     file_mark_take(r->path, &mark);
-    /* A failed load is retried, because fixing the file's permissions does not change its mark. */
+    /* A failed load is retried, because fixing the file's permissions does not change its stamp. */
     if (!file_mark_eq(&mark, &r->seen) || load_state_fails(&r->load))
         revocations_reload(r);
     loop_timer_set(&r->poll, loop_now(r->loop).mono_ms + TLS_SERVER_POLL_MS);

@@ -18,19 +18,19 @@
 
 #define LOG_COMPONENT "tls"
 
-/* One consistent set of files, parsed. Never changed after loading. */
+/* One consistent set of parsed credential files. Immutable after loading. */
 struct material {
     X509 *cert;
-    STACK_OF(X509) * chain; /* intermediates that we send along */
+    STACK_OF(X509) * chain; /* Intermediate certificates sent to the server. */
     EVP_PKEY *key;
-    X509_STORE *store; /* CA and CRL */
+    X509_STORE *store; /* Contains the CAs and CRLs. */
     struct identity identity;
     int64_t cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
 };
 
 enum { FILE_CERT, FILE_KEY, FILE_CA, FILE_CRL, FILES };
 
-/* What tells one version of a file from the next. */
+/* File metadata used to detect that a file has changed. */
 struct stamp {
     ino_t inode;
     off_t size;
@@ -42,18 +42,20 @@ struct tls_client {
     struct loop *loop;
     struct loop_timer poll;
     char *trust_domain;
-    char *files[FILES];         /* files[FILE_CRL] may be NULL */
-    struct stamp stamps[FILES]; /* at the last attempt, good or bad */
+    char *files[FILES]; /* files[FILE_CRL] may be NULL. */
+    /* State of the files at the last load attempt, successful or not. */
+    struct stamp stamps[FILES];
     struct material *now;
     uint64_t generation, reloads, reloads_failed;
     struct load_state load;
-    bool news;             /* the last attempt ended otherwise than the one before */
-    int64_t again_mono_ms; /* when to try a set that failed; TIME_NEVER: the last one is in */
+    bool news; /* True if the last reload succeeded or failed with a new error. */
+    /* Time to retry a failed reload, or TIME_NEVER if the last one succeeded. */
+    int64_t again_mono_ms;
     tls_client_on_reload on_reload;
     void *arg;
 };
 
-/* --- Loading --- */
+/* ---- Loading ---- */
 
 static void material_free(struct material *m)
 {
@@ -66,7 +68,7 @@ static void material_free(struct material *m)
     free(m);
 }
 
-/* The reason OpenSSL gives for its last failure, with the file; empties its queue. */
+/* Sets err to the file name and OpenSSL's last error, and clears OpenSSL's error queue. */
 static int openssl_failed(struct err *err, const char *what, const char *file)
 {
     unsigned long code = ERR_peek_last_error();
@@ -99,7 +101,8 @@ static int open_file(const char *what, const char *file, BIO **ret, struct err *
     return 0;
 }
 
-/* The end of a PEM file is "no start line"; anything else is damage. */
+/* Returns true if reading stopped at the end of the PEM file, which OpenSSL reports as "no start
+ * line". Any other error means that the file is corrupt. */
 static bool pem_ended(void)
 {
     unsigned long code = ERR_peek_last_error();
@@ -139,7 +142,7 @@ static int load_cert(struct material *m, const char *file, struct err *err)
 
 static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
 {
-    return -1; /* a daemon cannot ask */
+    return -1; /* A daemon cannot prompt for a passphrase. */
 }
 
 static int load_key(struct material *m, const char *file, struct err *err)
@@ -251,9 +254,10 @@ static int material_load(const struct tls_client *t, bool take_expired, struct m
     return 0;
 }
 
-/* --- Reloading --- */
+/* ---- Reloading ---- */
 
-static bool take_stamps(struct tls_client *t) /* whether a file changed since the last time */
+/* Updates the file stamps. Returns true if any file has changed since the previous call. */
+static bool take_stamps(struct tls_client *t)
 {
     bool changed = false;
 
@@ -297,7 +301,8 @@ static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
 
 int tls_client_reload(struct tls_client *t, struct err *err)
 {
-    take_stamps(t); /* before reading: a change from now on is seen by the next poll */
+    /* Update the stamps before reading, so that the next poll detects any later change. */
+    take_stamps(t);
     return reload(t, clock_mono_ms(), err);
 }
 
@@ -323,7 +328,7 @@ static void on_poll(void *arg)
         t->on_reload(rc < 0 ? &err : NULL, t->arg);
 }
 
-/* --- The object --- */
+/* ---- Lifecycle and accessors ---- */
 
 int tls_client_new(struct loop *loop, const struct tls_client_files *files, struct tls_client **ret,
                    struct err *err, tls_client_on_reload on_reload, void *arg)
@@ -399,9 +404,9 @@ uint64_t tls_client_generation(const struct tls_client *t)
     return t->generation;
 }
 
-/* --- The handshake --- */
+/* ---- Handshake ---- */
 
-/* Lets a CRL that is a little old count as current; everything else stands. */
+/* Accepts an expired CRL within the grace period. All other verification results are unchanged. */
 static int on_verify_step(int ok, X509_STORE_CTX *ctx)
 {
     time_t limit = time(NULL) - (time_t)(TLS_CRL_GRACE_MS / MS_PER_S);
@@ -444,7 +449,9 @@ static int on_verify(X509_STORE_CTX *ctx, void *arg)
     if (X509_verify_cert(ctx) != 1) {
         int code = X509_STORE_CTX_get_error(ctx);
 
-        if (code == X509_V_OK) /* out of memory and the like: never a pass */
+        /* Verification can fail without an error code, for example if memory runs out. Never report
+         * that as a success. */
+        if (code == X509_V_OK)
             X509_STORE_CTX_set_error(ctx, X509_V_ERR_UNSPECIFIED);
         snprintf(check->error, sizeof(check->error), "the server's certificate: %s",
                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx)));
@@ -466,7 +473,7 @@ int tls_client_apply(SSL_CTX *ctx, struct tls_client_check *check)
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ctx, on_verify, check);
-    SSL_CTX_set1_cert_store(ctx, m->store); /* in place of what libcurl made */
+    SSL_CTX_set1_cert_store(ctx, m->store); /* Replaces the store that libcurl created. */
     if (SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) != 1 ||
         SSL_CTX_use_cert_and_key(ctx, m->cert, m->key, m->chain, 1) != 1) {

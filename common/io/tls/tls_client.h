@@ -1,14 +1,15 @@
-/* Who we are and whom we trust when we call a global node: certificate, key, private CA, CRL. Used
- * by io/client for its requests with a TLS profile.
+/* TLS credentials for connecting to a global node. A tls_client owns the certificate, key, private
+ * CA and CRL that common/io/client uses for requests with a TLS profile.
  *
- * TLS 1.3 only; no system CA; no session cache or ticket, because a resumed session skips the CRL.
- * The server's chain must end in ca_file, its certificate must not be revoked, and its one URI SAN
- * must equal the name expected by the request. Host names are not looked at: the SAN is the
- * identity.
+ * Connections use only TLS 1.3 and do not trust the system CAs. Session caching and tickets are
+ * disabled, because a resumed session skips the CRL check. The server's chain must lead to ca_file,
+ * its certificate must not be revoked, and its single URI SAN must equal the name that the request
+ * expects. Host names are not verified, because the SAN is the identity.
  *
- * The files are looked at every TLS_CLIENT_POLL_MS and on tls_client_reload. A changed set that
- * loads raises the generation: new connections use it, idle old ones are closed, busy ones after
- * their request. A set that does not load is reported and the old one stays in force. */
+ * The files are checked every TLS_CLIENT_POLL_MS and on tls_client_reload. A successful reload
+ * increments the generation, and new connections use the new credentials. Old connections are
+ * closed as soon as they are idle. A failed reload is reported, and the old credentials stay
+ * active. */
 #pragma once
 
 #include "common/base/err.h"
@@ -21,64 +22,75 @@ struct tls_client;
 struct ssl_ctx_st;
 
 #define TLS_CLIENT_POLL_MS 5000
-/* A set that failed is tried again after this long even when no file changed: its time on the clock
- * may have come. */
+/* A failed reload is retried after this interval even if no file changed, because the certificate
+ * may have become valid in the meantime. */
 #define TLS_CLIENT_RETRY_MS MS_PER_MIN
 
-/* A CRL past its nextUpdate counts as current for this long: a forgotten CRL must not cut the path
- * of pages at once. The expiry is exported so that someone is told long before. */
+/* Grace period during which a CRL is still accepted after its nextUpdate, so that forgetting to
+ * renew the CRL does not immediately stop paging. The expiry time is exported so that operators can
+ * be alerted well in advance. */
 #define TLS_CRL_GRACE_MS (7 * MS_PER_DAY)
 
 struct tls_client_files {
-    const char *trust_domain; /* of our identity and of every peer's */
-    const char *cert_file;    /* PEM; leaf first, then intermediates */
-    const char *key_file;     /* PEM, without a passphrase */
-    const char *ca_file;      /* PEM, one or more (two while a CA is replaced) */
-    const char *crl_file; /* PEM, a CRL for each CA of the chain; NULL: revocation is not checked */
+    const char *trust_domain; /* Trust domain of this client and of all its peers. */
+    const char *cert_file; /* PEM file with the leaf certificate, followed by any intermediates. */
+    const char *key_file;  /* PEM file without a passphrase. */
+    const char *ca_file;   /* PEM file with one or more CAs (two during a CA rotation). */
+    /* PEM file with a CRL for each CA in the chain. If NULL, revocation is not checked. */
+    const char *crl_file;
 };
 
-struct tls_client_info {       /* times are the wall clock's; TIME_NEVER when there is none */
-    uint64_t generation;       /* 1 for the first set */
-    int64_t cert_ends_wall_ms; /* notAfter of our certificate */
-    int64_t ca_ends_wall_ms;   /* the earliest of ca_file */
-    int64_t crl_ends_wall_ms;  /* the earliest nextUpdate of crl_file */
+struct tls_client_info {       /* Times are wall clock times, or TIME_NEVER if not applicable. */
+    uint64_t generation;       /* Starts at 1 and increases with each successful reload. */
+    int64_t cert_ends_wall_ms; /* Expiry (notAfter) of the client certificate. */
+    int64_t ca_ends_wall_ms;   /* Earliest expiry in ca_file. */
+    int64_t crl_ends_wall_ms;  /* Earliest nextUpdate in crl_file. */
     uint64_t reloads, reloads_failed;
     struct load_state load;
-    struct identity identity; /* of our certificate: the site that we may speak for */
+    /* Identity in the client certificate. It determines the site that this node may report for. */
+    struct identity identity;
 };
 
-/* Called from the poll after an attempt: err is NULL when a new set is in force. Not again while
- * the same is wrong. */
+/* Called by the poll timer after a reload attempt. err is NULL if new credentials are active.
+ * Repeated failures with the same error are reported only once. */
 typedef void (*tls_client_on_reload)(const struct err *err, void *arg);
 
-/* Copies the names. loop NULL: no poll. on_reload may be NULL. A set is whole when the key fits the
- * certificate, which carries an identity and is in its time, and CA and CRL parse. An expired
- * certificate of our own is taken here (the far end refuses it, and a daemon that pages locally
- * must start), but not by a reload. */
+/* Loads the credentials and copies the file names. If loop is NULL, the files are not polled.
+ * on_reload may be NULL.
+ *
+ * The key must match the certificate, the certificate must contain an identity and be within its
+ * validity period, and the CA and CRL must parse. Unlike a reload, this function accepts an expired
+ * certificate. The server will reject it, but the daemon must still start so that it can page
+ * locally. */
 MUST_CHECK int tls_client_new(struct loop *loop, const struct tls_client_files *files,
                               struct tls_client **ret, struct err *err,
                               tls_client_on_reload on_reload, void *arg);
-struct tls_client *tls_client_ref(struct tls_client *t); /* one more tls_client_free to come */
-void tls_client_free(struct tls_client *t);              /* gives up one reference; NULL is fine */
+/* Adds a reference, which must be released with tls_client_free. */
+struct tls_client *tls_client_ref(struct tls_client *t);
+void tls_client_free(struct tls_client *t); /* Releases one reference. Accepts NULL. */
 
-/* Loads the files again whether or not they changed; on failure the old set stays. */
+/* Reloads the files even if they have not changed. On failure, the old credentials stay active. */
 MUST_CHECK int tls_client_reload(struct tls_client *t, struct err *err);
 
-/* The same if a file changed or the last attempt failed a while ago; the poll calls it. Returns 1
- * when a new set is in force, 0 when nothing was due, or a negative errno. */
+/* Reloads the files if one has changed or a failed reload is due for a retry. Called by the poll
+ * timer. Returns 1 if new credentials are active, 0 if no reload was needed, or a negative
+ * errno. */
 MUST_CHECK int tls_client_poll(struct tls_client *t, int64_t mono_ms, struct err *err);
 
 void tls_client_info_get(const struct tls_client *t, struct tls_client_info *ret);
-const char *tls_client_crl_file(const struct tls_client *t); /* NULL if there is none */
+/* Returns NULL if no CRL is configured. */
+const char *tls_client_crl_file(const struct tls_client *t);
 
 uint64_t tls_client_generation(const struct tls_client *t);
 
-/* What the check of one handshake needs and finds. Lives at least as long as the SSL_CTX. */
+/* Input and result of the server verification in one handshake. Must stay valid for as long as the
+ * SSL_CTX exists. */
 struct tls_client_check {
     struct tls_client *tls;
-    const char *peer; /* the expected URI SAN */
-    char error[200];  /* "" or why the peer was refused, for a person */
+    const char *peer; /* URI SAN that the server must present. */
+    char error[200];  /* User-facing reason for rejecting the server, or "". */
 };
 
-/* Makes a fresh SSL_CTX ours (for CURLOPT_SSL_CTX_FUNCTION). 0 or -EPROTO. */
+/* Configures a new SSL_CTX with these credentials and the server verification, for use in
+ * CURLOPT_SSL_CTX_FUNCTION. Returns 0 or -EPROTO. */
 MUST_CHECK int tls_client_apply(struct ssl_ctx_st *ctx, struct tls_client_check *check);

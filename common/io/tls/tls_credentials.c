@@ -11,7 +11,7 @@
 
 #define LOG_COMPONENT "tls"
 
-#define PEM_BYTES_MAX MIB(16) /* a CRL can be large */
+#define PEM_BYTES_MAX MIB(16) /* CRLs can be large. */
 
 const char *tls_error_text(void)
 {
@@ -31,9 +31,9 @@ int64_t asn1_wall_ms(const ASN1_TIME *t)
     return (int64_t)timegm(&tm) * MS_PER_S;
 }
 
-/* A PEM text that is a file's or was given itself. */
+/* PEM data, either read from a file or given inline in the configuration. */
 struct pem {
-    const char *name; /* for messages */
+    const char *name; /* File or option name, for error messages. */
     BIO *bio;
     struct buf text;
 };
@@ -60,11 +60,12 @@ static int pem_open(struct pem *pem, const char *what, const char *file, const c
 static void pem_close(struct pem *pem)
 {
     BIO_free(pem->bio);
-    OPENSSL_cleanse(pem->text.p, pem->text.n); /* it may have been a key */
+    OPENSSL_cleanse(pem->text.p, pem->text.n); /* The data may contain a private key. */
     buf_clear(&pem->text);
 }
 
-/* After a loop of PEM_read_…: the end of the text is no error, everything else is. */
+/* Checks why a loop of PEM_read_* calls stopped. Succeeds only if the loop reached the end of the
+ * data and found at least one object. */
 static int pem_end(const struct pem *pem, int found, const char *what, struct err *err)
 {
     unsigned long code = ERR_peek_last_error();
@@ -84,7 +85,7 @@ static int no_passphrase(char *p UNUSED, int n UNUSED, int writing UNUSED, void 
     return 0;
 }
 
-/* Our own certificate */
+/* ---- Server certificate and key ---- */
 
 static int leaf_check(const struct tls_server_options *o, X509 *leaf, int64_t wall_ms,
                       struct tls_set *set, struct err *err)
@@ -160,7 +161,7 @@ static int load_own(struct tls_set *set, const struct tls_server_options *o, int
     return r;
 }
 
-/* The clients' CA and CRL */
+/* ---- CA and CRL for verifying clients ---- */
 
 static int ca_add(struct tls_set *set, struct pem *pem, struct err *err)
 {
@@ -193,7 +194,7 @@ int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct err *err)
     ERR_clear_error();
     while (r == 0 && (crl = PEM_read_bio_X509_CRL(pem.bio, NULL, no_passphrase, NULL)) != NULL) {
         if (sk_X509_CRL_push(lists, crl) <= 0)
-            abort(); /* out of memory, as in xmalloc */
+            abort(); /* Abort when out of memory, like xmalloc. */
     }
     if (r == 0)
         r = pem_end(&pem, sk_X509_CRL_num(lists), "CRL", err);
@@ -224,7 +225,8 @@ static int crl_add(struct tls_set *set, const char *file, struct err *err)
     return r;
 }
 
-/* A CRL past its nextUpdate serves for TLS_SERVER_CRL_GRACE_MS more. */
+/* Accepts a CRL for TLS_SERVER_CRL_GRACE_MS after its nextUpdate. For any other verification error,
+ * saves the rejected certificate for logging. */
 static int on_verify(int ok, X509_STORE_CTX *ctx)
 {
     const X509_CRL *crl = X509_STORE_CTX_get0_current_crl(ctx);
@@ -264,8 +266,9 @@ static int load_clients(struct tls_set *set, const struct tls_server_options *o,
         return err_set(err, -EINVAL, "a CA is required to verify client certificates");
     set->clients = SSL_CTX_get_cert_store(set->ctx);
     X509_STORE_set_verify_cb(set->clients, on_verify);
-    if (o->trust_domain ==
-        NULL) /* as in Go; the federation's chains end in the private CA's root */
+    /* As in Go, any certificate in the CA file is a trust anchor. The federation listener is
+     * stricter and requires a chain to the root of the private CA. */
+    if (o->trust_domain == NULL)
         X509_STORE_set_flags(set->clients, X509_V_FLAG_PARTIAL_CHAIN);
     r = pem_open(&pem, "client_ca", o->ca_file, o->ca_pem, err);
     if (r == 0)
@@ -297,7 +300,8 @@ static void client_auth_set(SSL_CTX *ctx, enum tls_client_auth auth)
     }
 }
 
-/* No resumption in any form: a resumed session skips the verification of certificate and CRL. */
+/* Disables all forms of session resumption, because a resumed session skips the certificate and CRL
+ * checks. */
 static void no_resumption(SSL_CTX *ctx)
 {
     SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
@@ -310,7 +314,7 @@ static void no_resumption(SSL_CTX *ctx)
 
 static bool groups_set(SSL_CTX *ctx, const char *groups)
 {
-    char *text = xstrdup(groups); /* the macro casts const away */
+    char *text = xstrdup(groups); /* Use a copy, because the OpenSSL macro casts away const. */
     bool ok = SSL_CTX_set1_groups_list(ctx, text) == 1;
 
     free(text);

@@ -1,36 +1,39 @@
-/* One loaded set of certificate, key, CA and CRL: what tls_server swaps. Shared by tls_server.c,
- * tls_set.c, tls_peer.c and revocations.c only. */
+/* Loads a listener's certificate, key, client CA and CRL as one set of credentials, which
+ * tls_server replaces as a whole on reload. This header is internal to common/io/tls. */
 #pragma once
 
 #include "common/io/tls/tls_server.h"
 
 struct tls_set {
     SSL_CTX *ctx;
-    X509_STORE *clients; /* CA and CRL; lent by ctx; NULL when clients are not verified */
+    /* CAs and CRLs for verifying clients, owned by ctx. NULL if clients are not verified. */
+    X509_STORE *clients;
     int64_t cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
     bool cert_in_time;
 };
 
-/* The options' strings must live during the call only. */
+/* Loads the credentials into a new SSL_CTX. The strings in `options` are not used after the
+ * call. */
 MUST_CHECK int tls_set_load(const struct tls_server_options *options, int64_t wall_ms,
                             struct tls_set *ret, struct err *err);
 void tls_set_clear(struct tls_set *set);
 
-/* Reads all CRLs in a PEM file. A file without one is an error. The caller owns the stack. */
+/* Reads all CRLs in a PEM file. Fails if the file contains no CRL. The caller owns the stack. */
 MUST_CHECK int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct err *err);
 
-/* For the verification's callback: tls_server_shown finds the certificate that did not verify,
- * which OpenSSL drops. */
+/* Saves the certificate that failed verification for tls_server_shown, because OpenSSL discards it.
+ * Call this from the verify callback. */
 void tls_refused_keep(X509_STORE_CTX *ctx);
 
-int64_t asn1_wall_ms(const ASN1_TIME *t); /* TIME_NEVER when absent */
-const char *tls_error_text(void);         /* the oldest of OpenSSL's queue, which it empties */
+int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or invalid. */
+/* Returns the oldest error in OpenSSL's queue and clears the queue. */
+const char *tls_error_text(void);
 
 struct tls_server {
     struct loop *loop;
-    struct tls_server_options o; /* of copies */
+    struct tls_server_options o; /* The server owns copies of the strings. */
     struct tls_set set;
     struct tls_server_info info;
     struct tls_watch *watch;
-    const struct revocations *revocations; /* borrowed; may be NULL */
+    const struct revocations *revocations; /* Borrowed, and may be NULL. */
 };

@@ -1,3 +1,5 @@
+/* Implements the tls_peer functions of tls_server.h. Extracts the details of a client certificate
+ * after the handshake, and checks the certificate again while the connection is open. */
 #include "common/base/ascii.h"
 #include "common/io/tls/peer_identity.h"
 #include "common/io/tls/revocations.h"
@@ -10,11 +12,12 @@
 
 struct tls_peer_state {
     X509 *cert;
-    STACK_OF(X509) * chain; /* what the client sent beside its own; may be NULL */
-    uint64_t generation;    /* of the set that last verified it */
+    STACK_OF(X509) * chain; /* Intermediate certificates sent by the client. May be NULL. */
+    uint64_t generation;    /* Generation of the credentials that last verified cert. */
 };
 
-/* Into a fixed buffer, or "" when it does not fit or holds a NUL, which readers would stop at. */
+/* Copies a string into a fixed-size buffer. Stores "" if the string is too long or contains a NUL
+ * byte, because it would otherwise appear truncated. */
 static void text_copy(char *ret, size_t ret_n, const unsigned char *p, int n)
 {
     ret[0] = '\0';
@@ -53,7 +56,8 @@ static void serial_take(char ret[48], X509 *cert)
     BN_free(number);
 }
 
-/* A SAN as text; false for kinds that have none. */
+/* Formats a SAN as a string. Returns false if the SAN has an unsupported type or an invalid
+ * value. */
 static bool san_text(const GENERAL_NAME *name, char ret[256])
 {
     int kind;
@@ -113,7 +117,7 @@ static int sans_take(const struct tls_server_options *o, struct tls_peer *peer, 
     return 0;
 }
 
-/* The first of the chain to end ends it. */
+/* Returns the earliest expiry time of any certificate in the verified chain. */
 static int64_t chain_ends_ms(SSL *ssl, X509 *cert)
 {
     STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
@@ -158,7 +162,8 @@ int tls_peer_new(struct tls_server *t, SSL *ssl, int64_t wall_ms, struct tls_pee
     peer->state = xcalloc(1, sizeof(*peer->state));
     peer->state->cert = cert;
     r = peer_fill(t, ssl, peer, cert, err);
-    /* Else it is verified again: the set has been swapped since the handshake began. */
+    /* If the credentials were reloaded during the handshake, leave the generation at zero so that
+     * tls_peer_check verifies the certificate again. */
     if (SSL_get_SSL_CTX(ssl) == t->set.ctx)
         peer->state->generation = t->info.generation;
     if (r == 0)
@@ -181,7 +186,7 @@ void tls_peer_free(struct tls_peer *peer)
     free(peer);
 }
 
-/* ---- for the log ---- */
+/* ---- Certificate details for logging ---- */
 
 static void free_cert(void *parent UNUSED, void *cert, CRYPTO_EX_DATA *data UNUSED,
                       int index UNUSED, long argl UNUSED, void *argp UNUSED)
@@ -257,7 +262,7 @@ bool tls_server_shown(const SSL *ssl, struct tls_shown *ret)
     return true;
 }
 
-/* ---- later ---- */
+/* ---- Rechecking established connections ---- */
 
 static int verify_again(struct tls_server *t, const struct tls_peer *peer, int64_t wall_ms,
                         struct err *err)
@@ -267,7 +272,7 @@ static int verify_again(struct tls_server *t, const struct tls_peer *peer, int64
 
     if (ctx == NULL ||
         X509_STORE_CTX_init(ctx, t->set.clients, peer->state->cert, peer->state->chain) != 1)
-        abort(); /* out of memory, as in xmalloc */
+        abort(); /* Abort when out of memory, like xmalloc. */
     X509_STORE_CTX_set_default(ctx, "ssl_client");
     X509_VERIFY_PARAM_set_time(X509_STORE_CTX_get0_param(ctx), (time_t)(wall_ms / MS_PER_S));
     if (X509_verify_cert(ctx) != 1)
@@ -278,7 +283,8 @@ static int verify_again(struct tls_server *t, const struct tls_peer *peer, int64
     return r;
 }
 
-/* The connection has no verified certificate, but a reload may have started to ask for one. */
+/* Checks a connection that has no verified client certificate. It fails if a reload has since made
+ * a certificate or its verification mandatory. */
 static int check_unverified(const struct tls_server *t, const struct tls_peer *peer,
                             struct err *err)
 {

@@ -26,7 +26,7 @@ static const char *const bundles[] = {
 };
 static const char *const directories = "/etc/ssl/certs:/etc/pki/tls/certs";
 
-/* ---- anchors ---- */
+/* ---- Trust anchors ---- */
 
 X509_STORE *tls_anchors_new(void)
 {
@@ -38,8 +38,9 @@ X509_STORE *tls_anchors_new(void)
     return store;
 }
 
-/* What is in a store already: to parse a certificate costs OpenSSL 3.0 half a millisecond, and the
- * system's directories hold most of its bundle a second time. */
+/* DER encoding of a certificate that is already in the store, kept to skip duplicates. OpenSSL 3.0
+ * needs half a millisecond to parse a certificate, and the system directories repeat most of the
+ * bundle. */
 struct der {
     unsigned char *p;
     long n;
@@ -66,7 +67,7 @@ static bool has(const struct anchors *a, const struct der *der)
     return false;
 }
 
-/* Takes der. */
+/* Adds one certificate to the store unless it is a duplicate. Takes ownership of der. */
 static bool add_one(struct anchors *a, const char *type, struct der der)
 {
     bool trusted = strcmp(type, PEM_STRING_X509_TRUSTED) == 0, added;
@@ -98,7 +99,8 @@ static size_t add_text(struct anchors *a, struct str pem)
     if (bio == NULL)
         abort();
     ERR_clear_error();
-    while (BIO_pending(bio) > 0) { /* which every try makes less */
+    while (BIO_pending(bio) > 0) {
+        /* The loop terminates because even a failed read consumes input. */
         char *type = NULL, *header = NULL;
         struct der der = {0};
 
@@ -122,7 +124,7 @@ size_t tls_anchors_add(X509_STORE *store, struct str pem)
     return n;
 }
 
-/* ---- the system's ---- */
+/* ---- System certificate files ---- */
 
 static const char *setting(const char *name)
 {
@@ -131,7 +133,8 @@ static const char *setting(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* Calls fn for each directory of the list. */
+/* Calls fn for each directory in SSL_CERT_DIR, or for each standard directory if that is not
+ * set. */
 static void each_directory(void (*fn)(const char *path, void *arg), void *arg)
 {
     const char *list = setting("SSL_CERT_DIR");
@@ -180,7 +183,8 @@ static void add_bundle(struct anchors *a)
         }
 }
 
-/* c_rehash leaves a second name of each file beside it. */
+/* Returns true for a symbolic link to a file in the same directory. c_rehash creates such a link
+ * for every certificate. */
 static bool is_second_name(const char *path)
 {
     char to[4096];
@@ -211,7 +215,7 @@ static void add_directory(const char *path, void *arg)
     closedir(dir);
 }
 
-/* ---- kept until they change ---- */
+/* ---- Caching ---- */
 
 static void add_mark(const char *path, void *key)
 {
@@ -236,7 +240,7 @@ static void state_take(struct buf *key)
 X509_STORE *tls_roots(void)
 {
     static X509_STORE *store;
-    static struct buf state; /* of which files */
+    static struct buf state; /* Paths and stamps of the files that `store` was loaded from. */
     struct anchors a = {0};
     struct buf now = BUF_EMPTY;
 

@@ -1,19 +1,21 @@
-/* Whom the system trusts, found as Go finds it, so that a receiver that Alertmanager reaches is
- * reached here, too: SSL_CERT_FILE or the first bundle that there is, and all files in the
- * directories of SSL_CERT_DIR (colons between) or in the usual ones. Every certificate in them is
- * an anchor, self-signed or not. */
+/* Loads and caches the system's trusted CA certificates. The search is the same as in Go, so that
+ * any receiver that Alertmanager trusts is also trusted here. It reads SSL_CERT_FILE or the first
+ * standard bundle that exists, and all files in the colon-separated SSL_CERT_DIR or the standard
+ * directories. Every certificate found is a trust anchor, even if it is not self-signed. */
 #pragma once
 
 #include "common/base/str.h"
 
 #include <openssl/x509_vfy.h>
 
-/* Lent until the next call; SSL_CTX_set1_cert_store takes a reference. Reads the files again once a
- * bundle or a directory has changed. For the loop's thread. */
+/* Returns the system trust store, reloading it if a bundle or directory has changed. The store is
+ * borrowed until the next call, but SSL_CTX_set1_cert_store adds its own reference. Call this only
+ * on the loop's thread. */
 X509_STORE *tls_roots(void);
 
-/* An empty store in which any certificate is an anchor. Aborts when there is no memory. */
+/* Returns an empty store that treats every added certificate as a trust anchor. Aborts if out of
+ * memory. */
 X509_STORE *tls_anchors_new(void);
-/* Adds the certificates of a PEM text, passing over what can't be read; returns how many. OpenSSL's
- * last reason stays in its queue when there are none. */
+/* Adds the certificates in the PEM data to the store, skipping unreadable entries, and returns
+ * their number. If none were added, the last error stays in OpenSSL's error queue. */
 size_t tls_anchors_add(X509_STORE *store, struct str pem);

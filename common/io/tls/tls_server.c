@@ -8,16 +8,16 @@
 
 #define LOG_COMPONENT "tls"
 
-/* A set that failed is tried again after this long even when no file changed: it may have become
- * valid by the time on the clock. */
+/* A failed reload is retried after this interval even if no file changed, because the certificate
+ * may have become valid in the meantime. */
 #define RETRY_MS MS_PER_MIN
 
 #define FILES 4
 
 struct tls_watch {
     struct loop_timer timer;
-    struct file_mark seen[FILES]; /* as they were before the last attempt to load them */
-    int64_t failed_mono_ms;       /* the last attempt, while it fails */
+    struct file_mark seen[FILES]; /* State of the files just before the last load attempt. */
+    int64_t failed_mono_ms;       /* Time of the last failed reload. */
 };
 
 static void marks_take(const struct tls_server *t, struct file_mark ret[FILES])
@@ -38,7 +38,7 @@ static bool marks_eq(const struct file_mark a[FILES], const struct file_mark b[F
 
 static void set_swap(struct tls_server *t, struct tls_set *set)
 {
-    tls_set_clear(&t->set); /* connections hold references to what they use */
+    tls_set_clear(&t->set); /* Open connections keep their own references to the old SSL_CTX. */
     t->set = *set;
     t->info.generation++;
     t->info.client_auth = t->o.client_auth;
@@ -108,11 +108,11 @@ static void on_poll(void *arg)
     struct tls_server *t = arg;
     struct err err;
 
-    (void)!tls_server_poll(t, &err); /* it has logged */
+    (void)!tls_server_poll(t, &err); /* Any error has already been logged. */
     loop_timer_set(&t->watch->timer, loop_now(t->loop).mono_ms + TLS_SERVER_POLL_MS);
 }
 
-/* Options */
+/* ---- Options ---- */
 
 static const char *copy(const char *s)
 {
@@ -198,7 +198,7 @@ int tls_server_change(struct tls_server *t, const struct tls_server_options *opt
     return 0;
 }
 
-/* Life */
+/* ---- Lifecycle ---- */
 
 int tls_server_new(struct loop *loop, const struct tls_server_options *options,
                    struct tls_server **ret, struct err *err)
@@ -221,7 +221,8 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
         tls_server_free(t);
         return r;
     }
-    if (!set.cert_in_time) /* a daemon that can still page must start */
+    /* Only log the error, because the daemon must start as long as it can still page. */
+    if (!set.cert_in_time)
         log_error("our own certificate is expired or not valid yet",
                   KV("file", t->o.cert_file != NULL ? t->o.cert_file : "inline"),
                   KV("ends_ms", set.cert_ends_wall_ms));
@@ -253,7 +254,7 @@ SSL *tls_server_accept(struct tls_server *t)
     SSL *ssl = SSL_new(t->set.ctx);
 
     if (ssl == NULL)
-        abort(); /* out of memory, as in xmalloc */
+        abort(); /* Abort when out of memory, like xmalloc. */
     SSL_set_accept_state(ssl);
     return ssl;
 }

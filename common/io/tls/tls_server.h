@@ -1,15 +1,18 @@
-/* The TLS of a listener: certificate, key, the CA of its clients, CRL; watched and reloaded.
+/* TLS for a listener. A tls_server owns the certificate, key, client CA and CRL, and reloads them
+ * when the files change.
  *
- * Two uses. The federation listener names a trust_domain: TLS 1.3 only, a client certificate is
- * required, verified against ca_file alone and the CRL, and must carry an identity
- * (common/io/tls/peer_identity.h). The web listener follows its web.config.file: TLS 1.2 at least,
- * client certificates as client_auth says. Both: no tickets, no session cache, no early data, no
- * renegotiation, since a resumed session skips the CRL.
+ * The federation listener sets trust_domain. It allows only TLS 1.3 and requires a client
+ * certificate, which is verified against only ca_file and the CRL and must contain an identity
+ * (common/io/tls/peer_identity.h). The web listener follows its web.config.file. It requires at
+ * least TLS 1.2 and handles client certificates according to client_auth. Both listeners disable
+ * tickets, session caching, early data and renegotiation, because a resumed session skips the CRL
+ * check.
  *
- * Files are looked at every TLS_SERVER_POLL_MS (inode, size, mtime) and on tls_server_reload. A
- * changed set is loaded into a new SSL_CTX and must be whole: key fits certificate, certificate is
- * in its time, CA and CRL parse. Otherwise the old set stays and the failure is logged and counted.
- * docs/operate/tls.md is the operator's page. */
+ * The files are checked every TLS_SERVER_POLL_MS (inode, size, mtime) and on tls_server_reload.
+ * Changed files are loaded into a new SSL_CTX. The key must match the certificate, the certificate
+ * must be within its validity period, and the CA and CRL must parse. Otherwise the old credentials
+ * stay active, and the failure is logged and counted. The operator's guide is
+ * docs/operate/tls.md. */
 #pragma once
 
 #include "common/base/err.h"
@@ -20,98 +23,114 @@
 #include <openssl/ssl.h>
 
 #define TLS_SERVER_POLL_MS 5000
-/* A CRL past its nextUpdate counts as current for this long, as on the client's side: a forgotten
- * CRL must not cut the path of pages at once. */
+/* Grace period during which a CRL is still accepted after its nextUpdate, so that forgetting to
+ * renew the CRL does not immediately stop paging. The client uses the same period. */
 #define TLS_SERVER_CRL_GRACE_MS (7 * MS_PER_DAY)
 
 struct loop;
 struct revocations;
 struct tls_server;
 
-enum tls_client_auth { /* the names and meaning of Go's crypto/tls */
-                       TLS_NO_CLIENT_CERT,
-                       TLS_REQUEST_CLIENT_CERT,
-                       TLS_REQUIRE_ANY_CLIENT_CERT,
-                       TLS_VERIFY_CLIENT_CERT_IF_GIVEN,
-                       TLS_REQUIRE_AND_VERIFY_CLIENT_CERT,
+/* Client certificate policies. The names and meanings match Go's crypto/tls. */
+enum tls_client_auth {
+    TLS_NO_CLIENT_CERT,
+    TLS_REQUEST_CLIENT_CERT,
+    TLS_REQUIRE_ANY_CLIENT_CERT,
+    TLS_VERIFY_CLIENT_CERT_IF_GIVEN,
+    TLS_REQUIRE_AND_VERIFY_CLIENT_CERT,
 };
 
 struct tls_server_options {
-    const char *trust_domain; /* not NULL: federation, client_auth and versions are then fixed */
+    /* Set only for the federation listener, which ignores client_auth and the version limits. */
+    const char *trust_domain;
 
-    /* A file or, for web.config.file, the PEM itself; NULL: absent. cert and key are required. */
+    /* Each credential is a file name or, in web.config.file, inline PEM data. Unset members are
+     * NULL. The certificate and the key are required. */
     const char *cert_file, *key_file, *ca_file;
     const char *cert_pem, *key_pem, *ca_pem;
     const char *crl_file;
 
     enum tls_client_auth client_auth;
-    const char *const *allowed_sans; /* a client needs one of these DNS, IP, mail or URI SANs */
+    /* If not empty, a client must have one of these DNS, IP, email or URI SANs. */
+    const char *const *allowed_sans;
     size_t allowed_sans_n;
-    int version_min, version_max; /* TLS1_2_VERSION…; 0: 1.2 and 1.3 */
-    const char *ciphers;          /* TLS 1.2, OpenSSL's names; NULL: ECDHE with AEAD */
-    const char *groups;           /* OpenSSL's names; NULL: its default */
+    /* OpenSSL constants such as TLS1_2_VERSION. Zero means a minimum of 1.2 and a maximum of
+     * 1.3. */
+    int version_min, version_max;
+    const char *ciphers; /* TLS 1.2 cipher list in OpenSSL syntax, or NULL for ECDHE with AEAD. */
+    const char *groups;  /* Key exchange groups in OpenSSL syntax, or NULL for OpenSSL's default. */
 };
 
-struct tls_server_info { /* times are the wall clock's; TIME_NEVER when there is none */
-    uint64_t generation; /* 1 for the first set; rises when a set is swapped in */
+struct tls_server_info { /* Times are wall clock times, or TIME_NEVER if not applicable. */
+    uint64_t generation; /* Starts at 1 and increases whenever new credentials are activated. */
     int64_t cert_ends_wall_ms;
-    int64_t ca_ends_wall_ms;  /* the earliest */
-    int64_t crl_ends_wall_ms; /* the earliest nextUpdate */
+    int64_t ca_ends_wall_ms;  /* Earliest expiry of the client CAs. */
+    int64_t crl_ends_wall_ms; /* Earliest nextUpdate of the CRLs. */
     uint64_t reloads, reloads_failed;
     struct load_state load;
-    enum tls_client_auth client_auth; /* of the active set */
+    enum tls_client_auth client_auth; /* Currently active setting. */
 };
 
-/* Copies the options. loop NULL: no poll. */
+/* Copies the options and loads the credentials. If loop is NULL, the files are not polled. */
 MUST_CHECK int tls_server_new(struct loop *loop, const struct tls_server_options *options,
                               struct tls_server **ret, struct err *err);
 void tls_server_free(struct tls_server *t);
 
-/* Loads the files again whether or not they changed; on failure the old set stays. */
+/* Reloads the files even if they have not changed. On failure, the old credentials stay active. */
 MUST_CHECK int tls_server_reload(struct tls_server *t, struct err *err);
-/* The same with other options. The trust domain stays. */
+/* Reloads the credentials with new options, keeping the trust domain. On failure, the old options
+ * and credentials stay active. */
 MUST_CHECK int tls_server_change(struct tls_server *t, const struct tls_server_options *options,
                                  struct err *err);
-/* Reloads if a file changed; the poll calls it. Returns 1 when a new set is in force, 0 when
- * nothing changed, or a negative errno. */
+/* Reloads the files if one has changed or a failed reload is due for a retry. Called by the poll
+ * timer. Returns 1 if new credentials are active, 0 if no reload was needed, or a negative
+ * errno. */
 MUST_CHECK int tls_server_poll(struct tls_server *t, struct err *err);
 
-/* Also rejects the clients on this list, which must outlive the server. */
+/* Makes the server also reject client certificates listed in r, which must outlive the server. */
 void tls_server_set_revocations(struct tls_server *t, const struct revocations *r);
 
-SSL *tls_server_accept(struct tls_server *t); /* a new SSL in accept state, of the current set */
+/* Returns a new SSL object in accept state that uses the current credentials. */
+SSL *tls_server_accept(struct tls_server *t);
 void tls_server_info_get(const struct tls_server *t, struct tls_server_info *ret);
 
-/* The certificate that a client showed, for the log, whatever became of the handshake. */
+/* Details of the certificate that a client presented, for logging. Available even if the handshake
+ * failed. */
 struct tls_shown {
-    char subject[256]; /* its first URI SAN; without one, its name */
+    char subject[256]; /* First URI SAN, or the subject name if there is no URI SAN. */
     char issuer[256];
-    char serial[48]; /* lower-case hexadecimal */
-    const char *why; /* it does not verify; NULL: it does, or was not asked to */
+    char serial[48]; /* Lowercase hexadecimal. */
+    /* Verification error, or NULL if verification succeeded or was not required. */
+    const char *why;
 };
-bool tls_server_shown(const SSL *ssl, struct tls_shown *ret); /* false: none, or unknown */
+/* Fills *ret. Returns false if the client presented no certificate or it is not available. */
+bool tls_server_shown(const SSL *ssl, struct tls_shown *ret);
 
-/* A client's certificate, kept as long as its connection. */
+/* A client's certificate, kept for the lifetime of its connection. */
 struct tls_peer {
-    bool verified;            /* its chain was verified; else it was merely shown */
-    struct identity identity; /* kind IDENTITY_NONE unless the listener has a trust domain */
-    char common_name[256];    /* "" when absent or longer */
-    char uri_san[256];        /* the first; "" when absent or longer */
-    bool spiffe;              /* one of its URI SANs, however long, is a SPIFFE ID */
-    char serial[48];          /* lower-case hexadecimal */
-    int64_t ends_wall_ms;     /* notAfter */
+    bool verified;            /* True if the chain was verified, false if it was only presented. */
+    struct identity identity; /* Has kind IDENTITY_NONE unless the listener has a trust domain. */
+    char common_name[256];    /* Empty if missing or too long. */
+    char uri_san[256];        /* First URI SAN. Empty if missing or too long. */
+    bool spiffe;          /* True if any URI SAN is a SPIFFE ID, even one too long for uri_san. */
+    char serial[48];      /* Lowercase hexadecimal. */
+    int64_t ends_wall_ms; /* Earliest notAfter in the chain, or TIME_NEVER if not verified. */
     struct tls_peer_state *state;
 };
 
-/* After the handshake. *ret is NULL when the client showed no certificate and needs none; an error
- * when the connection must not go on. */
+/* Extracts and checks the client's certificate after the handshake. Sets *ret to NULL if the client
+ * presented no certificate and none is required. If this returns an error, the connection must be
+ * closed. */
 MUST_CHECK int tls_peer_new(struct tls_server *t, SSL *ssl, int64_t wall_ms, struct tls_peer **ret,
                             struct err *err);
 void tls_peer_free(struct tls_peer *peer);
 
-/* Whether the peer would still be let in: within its time, and after each reload verified again
- * against the CA and CRL in force. Cheap when nothing changed: call it for every request, and
- * for every connection each 15 s, so that a revoked peer is out within 60 s of the new CRL.
- * peer is NULL for a client without a certificate, which fails if a reload now requires one. */
+/* Checks that the client is still authorized. Its certificate must not have expired, and it is
+ * verified again against the current CA and CRL after each reload. The check is cheap if nothing
+ * has changed. Call it for every request, and every 15 s for every connection, so that a revoked
+ * client is disconnected within 60 s of a CRL update.
+ *
+ * peer is NULL for a client without a certificate. Such a client fails the check if a reload has
+ * made certificates mandatory. */
 MUST_CHECK int tls_peer_check(struct tls_server *t, struct tls_peer *peer, int64_t wall_ms,
                               struct err *err);
