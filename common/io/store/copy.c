@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define HOLD_AT 1024 /* behind the process id that people read there */
+#define HOLD_AT 1024 /* Offset of the locked byte, beyond the process ID stored in the file. */
 #define ATTEMPTS 5
-#define WAL_HEAD_BYTES 32 /* with the salts, which change when the WAL begins anew */
+#define WAL_HEAD_BYTES 32 /* The header includes the salts, which change when the WAL is reset. */
 #define PIECE_BYTES MIB(1)
 
-/* ---- the hold ---- */
+/* ---- Checkpoint lock ---- */
 
 static struct flock hold(short type)
 {
@@ -23,7 +23,8 @@ bool store_hold_keep_out(int lock_fd)
 {
     struct flock l = hold(F_WRLCK);
 
-    /* A file system without such locks has no copiers either: see take_hold. */
+    /* If the file system does not support these locks, report success. No copy can be running,
+     * because take_hold fails on such a file system. */
     return fcntl(lock_fd, F_OFD_SETLK, &l) == 0 || (errno != EAGAIN && errno != EACCES);
 }
 
@@ -34,7 +35,8 @@ void store_hold_let_in(int lock_fd)
     (void)fcntl(lock_fd, F_OFD_SETLK, &l);
 }
 
-/* Waits for a writer that is moving the WAL. The hold ends with the descriptor. */
+/* Acquires the checkpoint lock in shared mode, waiting for a running checkpoint to finish. Closing
+ * *ret_fd releases the lock. */
 static int take_hold(const char *folder, int *ret_fd, struct err *err)
 {
     struct flock l = hold(F_RDLCK);
@@ -57,7 +59,7 @@ static int take_hold(const char *folder, int *ret_fd, struct err *err)
     return 0;
 }
 
-/* ---- copying ---- */
+/* ---- Copying ---- */
 
 static int copy_bytes(int from, int to, char *piece)
 {
@@ -79,7 +81,7 @@ static int copy_bytes(int from, int to, char *piece)
     return 0;
 }
 
-/* An absent file is copied as none. */
+/* Copies a file. If `from` does not exist, removes `to` and succeeds. */
 static int copy_file(const char *from, const char *to, struct err *err)
 {
     int in = open(from, O_RDONLY | O_CLOEXEC), out, rc;
@@ -103,7 +105,7 @@ static int copy_file(const char *from, const char *to, struct err *err)
     return rc < 0 ? err_set(err, rc, "copy %s to %s: %s", from, to, strerror(-rc)) : 0;
 }
 
-/* What would differ had somebody written to the database, or begun the WAL anew. */
+/* File state that changes when the database file is written or the WAL is reset. */
 struct look {
     dev_t device;
     ino_t inode;
@@ -125,7 +127,7 @@ static int take_look(const char *file, const char *wal, struct look *ret, struct
     if (fd < 0)
         return errno == ENOENT ? 0 : err_set(err, -errno, "%s: %s", wal, strerror(errno));
     if (pread(fd, ret->wal_head, WAL_HEAD_BYTES, 0) != WAL_HEAD_BYTES)
-        memset(ret->wal_head, 0, WAL_HEAD_BYTES); /* it is empty */
+        memset(ret->wal_head, 0, WAL_HEAD_BYTES); /* The WAL is empty. */
     close(fd);
     return 0;
 }
@@ -137,7 +139,8 @@ static bool looks_same(const struct look *a, const struct look *b)
            memcmp(a->wal_head, b->wal_head, WAL_HEAD_BYTES) == 0;
 }
 
-/* A commit under way may be copied in part: reading the WAL back stops before it. */
+/* Copies the database and its WAL, and sets *ret_whole to true if no checkpoint interfered. A
+ * partially copied commit is harmless, because WAL recovery ignores it. */
 static int copy_once(const char *file, const char *to, bool *ret_whole, struct err *err)
 {
     char wal[STORE_PATH_MAX + 8], to_wal[STORE_PATH_MAX + 8];
@@ -179,7 +182,7 @@ int store_copy(const char *folder, const char *to, struct err *err)
     return rc;
 }
 
-/* ---- what is in it ---- */
+/* ---- Verifying a copy ---- */
 
 struct examination {
     struct store_contents *contents;
@@ -209,7 +212,7 @@ int store_examine(const char *file, struct store_contents *ret,
     char wal[STORE_PATH_MAX + 8];
     int rc;
 
-    if (access(file, F_OK) < 0) /* opening would make one */
+    if (access(file, F_OK) < 0) /* Check first, because opening would create the file. */
         return err_set(err, -errno, "%s: %s", file, strerror(errno));
     rc = store_db_open(&db, err);
     if (rc < 0)
@@ -229,7 +232,7 @@ int store_examine(const char *file, struct store_contents *ret,
     store_db_close(&db);
     if (rc == 0) {
         (void)snprintf(wal, sizeof(wal), "%s-wal", file);
-        (void)unlink(wal); /* empty */
+        (void)unlink(wal); /* The WAL is empty after the checkpoint. */
         *ret = contents;
     }
     return rc;

@@ -1,19 +1,22 @@
-/* A copy of a store's database, whether or not a daemon has it open.
+/* Copies and verifies a node's database, even while a daemon has it open.
  *
- * The daemon's connection keeps all others out, so the files themselves are copied: tocsin.db, then
- * its WAL. That works while nobody moves the WAL into the database. So whoever copies *holds* it: a
- * shared lock on one byte of the file `lock`, beside the daemon's flock. The writer takes the same
- * byte for itself while it moves, and puts that off while a copier has it: commits go on, the WAL
- * grows. Beyond STORE_HELD_PAGES_MAX, and after an error of the disk, it moves all the same; the
- * copier sees that by the file's times and begins anew. */
+ * The daemon's SQLite connection is exclusive, so the copier copies the files directly, first
+ * tocsin.db and then its WAL. This is safe as long as no checkpoint runs. The copier therefore
+ * acquires the checkpoint lock, a byte-range lock on the file `lock` that is independent of the
+ * daemon's flock, in shared mode. The writer needs that lock exclusively for a checkpoint, and
+ * postpones the checkpoint while a copier holds it. Commits continue and the WAL grows.
+ *
+ * If the WAL reaches STORE_HELD_PAGES_MAX pages, or after a disk error, the writer checkpoints
+ * anyway. The copier detects this from the file's modification time and starts again. */
 #pragma once
 
 #include "common/base/err.h"
 #include "common/io/store/db.h"
 
-#define STORE_HELD_PAGES_MAX 65536 /* 256 MiB of WAL */
+#define STORE_HELD_PAGES_MAX 65536 /* 256 MiB of WAL. */
 
-/* The writer's side, with the descriptor of `lock`. False: somebody copies. */
+/* Used by the writer to acquire and release the checkpoint lock, where lock_fd is the open file
+ * `lock`. Acquiring does not block, and returns false while a copy is in progress. */
 bool store_hold_keep_out(int lock_fd);
 void store_hold_let_in(int lock_fd);
 
@@ -22,13 +25,14 @@ struct store_contents {
     uint64_t rows, seq;
 };
 
-/* Checks the whole database, every row's CRC included, and calls on_row (NULL: nothing) for each
- * row. -EBADMSG when anything is damaged, -ENOTSUP when it is of a newer schema. Leaves one file
- * without a WAL. */
+/* Checks the whole database, including each row's CRC, and calls on_row for each row unless on_row
+ * is NULL. Returns -EBADMSG if anything is corrupt and -ENOTSUP if the schema is too new. On
+ * success, the database is a single file without a WAL. */
 MUST_CHECK int store_examine(const char *file, struct store_contents *ret,
                              void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
                              struct err *err);
 
-/* Copies the database of that folder to the file `to`, which is new, and syncs it. It has
- * everything that was committed before the call. -ENOENT when there is no store. */
+/* Copies the database in the given directory to the new file `to`, together with its WAL. The copy
+ * contains everything committed before the call. It is not synced to disk. Returns -ENOENT if there
+ * is no database. */
 MUST_CHECK int store_copy(const char *folder, const char *to, struct err *err);

@@ -1,4 +1,5 @@
-/* The store's folder: whose it is, and whether its files are still those that are open. */
+/* Creates and locks the data directory, checks its permissions, and detects when open files in it
+ * are deleted or replaced. */
 #include "common/io/store/store_internal.h"
 
 #include <errno.h>
@@ -38,8 +39,8 @@ int store_take_folder(struct store *s, struct err *err)
 
     if (rc < 0)
         return err_wrap(err, "storage path");
-    /* SQLite would not say whose the folder is. One that takes no new files will do as long as all
-     * are there. */
+    /* Check the directory here, because SQLite's error would not name its owner. A read-only
+     * directory is acceptable if all files already exist. */
     for (size_t i = 0; i < STORE_FILES && rc == 0; i++) {
         if (access(path_of(s, i, path, sizeof(path)), F_OK) < 0)
             rc = dir_accessible(s->folder, err);
@@ -47,8 +48,9 @@ int store_take_folder(struct store *s, struct err *err)
     if (rc < 0)
         return rc;
     rc = lock_folder(s, err);
-    /* A file that we may not write is somebody's mistake (a copy that root has put back, mostly):
-     * taken for damage, it would be set aside with everything in it. */
+    /* An unwritable file is an operator error, usually a backup restored by root. Fail here,
+     * because otherwise it would be treated as corruption and the whole database would be set
+     * aside. */
     for (size_t i = 1; i < STORE_FILES && rc == 0; i++)
         rc = file_accessible(path_of(s, i, path, sizeof(path)), err);
     return rc;

@@ -10,17 +10,17 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#define APPLICATION_ID 0x746f6373 /* "tocs" */
-#define BUSY_MS 50                /* between attempts, when another program reads the database */
+#define APPLICATION_ID 0x746f6373 /* "tocs" in ASCII. */
+#define BUSY_MS 50 /* Retry interval while another program is reading the database. */
 #define CACHE_KIB 2048
-#define SCRATCH_BYTES 4096 /* most rows fit into one piece; others are allocated singly */
+/* Size of a SQLite lookaside slot. Most rows fit, and larger ones are allocated separately. */
+#define SCRATCH_BYTES 4096
 #define SCRATCH_PIECES 64
-#define WAL_KEEP_BYTES 8388608 /* of the file, once it has been emptied */
+#define WAL_KEEP_BYTES 8388608 /* Maximum size of the WAL file after it has been reset. */
 
-/* What an input/output error says of the file: only EIO speaks against the disk. A file that may
- * not be written, or be locked, fails in the same way (EBADF of a lock on what was opened for
- * reading).
- */
+/* Classifies the errno behind an SQLITE_IOERR. Only -EIO indicates a disk problem. SQLite also
+ * reports permission and locking failures as I/O errors, for example EBADF when it locks a file
+ * that was opened read-only. */
 static int code_of_errno(int error)
 {
     switch (error) {
@@ -56,7 +56,7 @@ static int code_of(sqlite3 *handle, int rc)
         return rc == SQLITE_IOERR_NOMEM ? -ENOMEM : code_of_errno(error);
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-    case SQLITE_ERROR: /* our statements are right, so the tables are not */
+    case SQLITE_ERROR: /* The SQL statements are valid, so the schema must be corrupt. */
     case SQLITE_CONSTRAINT:
     case SQLITE_MISMATCH:
     case SQLITE_FORMAT:
@@ -72,7 +72,7 @@ static int code_of(sqlite3 *handle, int rc)
         return -EBUSY;
     case SQLITE_NOMEM:
         return -ENOMEM;
-    default: /* none that a file can cause */
+    default: /* The remaining errors cannot be caused by the file. */
         return -ENOTRECOVERABLE;
     }
 }
@@ -124,8 +124,9 @@ static int newer(const struct store_db *d, int64_t version, struct err *err)
         d->file, (long long)version, STORE_SCHEMA);
 }
 
-/* Opening a database may replay its WAL, so the version in the file is looked at first: a file that
- * a newer program left must not be touched. Offsets: SQLite file format, section 1.3. */
+/* Reads the schema version directly from the file header and rejects a newer one. This runs before
+ * SQLite opens the database, because opening may replay the WAL, and a database written by a newer
+ * release must not be modified. The offsets are from section 1.3 of the SQLite file format. */
 static int check_version_in_file(const struct store_db *d, struct err *err)
 {
     uint8_t head[100];
@@ -145,7 +146,8 @@ static int check_version_in_file(const struct store_db *d, struct err *err)
     return version > STORE_SCHEMA ? newer(d, version, err) : 0;
 }
 
-/* SQLite would make it readable for everybody, as the umask allows. Failing is left to SQLite. */
+/* Creates the database file with mode 0600, because SQLite would make it world-readable if the
+ * umask allows. Errors are ignored here, and SQLite reports them when it opens the file. */
 static void make_file(const struct store_db *d)
 {
     char *copy;
@@ -201,7 +203,8 @@ static int configure(struct store_db *d, struct err *err)
     return store_db_run(d, sql, err);
 }
 
-/* After the version is known to be ours: from here on the file may be written. */
+/* Switches to WAL mode. This may write to the file, so call it only after checking the schema
+ * version. */
 static int use_wal(struct store_db *d, struct err *err)
 {
     int rc = store_db_run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
@@ -368,10 +371,11 @@ static int open_and_look(struct store_db *d, struct err *err)
     return rc < 0 ? rc : read_state(d, err);
 }
 
-/* For the whole process. Refused once SQLite is in use: then it is a little slower. */
+/* Configures SQLite for cheaper allocations in the whole process. This fails if SQLite is already
+ * in use, which only makes it slightly slower. */
 static void spare_allocations(void)
 {
-    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* nobody asks for its counts */
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* Memory statistics are not used. */
     (void)sqlite3_config(SQLITE_CONFIG_LOOKASIDE, SCRATCH_BYTES, SCRATCH_PIECES);
 }
 
@@ -436,7 +440,8 @@ int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err)
 
         if (said == NULL || strcmp(said, "ok") != 0)
             code = err_set(err, -EBADMSG, "%s: %s", d->file, said != NULL ? said : "no answer");
-    } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* out of time: loading reads every row anyway */
+    } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* A timeout is not an error, because loading
+                                                     reads every row anyway. */
         code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);
     }
     sqlite3_finalize(stmt);
@@ -448,8 +453,9 @@ int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, stru
 {
     int rc = sqlite3_step(stmt);
 
+    /* Build the error now, because the reset changes SQLite's message. */
     if (rc != SQLITE_DONE)
-        (void)store_db_fail(d, rc, what, err); /* before the reset changes the message */
+        (void)store_db_fail(d, rc, what, err);
     sqlite3_reset(stmt);
     return rc == SQLITE_DONE ? 0 : code_of(d->handle, rc);
 }

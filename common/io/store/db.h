@@ -1,8 +1,10 @@
-/* One SQLite connection to tocsin.db, its schema and its statements. For the store's own files, by
- * one thread at a time. Errors are -ENOSPC (disk or quota full), -EBADMSG (damaged), -ENOTSUP
- * (newer schema), -EACCES, -EBUSY, -ENOMEM (or no descriptors) and -EIO (the disk, commit outcome
- * unknown). Only -EBADMSG and -EIO speak against the file. After any error but -ENOTSUP the only
- * thing to do with the connection is to close it. */
+/* One SQLite connection to tocsin.db, with its schema and prepared statements. This is the
+ * low-level layer of the store, and only one thread may use a connection at a time.
+ *
+ * The error codes are -ENOSPC (disk or quota full), -EBADMSG (corrupt), -ENOTSUP (newer schema),
+ * -EACCES, -EBUSY, -ENOMEM (also if out of file descriptors) and -EIO (disk error, commit outcome
+ * unknown). Only -EBADMSG and -EIO suggest that the file is damaged. After any error except
+ * -ENOTSUP, the connection must be closed. */
 #pragma once
 
 #include "common/base/err.h"
@@ -14,92 +16,107 @@
 #include <sqlite3.h>
 
 struct store_db {
-    const char *file; /* borrowed */
-    const char *vfs;  /* borrowed; NULL: the default */
+    const char *file; /* Path of the database, borrowed. */
+    const char *vfs;  /* Borrowed VFS name, or NULL for SQLite's default. */
     bool synchronous_off;
-    int patience_ms;            /* with other programs that read the database */
-    void (*on_held)(void *arg); /* by such a program, once an opening; may be NULL */
+    int patience_ms; /* How long to wait if another program is reading the database. */
+    /* Called once per open if another program is blocking the database. May be NULL. */
+    void (*on_held)(void *arg);
     void *arg;
-    bool stays_keyed; /* see `keyed`: an opening before this one could not change that */
+    /* True after an attempt to convert the `keyed` table. Kept across reopens, so that a failed
+     * conversion is not retried. */
+    bool stays_keyed;
 
-    sqlite3 *handle; /* NULL when closed; all below is valid while it is open */
+    /* NULL if closed. The members below are valid only while the connection is open. */
+    sqlite3 *handle;
     struct store_gather gather;
     sqlite3_stmt *insert, *update, *remove, *set_meta, *begin, *commit;
-    uint8_t id[STORE_ID_BYTES]; /* drawn when the database was made */
-    uint64_t seq;               /* of the last committed operation */
-    int wal_pages;              /* not yet moved into the database */
-    bool made;                  /* by this very opening */
-    int64_t version;            /* of its schema */
-    bool keyed;                 /* the table of rows is that of schema 1, with an index */
-    bool placed;                /* `places` has all rows */
-    /* Rowids by store_row_hash, in the place of an index on disk, of which a commit would write a
-     * page for each key. */
+    uint8_t id[STORE_ID_BYTES]; /* Random ID, generated when the database was created. */
+    uint64_t seq;               /* Sequence number of the last committed operation. */
+    int wal_pages;              /* Number of WAL pages not yet checkpointed. */
+    bool made;                  /* True if this open created the database. */
+    int64_t version;            /* Schema version. */
+    bool keyed;                 /* True if the rows table has the indexed layout of schema 1. */
+    bool placed;                /* True if `places` contains all rows. */
+    /* Maps store_row_hash values to rowids. This replaces an on-disk index, which would cost each
+     * commit one page write per key. */
     struct id_map places;
-    uint64_t hash_seed;  /* of them: nobody outside can choose keys that fall on one place */
-    int64_t last_number; /* the greatest in any rowid */
+    /* Random seed for store_row_hash, so that clients cannot choose colliding keys. */
+    uint64_t hash_seed;
+    int64_t last_number; /* Highest counter value used in any rowid. */
 };
 
-/* Opens, or makes when absent or empty. The connection reads the WAL back, but moves nothing. */
+/* Opens the database, or creates it if the file is missing or empty. Recovers the WAL but does not
+ * checkpoint it. */
 MUST_CHECK int store_db_open(struct store_db *d, struct err *err);
-void store_db_close(struct store_db *d); /* without a checkpoint; fine when closed */
-MUST_CHECK int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err); /* the file */
+/* Closes the connection without a checkpoint. Does nothing if it is already closed. */
+void store_db_close(struct store_db *d);
+/* Runs SQLite's quick_check on the file. Exceeding limit_ms stops the check and counts as
+ * success. */
+MUST_CHECK int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err);
 
-/* begin, any number of applies, commit. The first begin brings an older schema up to date, and
- * reads all rows unless store_db_scan has. */
+/* A transaction consists of store_db_begin, any number of store_db_apply calls, and
+ * store_db_commit. The first begin upgrades an older schema, and scans all rows unless
+ * store_db_scan has already done so. */
 MUST_CHECK int store_db_begin(struct store_db *d, struct err *err);
 MUST_CHECK int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq,
                               struct err *err);
 MUST_CHECK int store_db_commit(struct store_db *d, uint64_t seq, struct err *err);
 
-/* Last in a transaction: makes it a database of schema 1. */
+/* Converts the database to schema 1. Must be the last operation before the commit. */
 MUST_CHECK int store_db_downgrade(struct store_db *d, struct err *err);
 
-/* Moves the WAL into the database and syncs it; truncate also empties the WAL file. */
+/* Checkpoints the WAL into the database and syncs the database. If `truncate` is set, also empties
+ * the WAL file. */
 MUST_CHECK int store_db_checkpoint(struct store_db *d, bool truncate, struct err *err);
 
 struct store_db_row {
     uint32_t kind;
     struct str key, value;
     uint64_t seq;
-    int64_t place; /* rowid; positive */
-    bool good;     /* columns of the right types and CRC right */
+    int64_t place; /* SQLite rowid, always positive. */
+    bool good;     /* True if the column types and the CRC are correct. */
 };
 
 uint64_t store_row_hash(uint64_t seed, uint32_t kind, struct str key);
-void store_rows_sort(struct store_db_row *v, size_t n); /* by kind, then key */
+void store_rows_sort(struct store_db_row *v, size_t n); /* Sorts by kind, then by key. */
 
-/* All rows by kind, and those of a kind by key unless it is among `any_order` (row_kinds_have),
- * which is faster. Bad ones come anywhere. Strings live for the call; on_row may be NULL. */
+/* Calls on_row for all rows, ordered by kind and then by key. Kinds in `any_order` (see
+ * row_kinds_have) are not sorted by key, which is faster. Corrupt rows can appear at any position.
+ * The strings are valid only during the callback. on_row may be NULL. */
 MUST_CHECK int store_db_scan(struct store_db *d, uint64_t any_order,
                              void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
                              struct err *err);
 
-/* The same, sooner where there is a second processor. on_row must not use the connection. */
+/* Works like store_db_scan, but reads ahead on a second thread, which is faster on multiple CPUs.
+ * on_row must not use the connection. */
 MUST_CHECK int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
                                    void (*on_row)(const struct store_db_row *row, void *arg),
                                    void *arg, struct err *err);
 
-typedef bool (*store_on_row)(const struct store_db_row *row, void *arg); /* false: no more */
+/* Returns false to stop the scan. */
+typedef bool (*store_on_row)(const struct store_db_row *row, void *arg);
 
-/* Rows as they lie in the file, however wrong that is: places after `after` upwards, or all down to
- * it. */
+/* Calls on_row for the rows with a rowid greater than `after`, in ascending or (with `backwards`)
+ * descending rowid order. Does not validate the order, so it can be used on a damaged file. */
 MUST_CHECK int store_db_scan_places(struct store_db *d, int64_t after, bool backwards,
                                     store_on_row on_row, void *arg, struct err *err);
-/* Moves a row that failed its CRC to the table bad_rows, for people to look at. */
+/* Moves a row that failed its CRC check to the bad_rows table for manual inspection. */
 MUST_CHECK int store_db_move_bad(struct store_db *d, int64_t place, struct err *err);
 
-/* Renames the database and its WAL to file.damaged-N; ret_name gets the new path. */
+/* Sets a damaged database aside by renaming it and its WAL to FILE.damaged-N. Stores the new path
+ * in ret_name. */
 MUST_CHECK int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err *err);
-/* Calls on_row for the readable good rows of a database set aside, in any order; it stays as it is.
- * on_row returns false to stop. */
+/* Calls on_row, in no particular order, for each valid row that can still be read from a damaged
+ * database. The database is not modified. on_row returns false to stop. */
 void store_db_rescue(const char *damaged, const char *vfs,
                      bool (*on_row)(const struct store_db_row *row, void *arg), void *arg);
-/* Copies them into d, which is empty. *ret_rows tells how many. Failing midway leaves d without any
- * of them. */
+/* Copies the readable rows of a damaged database into the empty database d, and stores their number
+ * in *ret_rows. Uses one transaction, so d gets no rows on failure. */
 MUST_CHECK int store_db_salvage(struct store_db *d, const char *damaged, uint64_t *ret_rows,
                                 struct err *err);
-/* Whether the last database set aside beside `file` is the one with that id; ret_name gets its
- * path. */
+/* Returns true if the most recent FILE.damaged-N database has the given ID. Stores its path in
+ * ret_name. */
 bool store_db_find_aside(const char *file, const char *vfs, const uint8_t id[STORE_ID_BYTES],
                          char *ret_name, size_t size);
-MUST_CHECK int store_db_read_id(struct store_db *d); /* into d->id */
+MUST_CHECK int store_db_read_id(struct store_db *d); /* Reads the database ID into d->id. */

@@ -8,7 +8,8 @@
 #include <unistd.h>
 
 #define SLOT_BYTES 64
-#define SLOT_DISTANCE 4096 /* no sector, and no page of a usual file system, holds both */
+/* Keeps the two slots in different disk sectors and, on common file systems, different pages. */
+#define SLOT_DISTANCE 4096
 #define FLAG_CLEAN 1U
 #define FLAG_MISSING 2U
 
@@ -101,13 +102,13 @@ int hwm_write(struct hwm *h, const struct hwm_mark *mark)
     if (!reopen(h))
         return -errno;
     encode(slot, h->generation + 1, mark);
-    errno = EIO; /* what a short write means here */
+    errno = EIO; /* A short write does not set errno, so report it as EIO. */
     if (pwrite(h->fd, slot, SLOT_BYTES, slot_offset(h->generation + 1)) != SLOT_BYTES)
         return -errno;
     if (fdatasync(h->fd) < 0) {
         int error = errno;
 
-        hwm_renew(h); /* and the same slot is written again */
+        hwm_renew(h); /* The next write reopens the file and retries the same slot. */
         return -error;
     }
     h->generation++;

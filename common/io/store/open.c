@@ -1,4 +1,4 @@
-/* How a store starts: opening, judging what is found, loading. */
+/* Store startup. Opens the database, checks it for damage and lost commits, and loads the rows. */
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/vec.h"
@@ -22,9 +22,10 @@ static int take_folder(struct store *s, struct hwm_mark *ret_mark, bool *ret_fou
     return 0;
 }
 
-/* Damage found at the start or while loading. When a new database cannot be made the store begins
- * failing. Only if the damaged one stays where it is there is no way on: its rows, unknown to their
- * owner, would come back one day. */
+/* Replaces a database that was found damaged during open or load. If the new database cannot be
+ * created, the store starts in the failing state. Returns an error only if the damaged database
+ * cannot be set aside, because its rows, which the store's owner does not know about, could then
+ * reappear later. */
 static int replace_at_start(struct store *s, int code, struct err *err,
                             struct store_opening *opening)
 {
@@ -43,8 +44,9 @@ static int replace_at_start(struct store *s, int code, struct err *err,
     return 0;
 }
 
-/* The life before ended while the disk had no room for a new database: the mark is still that of
- * the one set aside. */
+/* Resumes an interrupted salvage. If the previous process set a damaged database aside and exited
+ * before there was disk space for a new one, the high-water mark still has the damaged database's
+ * ID. */
 static int take_up_aside(struct store *s, const struct hwm_mark *mark,
                          struct store_opening *opening, struct err *err)
 {
@@ -113,15 +115,17 @@ int store_open(struct store **ret, const struct store_options *options,
         return err_set(err, rc, "%s", local.text);
     }
     opening.regressed = opening.regressed || (found && mark.missing);
-    s->seq = s->db.seq > mark.seq ? s->db.seq : mark.seq; /* never given out twice */
+    /* Never reuse a sequence number, even if the database has lost commits. */
+    s->seq = s->db.seq > mark.seq ? s->db.seq : mark.seq;
     s->durable_seq = s->db.seq;
     s->stats.seq = s->seq;
     s->missing = s->missing_reported = opening.regressed;
     if (s->db.handle != NULL)
-        store_write_mark(s, false);     /* not clean until closed */
-    (void)store_check_files(s, &local); /* for the first time: what they are */
+        store_write_mark(s, false);     /* The mark stays unclean until store_close. */
+    (void)store_check_files(s, &local); /* The first call only records the file IDs. */
     s->db.patience_ms = STORE_PATIENCE_MS;
-    s->db.on_held = NULL; /* the writer's thread has nobody to tell */
+    /* The callback is only for startup and must not run on the writer thread. */
+    s->db.on_held = NULL;
     store_measure(s);
     *ret = s;
     *ret_opening = opening;
@@ -133,15 +137,15 @@ struct load {
     struct store_opening *opening;
     void (*on_row)(uint32_t kind, struct str key, struct str value, void *arg);
     void *arg;
-    uint32_t kind; /* of the newest row given: where to go on after damage */
+    uint32_t kind; /* Kind of the last delivered row. Loading resumes there after damage. */
     uint64_t seed;
     struct {
-        uint64_t *v; /* store_row_hash of those given of that kind */
+        uint64_t *v; /* store_row_hash of each delivered row of the current kind. */
         size_t n, cap;
-        size_t before; /* so many were given before the damage; they are sorted */
+        size_t before; /* Number of leading hashes that predate the damage. They are sorted. */
     } given;
     struct {
-        int64_t *v; /* places; to be moved when the scan is over */
+        int64_t *v; /* Rowids of corrupt rows, to be moved to bad_rows after the scan. */
         size_t n, cap;
     } bad;
 };
@@ -153,7 +157,8 @@ static int compare_hashes(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* What follows comes from another file, and from its first row on. */
+/* Prepares to restart the scan at the first row of a replacement database. Sorts the hashes of the
+ * delivered rows so that load_row can skip those rows. */
 static void load_again(struct load *l)
 {
     l->bad.n = 0;
@@ -173,7 +178,8 @@ static void load_row(const struct store_db_row *row, void *arg)
         l->opening->regressed = true;
         return;
     }
-    if (row->seq > l->s->seq) { /* the sequence itself was lost with the tail */
+    if (row->seq > l->s->seq) {
+        /* The stored sequence number is too low, so recent commits were lost. */
         l->s->seq = row->seq;
         l->opening->regressed = true;
     }
@@ -190,8 +196,9 @@ static void load_row(const struct store_db_row *row, void *arg)
     l->on_row(row->kind, row->key, row->value, l->arg);
 }
 
-/* Bad rows would be reported at each start; moving them fails on a full disk, which is no matter.
- */
+/* Records any data loss in the high-water mark, and moves corrupt rows to bad_rows so that they are
+ * not reported again at every start. Moving fails on a full disk, but that does not prevent
+ * startup. */
 static void move_bad_rows(struct load *l)
 {
     struct err err = {0};
@@ -208,9 +215,9 @@ static void move_bad_rows(struct load *l)
         store_start_failing(l->s, rc, &err);
 }
 
-/* ---- from a database set aside, while there is no room for a new one ---- */
+/* ---- Loading from a damaged database while there is no disk space for a new one ---- */
 
-struct rescued { /* a vec */
+struct rescued { /* Vector of rows, for the VEC_* macros. */
     struct store_db_row *v;
     size_t n, cap;
     struct arena *texts;
@@ -227,7 +234,8 @@ static bool rescue_row(const struct store_db_row *row, void *arg)
     return true;
 }
 
-/* Their owner has them from there; they go into the new database before anything else does. */
+/* Delivers the readable rows directly from the database that was set aside. Once a new database can
+ * be created, they are copied into it before any other write. */
 static void load_aside(struct load *l)
 {
     struct rescued r = {.texts = arena_new(0)};
@@ -258,7 +266,8 @@ int store_load(struct store *s, struct store_opening *opening, uint64_t any_orde
         if (replace_at_start(s, rc, &local, opening) < 0)
             break;
     }
-    if (s->failing) /* from the start: there is no database yet */
+    /* The store started in the failing state and has no database yet. That is not a load error. */
+    if (s->failing)
         rc = 0;
     if (s->failing && s->aside_due)
         load_aside(&l);

@@ -1,5 +1,5 @@
-/* A start's rows are read and checked by a thread of their own, while the caller's takes them in.
- */
+/* Read-ahead for startup. A background thread reads and checks the rows while the calling thread
+ * processes them. */
 #include "common/base/arena.h"
 #include "common/base/vec.h"
 #include "common/io/store/db.h"
@@ -19,10 +19,10 @@ struct ahead {
     uint64_t any_order;
     struct err *err;
     int rc;
-    struct batch batches[BATCHES]; /* a ring */
+    struct batch batches[BATCHES]; /* Ring buffer. */
     pthread_mutex_t mutex;
     pthread_cond_t moved;
-    size_t filled, taken; /* batches, under the mutex */
+    size_t filled, taken; /* Batches produced and consumed so far. Protected by the mutex. */
     bool over;
 };
 
@@ -59,7 +59,8 @@ static void *read_rows(void *arg)
     return NULL;
 }
 
-/* `last` has been dealt with, if there was one. NULL: there are no more. */
+/* Releases the batch `last`, unless it is NULL, and waits for the next one. Returns NULL at the end
+ * of the scan. */
 static struct batch *next_batch(struct ahead *a, struct batch *last)
 {
     bool more;
@@ -70,7 +71,9 @@ static struct batch *next_batch(struct ahead *a, struct batch *last)
     }
     pthread_mutex_lock(&a->mutex);
     a->taken += last != NULL;
-    if (a->filled - a->taken <= BATCHES / 2) /* not for each: waking takes as long as reading it */
+    /* Wake the reader only when at least half of the ring is free, because a wakeup costs as much
+     * as reading a batch. */
+    if (a->filled - a->taken <= BATCHES / 2)
         pthread_cond_signal(&a->moved);
     while (!a->over && a->filled == a->taken)
         pthread_cond_wait(&a->moved, &a->mutex);

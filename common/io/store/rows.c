@@ -1,5 +1,5 @@
-/* The table of rows: writing one, reading all. It has no index: rows of a kind lie together, in the
- * order in which they came, and `places` says where each one is. */
+/* Writes and scans the rows table. The table has no index. Rows of one kind are stored together in
+ * insertion order, and the in-memory map `places` finds the rowid for a key. */
 #include "common/base/arena.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
@@ -10,7 +10,8 @@
 #define NUMBER_MASK ((INT64_C(1) << STORE_NUMBER_BITS) - 1)
 #define SELECT_ROWS "SELECT kind, key, seq, value, crc, rowid FROM rows "
 
-/* All numbers little-endian; the length keeps key and value apart. */
+/* Computes a row's checksum. Numbers are little-endian. The key length is included so that the
+ * boundary between key and value is unambiguous. */
 uint32_t store_row_crc(uint32_t kind, struct str key, uint64_t seq, struct str value)
 {
     uint8_t head[16];
@@ -49,7 +50,7 @@ static int misplaced(const struct store_db *d, struct err *err)
     return err_set(err, -EBADMSG, "%s: a row is not where it belongs", d->file);
 }
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
 static int bind_blob(sqlite3_stmt *stmt, int at, struct str s)
 {
@@ -71,7 +72,8 @@ static int write_at(struct store_db *d, sqlite3_stmt *stmt, int64_t rowid, const
     return store_db_step(d, stmt, op->remove ? "remove" : "put", err);
 }
 
-/* A row of another key may have the same hash; that there is none at all is damage. */
+/* Checks that a rowid from `places` exists after a write did not match it. A row with a different
+ * key is only a hash collision, but a missing row means corruption. */
 static int check_there(struct store_db *d, int64_t rowid, struct err *err)
 {
     sqlite3_stmt *stmt = NULL;
@@ -113,9 +115,10 @@ int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq, st
     return rc;
 }
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
-/* By their values: each sqlite3_column_… would look at the statement's state again. */
+/* Returns a blob column, and clears *good if it has another type. Uses sqlite3_value because each
+ * sqlite3_column_* call would check the statement's state again. */
 static struct str blob_of(sqlite3_value *v, bool *good)
 {
     const void *p;
@@ -140,7 +143,8 @@ static struct store_db_row read_row(sqlite3_stmt *stmt)
     return row;
 }
 
-/* place: the statement's parameter, if it has one. */
+/* Runs a query and calls on_row for each row. `place` is bound to the statement's parameter, if it
+ * has one. */
 static int select_rows(struct store_db *d, const char *sql, int64_t place, store_on_row on_row,
                        void *arg, struct err *err)
 {
@@ -174,10 +178,13 @@ int store_db_scan_places(struct store_db *d, int64_t after, bool backwards, stor
 struct scan {
     struct store_db *d;
     uint64_t any_order;
-    void (*on_row)(const struct store_db_row *row, void *arg); /* NULL: nobody wants them */
+    /* NULL if the scan only builds `places`. */
+    void (*on_row)(const struct store_db_row *row, void *arg);
     void *arg;
     int64_t last_place;
-    struct { /* rows of the shelf at hand that are to come by key: read again when it is over */
+    /* Rows of the current shelf (rowid range of one kind) that must be delivered in key order. They
+     * are sorted and read again at the end of the shelf. */
+    struct {
         struct store_db_row *v;
         size_t n, cap;
         struct arena *keys;
@@ -199,7 +206,7 @@ void store_rows_sort(struct store_db_row *v, size_t n)
         qsort(v, n, sizeof(*v), by_kind_and_key);
 }
 
-/* False: s->rc says what went wrong. */
+/* Delivers the deferred rows in key order. On failure, returns false and sets s->rc. */
 static bool give_waiting(struct scan *s)
 {
     sqlite3_stmt *stmt = NULL;
@@ -228,7 +235,8 @@ static bool give_waiting(struct scan *s)
     return s->rc == 0;
 }
 
-/* No checksum covers a rowid, and a wrong one would hide its row from the next change. */
+/* Returns true if the rowid is in order and matches the row's kind. The checksum does not cover the
+ * rowid, and a wrong rowid would make the next update miss the row. */
 static bool is_in_place(const struct scan *s, const struct store_db_row *row)
 {
     return s->d->keyed || (row->place > s->last_place &&
@@ -248,7 +256,8 @@ static bool scan_row(const struct store_db_row *row, void *arg)
         return false;
     s->last_place = row->place;
     d->last_number = max_i64(d->last_number, row->place & NUMBER_MASK);
-    /* A bad one, too: if it cannot be moved, the next row of its key takes its place. */
+    /* Index corrupt rows too. If one cannot be moved to bad_rows, the next write of its key
+     * overwrites it. */
     id_map_add(&d->places, store_row_hash(d->hash_seed, row->kind, row->key), row->place);
     if (s->on_row == NULL)
         return true;

@@ -1,4 +1,5 @@
-/* What is done about damage: bad rows moved, a bad database set aside, its readable rows copied. */
+/* Recovery from corruption. Moves corrupt rows to a separate table, renames a damaged database, and
+ * copies its readable rows into a new one. */
 #include "common/io/store/db_internal.h"
 
 #include <errno.h>
@@ -60,7 +61,7 @@ int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err
         if (lstat(ret_name, &st) < 0 && errno == ENOENT)
             break;
     }
-    /* The WAL goes first: beside a new database it would be taken for that one's. */
+    /* Rename the WAL first, because a leftover WAL would be applied to the new database. */
     rc = move(file, "-wal", ret_name, err);
     if (rc == 0)
         rc = move(file, "-shm", ret_name, err);
@@ -76,12 +77,12 @@ int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err
     return rc;
 }
 
-/* ---- reading what was set aside ---- */
+/* ---- Reading a damaged database ---- */
 
 struct passes {
     bool (*on_row)(const struct store_db_row *row, void *arg);
     void *arg;
-    int64_t last; /* place of the newest row seen forwards; 0: none */
+    int64_t last; /* Rowid of the last row read by the forward pass, or 0. */
 };
 
 static bool pass_row(const struct store_db_row *row, const struct passes *p)
@@ -121,8 +122,9 @@ static bool open_aside(struct store_db *d, const char *vfs)
     return rc == SQLITE_OK;
 }
 
-/* From the front up to the damage, then from the back up to the damage or to where the first pass
- * came. What lies in between is lost: one bad page costs the few rows on it. */
+/* Scans forward until it hits damage, then backward from the end until it hits damage or reaches
+ * the last row of the forward pass. Rows in between are lost, so a single bad page loses only the
+ * rows on it. */
 void store_db_rescue(const char *damaged, const char *vfs,
                      bool (*on_row)(const struct store_db_row *row, void *arg), void *arg)
 {
@@ -131,7 +133,7 @@ void store_db_rescue(const char *damaged, const char *vfs,
     struct err ignored;
 
     if (!open_aside(&from, vfs))
-        return; /* nothing readable at all */
+        return; /* Nothing can be read. */
     if (store_db_scan_places(&from, 0, false, go_forwards, &p, &ignored) < 0)
         (void)!store_db_scan_places(&from, p.last, true, go_backwards, &p, &ignored);
     store_db_close(&from);
@@ -140,7 +142,7 @@ void store_db_rescue(const char *damaged, const char *vfs,
 struct salvage {
     struct store_db *to;
     uint64_t rows, seq;
-    int rc; /* of writing */
+    int rc; /* Result of writing to the new database. */
     struct err *err;
 };
 
@@ -172,7 +174,7 @@ int store_db_salvage(struct store_db *d, const char *damaged, uint64_t *ret_rows
     return sv.rc;
 }
 
-/* ---- one that was set aside and not yet copied ---- */
+/* ---- Finding a damaged database that has not been salvaged yet ---- */
 
 bool store_db_find_aside(const char *file, const char *vfs, const uint8_t id[STORE_ID_BYTES],
                          char *ret_name, size_t size)

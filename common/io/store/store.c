@@ -1,4 +1,4 @@
-/* The loop's side of the store: what is put, what is reported. */
+/* The event loop's side of the store. Queues transactions and delivers their reports. */
 #include "common/io/store/store.h"
 
 #include "common/base/buf.h"
@@ -11,8 +11,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* Reports. A plain one is merged with an equal one before it, so that the list stays short however
- * long nobody dispatches. */
+/* Queues a report. Consecutive reports with the same result are merged unless one has `recovered`,
+ * so the list stays short even if store_dispatch is not called for a long time. */
 void store_report_locked(struct store *s, struct store_report report)
 {
     struct store_report *last = s->reports.n > 0 ? &s->reports.v[s->reports.n - 1] : NULL;
@@ -100,7 +100,8 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
         store_unlock(s);
         return -ENOSPC;
     }
-    s->queue_bytes += bytes; /* reserved; the copy is made without the lock */
+    /* Reserve the space, so that the operations can be copied without the lock. */
+    s->queue_bytes += bytes;
     store_unlock(s);
 
     t = xmalloc(bytes);
@@ -125,11 +126,13 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
     failing = s->failing;
     if (failing)
         store_report_failed_locked(s);
-    due = sooner || store_is_due_locked(s); /* sooner: its time is to be waited for */
+    /* Also wake the writer for an earlier deadline, so that it shortens its wait. */
+    due = sooner || store_is_due_locked(s);
     store_unlock(s);
     if (failing)
         store_wake(s);
-    else if (due) /* not under the lock, for which the writer would sleep again */
+    /* Signal after unlocking, so that the writer does not immediately block on the mutex. */
+    else if (due)
         pthread_cond_signal(&s->work_cond);
     return 0;
 }
@@ -224,7 +227,8 @@ void store_free(struct store *s)
     free(s);
 }
 
-/* While somebody copies the database, the WAL stays beside it: all is on disk there, too. */
+/* Checkpoints and truncates the WAL at shutdown. If a copy is in progress, the WAL is left in
+ * place, which is safe because it is already on disk. Returns false if the checkpoint fails. */
 static bool end_wal(struct store *s)
 {
     struct err ignored = {0};

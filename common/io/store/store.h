@@ -1,50 +1,51 @@
-/* The durable state of a node: rows (kind, key) -> value in one SQLite database, written by one
- * thread with group commit. Decides nothing; docs/formats/store.md has the bytes.
+/* The durable state of a node. The store owns one SQLite database of rows that map (kind, key) to a
+ * value, and a writer thread that uses group commit. It does not interpret the rows. Below, "the
+ * owner" is the caller that writes them. docs/formats/store.md describes the file formats.
  *
  *     loop thread                                   writer thread
- *     store_put(txn, ops) ──▶ queue (bounded) ──▶ takes all that waits, ≤ 256 transactions or 1 MiB
- *     store_dispatch()    ◀── reports ◀── wake() ◀── one COMMIT (WAL, synchronous=FULL: on disk)
+ *     store_put(txn, ops) ──▶ queue (bounded) ──▶ one batch of ≤ 256 transactions or 1 MiB
+ *     store_dispatch()    ◀── reports ◀── wake() ◀── one COMMIT (WAL, synchronous=FULL)
  *
- * Every function but the ones the writer thread runs inside is called from the loop thread.
+ * Call all functions in this header from the loop thread.
  *
- * Order. Transactions commit in the order in which they were put, each one whole or not at all.
- * Their ids rise strictly. Reports come in that order and are cumulative: one speaks for every
- * transaction after the one named by the report before it, up to and including its own `txn`
- * (those that store_put refused have had their answer and are passed over).
+ * Ordering. Transactions commit atomically, in the order they were queued. Their IDs must strictly
+ * increase. Reports arrive in the same order and are cumulative. Each report covers all
+ * transactions after the previous report's `txn`, up to and including its own, except those that
+ * store_put rejected.
  *
- * Transactions that nobody waits for (store_put_within) wait for company: up to 50 ms, until a
- * batch is full, or until one comes that somebody waits for. A commit costs a sync, and whole pages
- * however little has changed in them.
+ * Batching. Transactions queued with store_put_within are delayed for up to 50 ms, or until a batch
+ * is full or store_put queues an urgent one. This saves work because each commit costs a sync and
+ * writes whole pages, even for a small change.
  *
- * Failure. An error at COMMIT means "unknown": the rows may or may not be there after a crash.
- * Then the store is *failing*:
- *   1. the transactions of that batch, and everything put until the database could be opened again,
- *      are reported at once with the error (-ENOSPC when the disk is full, else -EIO), so that the
- *      caller answers 503. A transaction is reported once; a failed one is never reported as stored
- *      later on;
- *   2. none of them is forgotten: they stay queued, in order, within queue_bytes_max;
- *   3. the connection is closed. After 100 ms, doubling to 5 s, a new one is opened, the WAL is
- *      read back with its checksums, what is found there is compared with what was promised, and
- *      all of it is moved into the database by a checkpoint that has to succeed. A failed fsync is
- *      never repeated on the same pages: the kernel may have marked them clean. A database found
- *      damaged, or of which three attempts in a row say so, is set aside as at the start;
- *   4. then the queued transactions are written again. Row operations are idempotent, so it does
- *      no harm if they were there;
- *   5. once all that failed has been written, a report with `recovered` says that everything up to
- *      its transaction is durable, except what store_put refused (`lost` counts it: the owner, who
- *      was told each time, puts those rows again) and, if `incomplete`, except rows that the
- *      database has lost: the owner then puts all of its rows again.
- * If the process dies while failing, what is on disk is some prefix of the transactions, each
- * whole; it holds at least all those reported with result 0.
+ * Failure. After an error at COMMIT, the rows may or may not survive a crash. The store then enters
+ * the failing state:
+ *   1. The transactions in that batch, and all others queued until the database is reopened, are
+ *      immediately reported as failed (-ENOSPC if the disk is full, otherwise -EIO), so that the
+ *      caller can respond with 503. Each transaction is reported once, so a failed one is never
+ *      reported as stored later.
+ *   2. The failed transactions stay in the queue, in order, up to queue_bytes_max.
+ *   3. The connection is closed, and reopened after a delay that doubles from 100 ms to 5 s. The
+ *      WAL is recovered using its checksums, compared with the commits that were reported, and
+ *      fully checkpointed. The checkpoint must succeed. A failed fsync is never retried on the
+ *      same pages, because the kernel may have marked them clean. If the database is found to be
+ *      damaged, or three consecutive attempts report corruption, it is set aside as at startup.
+ *   4. The queued transactions are written again. This is safe even if they had reached the disk,
+ *      because row operations are idempotent.
+ *   5. When all failed transactions are written, a report with `recovered` confirms that everything
+ *      up to its `txn` is durable, with two exceptions. `lost` counts the transactions that
+ *      store_put rejected, and the owner must write those rows again. `incomplete` means that the
+ *      database has lost rows, and the owner must write all of its rows again.
  *
- * A commit that hangs is not an error: stats.busy_ms tells how long, and whoever waits for a report
- * has a deadline of its own.
+ * If the process dies in the failing state, the disk holds a prefix of the transactions, each of
+ * them complete. That prefix includes all transactions reported with result 0.
  *
- * High-water mark. `hwm` holds the sequence number of the last commit, written and synced after the
- * commit was reported: at once when the last mark is older than 100 ms, otherwise when it is, so
- * that it costs a busy store nothing. A database that comes back with less than that has lost its
- * tail, which SQLite alone does not notice. A loss is detected except for the last 100 ms before a
- * crash. */
+ * A commit that hangs is not an error. stats.busy_ms shows its duration, and callers that wait for
+ * a report need their own deadline.
+ *
+ * High-water mark. The file `hwm` holds the sequence number of the last commit. It is written and
+ * synced after the commit has been reported, at most once every 100 ms, so that it does not slow
+ * down a busy store. A database with a lower sequence number has lost its latest commits, which
+ * SQLite cannot detect by itself. Only losses from the last 100 ms before a crash go undetected. */
 #pragma once
 
 #include "common/base/err.h"
@@ -52,118 +53,148 @@
 
 struct store;
 
-#define STORE_SCHEMA 2 /* user_version of the database */
+#define STORE_SCHEMA 2 /* Schema version, stored in SQLite's user_version. */
 #define STORE_BATCH_TXNS 256
 #define STORE_BATCH_BYTES MIB(1)
 #define STORE_SOON_MS 50
 #define STORE_QUEUE_BYTES_DEFAULT MIB(64)
 #define STORE_PATH_MAX 1024
-#define STORE_BACKUP_FILE "last-backup" /* its time is that of the last backup */
+/* The modification time of this file is the time of the last backup. */
+#define STORE_BACKUP_FILE "last-backup"
 
 struct store_report {
     uint64_t txn;
-    int result;      /* 0: on disk. -ENOSPC, -EIO: unknown, kept and tried again */
-    bool recovered;  /* the failing is over: see 5. above; result is 0 */
-    bool incomplete; /* with recovered: rows are gone, put every row again */
-    uint64_t lost;   /* with recovered: transactions refused since the last such report */
+    /* 0 if the transactions are on disk. -ENOSPC or -EIO if the outcome is unknown, in which case
+     * they stay queued and are retried. */
+    int result;
+    /* True if the store has recovered from a failure (step 5 of "Failure" above). `result` is then
+     * 0. */
+    bool recovered;
+    /* Set only with `recovered`. True if rows were lost and the owner must write all rows again. */
+    bool incomplete;
+    /* Set only with `recovered`. Number of transactions rejected since the previous `recovered`
+     * report. */
+    uint64_t lost;
 };
 
 struct store_options {
-    const char *path;       /* directory, made with mode 0700 when absent; copied */
-    size_t queue_bytes_max; /* 0: STORE_QUEUE_BYTES_DEFAULT; counts keys, values and overhead */
-    void (*on_stored)(const struct store_report *report, void *arg); /* from store_dispatch only */
-    void (*wake)(void *arg);    /* from the writer thread or store_put: have the loop call
-                                 * store_dispatch soon; must not block or call back; may be NULL */
-    void (*on_held)(void *arg); /* from store_open, which waits for another program that reads the
-                                 * database (a backup): up to 30 s; may be NULL */
-    void *arg;                  /* of all */
+    const char *path; /* Data directory, created with mode 0700 if missing. The string is copied. */
+    /* Queue limit, including keys, values and overhead. 0 means STORE_QUEUE_BYTES_DEFAULT. */
+    size_t queue_bytes_max;
+    /* Receives the reports. Called only from store_dispatch. */
+    void (*on_stored)(const struct store_report *report, void *arg);
+    /* Asks the loop to call store_dispatch soon. Called from the writer thread or from store_put.
+     * Must not block or call into the store. May be NULL. */
+    void (*wake)(void *arg);
+    /* Called when store_open starts to wait, for up to 30 s, for another program that is reading
+     * the database, such as a backup. May be NULL. */
+    void (*on_held)(void *arg);
+    void *arg; /* Passed to all callbacks. */
 
-    /* For tests. */
-    bool manual;          /* no thread: store_work does one round of the writer's work */
-    bool synchronous_off; /* PRAGMA synchronous=OFF: loses what a crash must not lose */
-    const char *vfs;      /* NULL: SQLite's default */
+    /* The remaining options are for tests. */
+
+    /* If true, there is no writer thread, and each store_work call runs one round of its work. */
+    bool manual;
+    bool synchronous_off; /* Uses PRAGMA synchronous=OFF, so a crash can lose committed data. */
+    const char *vfs;      /* SQLite VFS name, or NULL for the default. */
 };
 
-/* What was found at the start. None of it stops the start. */
+/* The state of the database at startup. None of these conditions prevents startup. */
 struct store_opening {
-    bool fresh; /* there was no database */
-    bool clean; /* closed by store_close the last time */
-    /* Something that was promised is gone, or may be: rows end before the high-water mark, the mark
-     * is missing, damage, bad rows, or a report of the life before was `incomplete` or told of
-     * `lost` transactions. The owner raises its epoch with the first rows it puts; until then every
-     * start says it again. */
+    bool fresh; /* True if there was no database. */
+    bool clean; /* True if the previous run ended with store_close. */
+    /* True if data that was reported as stored has been lost, or may have been. This is the case if
+     * the database is behind the high-water mark, the mark is missing, the database or a row is
+     * corrupt, or a report in the previous run had `incomplete` or `lost` set. The owner must
+     * increment its epoch with the first rows that it writes. Until then, every start sets this
+     * flag again. */
     bool regressed;
-    bool damaged; /* the database was set aside as `set_aside`; readable rows were taken over */
+    /* True if the database was corrupt. It was renamed to `set_aside`, and its readable rows were
+     * salvaged. */
+    bool damaged;
     char set_aside[STORE_PATH_MAX];
-    char reason[240];  /* of damaged */
-    uint64_t rows;     /* loaded, by store_load */
-    uint64_t bad_rows; /* failed their CRC: left out, moved to the table bad_rows */
-    uint64_t salvaged; /* taken over from the database set aside */
+    char reason[240]; /* Why the database was considered damaged. */
+    uint64_t rows;    /* Number of rows loaded by store_load. */
+    /* Number of rows that failed the CRC check. They were skipped and moved to the bad_rows
+     * table. */
+    uint64_t bad_rows;
+    uint64_t salvaged; /* Number of rows recovered from the damaged database. */
 };
 
-/* Opens, checks (the whole file after an unclean end) and locks the store.
- * Fails when the directory or a file in it cannot be used (-EACCES: the error says whose it is),
- * another process has it (-EBUSY), or the schema is newer than this program (-ENOTSUP); nothing has
- * been written then. A damaged database is no failure,
- * nor is a disk too full to make a new one: the store then starts failing (see above). */
+/* Opens, checks and locks the store. After an unclean shutdown, the whole file is checked.
+ *
+ * Fails without writing anything if the directory or one of its files is not accessible (-EACCES,
+ * and the message names the owner), another process is using it (-EBUSY), or the schema is newer
+ * than this program supports (-ENOTSUP). A damaged database is not an error. If the disk is too
+ * full to create a new database, the store starts in the failing state (see "Failure" above). */
 MUST_CHECK int store_open(struct store **ret, const struct store_options *options,
                           struct store_opening *ret_opening, struct err *err);
 
-/* Calls on_row for every good row: by kind, and those of a kind in the byte order of their keys,
- * unless it is among `any_order` (ROW_KIND), which is faster. The strings live for the call. Call
- * it once, before the first store_put. Damage found on the way is dealt with as in store_open, rows
- * already given are not given again, and *opening is brought up to date. Fails only on an
- * input/output error, which leaves the rows given so far. */
+/* Calls on_row for every valid row, ordered by kind and then bytewise by key. Kinds in `any_order`
+ * (see ROW_KIND) are not sorted by key, which is faster. The strings are valid only during the
+ * callback. Call this once, before the first store_put.
+ *
+ * Damage found while loading is handled as in store_open and recorded in *opening, and no row is
+ * delivered twice. Fails only on an I/O error, in which case some rows may already have been
+ * delivered. */
 MUST_CHECK int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
                           void (*on_row)(uint32_t kind, struct str key, struct str value,
                                          void *arg),
                           void *arg, struct err *err);
 
-/* Queues a transaction; copies the operations. txn is greater than any before it; n may be 0 (a
- * barrier). 0, or -ENOSPC when the queue is full: then nothing is kept, no report will follow for
- * it, and the next `recovered` (which such a refusal always leads to) counts it as lost. -EMSGSIZE
- * when an operation is beyond the bounds of row.h: the same, but no `recovered` follows. */
+/* Copies the operations and queues them as one transaction. txn must be greater than all earlier
+ * IDs. n may be 0, which acts as a barrier. * Returns -ENOSPC if the queue is full. The transaction
+ * is then dropped and gets no report, but a `recovered` report always follows and counts it in
+ * `lost`. Returns -EMSGSIZE if an operation exceeds the limits in common/base/store_row.h. That
+ * also drops the transaction, but no `recovered` report follows. */
 MUST_CHECK int store_put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n);
 
-/* The same, but the writer may let it wait for others so long. */
+/* Works like store_put, but lets the writer delay the commit by up to wait_ms to batch it with
+ * other transactions. */
 MUST_CHECK int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, size_t n,
                                 int64_t wait_ms);
 
-/* Calls on_stored for the reports that wait. */
+/* Calls on_stored for each pending report. */
 void store_dispatch(struct store *s);
 
-/* Waits until everything put so far has been reported, then dispatches: for shutdown and tests.
- * With `manual` it does the work itself. -ETIMEDOUT after timeout_ms. */
+/* Waits until every queued transaction has a report, and then dispatches the reports. Used for
+ * shutdown and tests. In `manual` mode, it also does the writer's work. Returns -ETIMEDOUT after
+ * timeout_ms. */
 MUST_CHECK int store_wait(struct store *s, int64_t timeout_ms);
 
-/* With `manual` only: one round of the writer's work, without waiting between attempts. True when
- * there was any. */
+/* Runs one round of the writer's work, ignoring retry delays. Returns true if there was work to do.
+ * Only for `manual` mode. */
 bool store_work(struct store *s);
 
-/* Writes what is queued (one attempt when failing), dispatches the last reports, marks the store
- * clean and frees it. Waits for a commit under way, however long that hangs. 0, or -EIO when queued
- * transactions had to be given up. NULL is fine. */
+/* Writes the queued transactions, dispatches the last reports, marks the store as cleanly closed
+ * and frees it. In the failing state, it makes only one attempt to write. It waits for a running
+ * commit without a timeout. Returns 0, or -EIO if queued transactions had to be discarded. Accepts
+ * NULL. */
 int store_close(struct store *s);
 
 struct store_stats {
-    uint64_t commits;       /* that succeeded */
-    uint64_t txns, ops;     /* in those */
-    uint64_t errors;        /* failed commits, openings and checkpoints */
-    uint64_t refused;       /* transactions that found the queue full */
-    uint64_t hwm_errors;    /* high-water marks not written */
-    uint64_t set_aside;     /* damaged databases, since the start of the process */
-    uint64_t commit_us_sum; /* seconds = 1e-6 × sum, over `commits` */
-    uint64_t commit_us_max; /* since the start */
+    uint64_t commits;   /* Number of successful commits. */
+    uint64_t txns, ops; /* Transactions and operations in successful commits. */
+    uint64_t errors;    /* Number of failed commits, opens and checkpoints. */
+    /* Transactions rejected because the queue was full or an operation was too large. */
+    uint64_t refused;
+    uint64_t hwm_errors;    /* Number of failed high-water mark writes. */
+    uint64_t set_aside;     /* Damaged databases set aside since the process started. */
+    uint64_t commit_us_sum; /* Total duration of the successful commits, in microseconds. */
+    uint64_t commit_us_max; /* Longest commit since startup, in microseconds. */
     size_t queue_bytes, queue_txns;
     uint64_t queue_bytes_max;
-    int64_t busy_ms; /* age of the commit under way; 0 when none is */
+    int64_t busy_ms; /* Duration of the running commit so far, or 0 if there is none. */
     bool failing;
-    int last_error; /* negative errno; 0 when there was none */
+    int last_error; /* Negative errno, or 0 if no error has occurred. */
     char last_error_text[240];
-    uint64_t seq; /* of the last durable operation */
+    uint64_t seq; /* Sequence number of the last durable operation. */
     uint64_t db_bytes;
-    uint64_t free_bytes; /* of the file system, for unprivileged users; ≤ 10 s old, as db_bytes */
-    int64_t backup_wall_ms; /* when the folder was last backed up; 0: never; as old */
+    /* File system space available to unprivileged users. This and db_bytes are refreshed every 10
+     * s. */
+    uint64_t free_bytes;
+    /* Time of the last backup, or 0 if there was none. Refreshed every 10 s. */
+    int64_t backup_wall_ms;
 };
 
 void store_stats(struct store *s, struct store_stats *ret);

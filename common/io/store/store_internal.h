@@ -1,6 +1,6 @@
-/* Between the files of the store: store.c (queue and reports: the loop's side), store_writer.c (the
- * writer's side: commits, and retries after an error), store_opening.c (start and loading),
- * store_folder.c (its files). */
+/* Internal declarations shared by store.c (queue and reports, on the loop thread), writer.c
+ * (commits and retries, on the writer thread), open.c (startup and loading) and data_directory.c
+ * (files and locking). */
 #pragma once
 
 #include "common/base/queue.h"
@@ -11,22 +11,23 @@
 #include <pthread.h>
 
 #define STORE_CHECK_LIMIT_MS 5000
-/* With another program that reads the database: before the start there is time, afterwards the next
- * attempt follows. */
+/* How long to wait for another program that is reading the database. Startup can afford a long
+ * wait. At run time the wait is short, because the writer retries anyway. */
 #define STORE_START_PATIENCE_MS 30000
 #define STORE_PATIENCE_MS 2000
-#define STORE_FILES 4 /* of the folder, while the store is open */
+#define STORE_FILES 4 /* Number of files in the data directory while the store is open. */
 
 struct txn {
     TAILQ_ENTRY(txn) entry;
     uint64_t id;
     size_t bytes;
     size_t n;
-    struct row_op ops[]; /* then the bytes they point at */
+    struct row_op ops[]; /* Followed in memory by the keys and values that they point to. */
 };
 
-/* Two halves. What the mutex guards is shared; what is below it belongs to the writer: the thread,
- * or with `manual`, and before the thread is started, whoever calls. */
+/* The members from `mutex` to `busy_since_ms` are shared between threads and protected by the
+ * mutex. The members after them belong to the writer. The writer is the writer thread, or the
+ * calling thread in `manual` mode and before the writer thread starts. */
 struct store {
     char *folder, *file, *vfs;
     void (*on_stored)(const struct store_report *report, void *arg);
@@ -34,23 +35,25 @@ struct store {
     void *arg;
     size_t queue_bytes_max;
     bool manual;
-    bool running; /* the thread */
+    bool running; /* True once the writer thread has been started. */
     pthread_t thread;
 
     pthread_mutex_t mutex;
-    pthread_cond_t work_cond;     /* for the writer: something was put, or stop */
-    pthread_cond_t reported_cond; /* for store_wait */
-    TAILQ_HEAD(, txn) queue;      /* freed by the writer when durable */
+    pthread_cond_t work_cond;     /* Wakes the writer for new transactions or shutdown. */
+    pthread_cond_t reported_cond; /* Wakes store_wait when a report is queued. */
+    TAILQ_HEAD(, txn) queue;      /* The writer frees each transaction once it is durable. */
     size_t queue_bytes, queue_txns;
-    uint64_t put_id;      /* newest transaction accepted */
-    uint64_t awaited_id;  /* newest one that is to be written at once */
-    int64_t soon_ms;      /* when the others in the queue are */
-    int64_t wait_ms;      /* the least that one of them may wait */
-    uint64_t reported_id; /* newest one that has a report */
-    uint64_t owed_id;     /* newest one that failed, or had come before one that was refused */
-    uint64_t durable_id;  /* newest one on disk */
-    uint64_t lost;        /* refused and not yet told by a `recovered` */
-    bool failing;         /* the database is closed */
+    uint64_t put_id;      /* Newest accepted transaction. */
+    uint64_t awaited_id;  /* Newest transaction that must be written without delay. */
+    int64_t soon_ms;      /* Deadline for writing the delayed transactions. */
+    int64_t wait_ms;      /* Shortest delay allowed by any delayed transaction. */
+    uint64_t reported_id; /* Newest transaction that has a report. */
+    /* Newest transaction that failed or preceded a rejected one. It must be durable before
+     * `recovered` is reported. */
+    uint64_t owed_id;
+    uint64_t durable_id; /* Newest transaction on disk. */
+    uint64_t lost;       /* Rejected transactions not yet counted in a `recovered` report. */
+    bool failing;        /* True while the database is closed after an error. */
     bool owes_recovered;
     bool incomplete;
     bool stop;
@@ -59,23 +62,30 @@ struct store {
         size_t n, cap;
     } reports;
     struct store_stats stats;
-    int64_t busy_since_ms; /* 0: no commit under way */
+    int64_t busy_since_ms; /* Start of the running commit, or 0 if there is none. */
 
-    /* The writer's. */
+    /* The remaining members are used only by the writer. */
     struct store_db db;
-    char aside[STORE_PATH_MAX]; /* the last database set aside */
-    bool aside_due;             /* its rows are in no new one yet: the disk has no room */
+    char aside[STORE_PATH_MAX]; /* Path of the last damaged database that was set aside. */
+    /* True if the rows in `aside` still have to be copied to a new database, because the disk was
+     * full. */
+    bool aside_due;
     struct hwm hwm;
     int lock_fd;
-    struct file_id files[STORE_FILES]; /* as they were opened; zero: not yet seen */
-    uint64_t seq;                      /* newest given to an operation that was committed */
-    uint64_t durable_seq;              /* newest that was promised */
-    bool seq_marked;                   /* seq is in the high-water mark */
-    bool missing;          /* rows are: said in the mark, so that the next start is regressed */
-    bool missing_reported; /* at this start: the first commit has the owner's answer to it */
+    /* IDs of the files when they were opened, or zero if not recorded yet. */
+    struct file_id files[STORE_FILES];
+    uint64_t seq;         /* Highest sequence number assigned to a committed operation. */
+    uint64_t durable_seq; /* Highest sequence number reported as durable. */
+    bool seq_marked;      /* True if `seq` has been written to the high-water mark. */
+    /* True if rows were lost. Saved in the high-water mark, so that the next start reports
+     * `regressed`. */
+    bool missing;
+    /* True if the loss was reported at this start. The first commit then contains the owner's
+     * response and clears `missing`. */
+    bool missing_reported;
     int64_t hwm_next_ms;
     int64_t retry_ms, retry_delay_ms;
-    unsigned found_damaged; /* errors in a row that spoke of damage, since the last commit */
+    unsigned found_damaged; /* Consecutive corruption errors since the last commit. */
     int64_t measure_ms;
     bool idle_checkpointed;
 };
@@ -90,31 +100,39 @@ static inline void store_unlock(struct store *s)
     pthread_mutex_unlock(&s->mutex);
 }
 
-struct store *store_new(const struct store_options *options); /* nothing opened */
+/* Allocates a store without opening any file. */
+struct store *store_new(const struct store_options *options);
 void store_free(struct store *s);
 
-/* Reports: `locked` with the mutex held; store_wake without it. */
+/* Functions that queue reports. Call the *_locked ones with the mutex held, and store_wake without
+ * it. */
 void store_report_locked(struct store *s, struct store_report report);
-void store_report_failed_locked(struct store *s); /* for all that has no report yet */
-void store_wake(struct store *s);                 /* when reports wait */
+/* Reports a failure for all transactions that have no report yet. */
+void store_report_failed_locked(struct store *s);
+void store_wake(struct store *s); /* Calls the wake callback if reports are pending. */
 
-/* The folder: made, locked and its files ours to write; again after somebody has emptied it. */
+/* Creates and locks the data directory and checks that its files are writable. Can be called again,
+ * for example after the directory has been emptied. */
 int store_take_folder(struct store *s, struct err *err);
-/* -ENOENT when one of its files has been deleted or replaced since it was first seen here: what is
- * written would be lost. */
+/* Returns -ENOENT if a file in the data directory has been deleted or replaced since this function
+ * first saw it, because further writes would be lost. */
 int store_check_files(struct store *s, struct err *err);
 
-/* The writer's side. */
-bool store_is_due_locked(const struct store *s); /* what is queued is to be written now */
-void store_start_writer(struct store *s);        /* the thread, unless manual or running */
+/* ---- Writer (writer.c) ---- */
+/* Returns true if the queue must be written now. */
+bool store_is_due_locked(const struct store *s);
+/* Starts the writer thread, unless it is already running or the store is in `manual` mode. */
+void store_start_writer(struct store *s);
 bool store_work_round(struct store *s, bool now);
 bool store_work_idle(struct store *s, bool long_idle);
 void store_start_failing(struct store *s, int code, const struct err *err);
 void store_note_error(struct store *s, int code, const struct err *err);
 void store_write_mark(struct store *s, bool clean);
 void store_measure(struct store *s);
-/* Sets the damaged database aside and opens a new one with what could be read of the old. On
- * failure the connection is closed; with `aside_due` only the new one is missing. */
+/* Sets the damaged database aside and creates a new one from its readable rows. On failure, the
+ * connection is closed. If `aside_due` is then set, the old database was renamed and only the new
+ * one is missing. */
 int store_replace(struct store *s, uint64_t *ret_salvaged, struct err *err);
-/* If aside_due: copies its rows into the database just opened. On failure that is closed. */
+/* If aside_due is set, copies the rows of the damaged database into the newly opened one. Closes
+ * the connection on failure. */
 int store_salvage(struct store *s, uint64_t *ret_salvaged, struct err *err);

@@ -1,5 +1,6 @@
-/* Databases of older programs: docs/formats/store.md. It happens before the first commit and not at
- * the opening, so that a full disk, which fails that as it would the commit, stops no start. */
+/* Converts between schema versions (see docs/formats/store.md). An upgrade runs before the first
+ * commit instead of during open. A full disk then fails it like any other commit and does not
+ * prevent startup. */
 #include "common/io/store/db_internal.h"
 #include "common/io/store/store.h"
 
@@ -8,7 +9,8 @@
 
 #define SPARE_BYTES MIB(64)
 
-/* The rows are there three times for a while: as they were, in the WAL, and behind the old ones. */
+/* Returns true if there is enough disk space for the conversion. The rows temporarily exist three
+ * times, in the old table, in the WAL and in the new table. */
 static bool has_room(const struct store_db *d)
 {
     struct statvfs vfs;
@@ -46,7 +48,8 @@ int store_db_upgrade(struct store_db *d, struct err *err)
     int rc = 0;
 
     if (d->keyed && !d->stays_keyed) {
-        d->stays_keyed = true; /* one attempt: whatever fails it must not fail every commit */
+        /* Try only once, so that a failing conversion does not block every commit. */
+        d->stays_keyed = true;
         if (has_room(d))
             rc = shelve_rows(d, err);
     }

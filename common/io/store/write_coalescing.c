@@ -5,18 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GATHERED_MAX (KIB(128) - 1) /* SQLite's own file system takes no more at once */
+#define GATHERED_MAX (KIB(128) - 1) /* Largest single write that SQLite's Unix VFS accepts. */
 
 struct file {
     sqlite3_file base;
-    sqlite3_file *below; /* lies behind this */
-    char *gathered;      /* NULL until the first write */
+    sqlite3_file *below; /* The wrapped file, stored directly after this struct. */
+    char *gathered;      /* Write buffer, allocated on the first write. */
     size_t n;
     sqlite3_int64 at;
     int failed, failed_errno;
 };
 
-/* SQLITE_OK, or why a write has failed. */
+/* Writes the buffered data. Returns SQLITE_OK, or the error of this or an earlier failed write. */
 static int flush(sqlite3_file *file)
 {
     struct file *f = (struct file *)file;
@@ -27,7 +27,7 @@ static int flush(sqlite3_file *file)
         f->n = 0;
     }
     if (f->failed != SQLITE_OK)
-        errno = f->failed_errno; /* where SQLite looks for the cause */
+        errno = f->failed_errno; /* SQLite reads the cause from errno. */
     return f->failed;
 }
 
@@ -59,7 +59,8 @@ static sqlite3_file *below(sqlite3_file *file)
 
 static int on_close(sqlite3_file *file)
 {
-    (void)flush(file); /* nobody has been promised it */
+    /* Errors can be ignored, because unsynced data has not been reported as durable. */
+    (void)flush(file);
     free(((struct file *)file)->gathered);
     return PASS(file, xClose);
 }
@@ -116,7 +117,8 @@ static int on_characteristics(sqlite3_file *file)
     return PASS(file, xDeviceCharacteristics);
 }
 
-/* Version 1 has no shared memory, which a connection that keeps all others out does not need. */
+/* Opens a file and wraps it. The version 1 methods have no shared memory support, which a
+ * connection in exclusive locking mode does not need. */
 static int on_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags,
                    int *ret_flags)
 {

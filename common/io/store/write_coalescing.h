@@ -1,22 +1,25 @@
-/* A file system for SQLite, over another one, that gathers writes which follow each other in a
- * file. SQLite writes each page by itself, and its header in the WAL once more; the kernel takes as
- * long for a call as for the page.
+/* A SQLite VFS that wraps another VFS and coalesces consecutive writes to a file. SQLite writes
+ * each page and each WAL frame header with a separate system call, and the overhead of a call is as
+ * large as the cost of writing the page.
  *
- * What was gathered is written before anything else is done with that file, so its error is that of
- * the next call: of the sync, which ends each commit and each checkpoint. From then on all calls
- * fail. Not for connections that do without syncs. */
+ * Buffered data is flushed before the next read, sync or truncation of the file, so a write error
+ * is returned by a later call. At the latest, that is the sync at the end of a commit or
+ * checkpoint. After an error, all further I/O on the file fails. Do not use this VFS for
+ * connections that have syncing disabled. */
 #pragma once
 
 #include "common/base/base.h"
 
 #include <sqlite3.h>
 
-struct store_gather { /* must not move while it is known */
-    sqlite3_vfs vfs;  /* zName: what a connection is opened with */
+struct store_gather { /* Must not be moved in memory while it is registered with SQLite. */
+    sqlite3_vfs vfs;  /* Open connections with vfs.zName to use this VFS. */
     sqlite3_vfs *below;
     char name[32];
 };
 
-/* below: NULL for the default. False: there is none of that name. */
+/* Registers the VFS as a wrapper around the VFS named `below`, or around the default VFS if that is
+ * NULL. Returns false if no such VFS exists. */
 bool store_gather_begin(struct store_gather *g, const char *below);
-void store_gather_end(struct store_gather *g); /* after its connection; fine when not begun */
+/* Unregisters the VFS, if it was registered. Close its connection first. */
+void store_gather_end(struct store_gather *g);

@@ -1,5 +1,5 @@
-/* The writer's side of the store: group commit, the mark, checkpoints, and what follows an error.
- */
+/* The writer's side of the store. Handles group commit, the high-water mark, checkpoints and
+ * recovery from errors. */
 #include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/io/store/copy.h"
@@ -17,7 +17,7 @@
 #define HWM_EVERY_MS 100
 #define IDLE_CHECKPOINT_MS 1000
 #define IDLE_CHECKPOINT_PAGES 64
-#define FULL_CHECKPOINT_PAGES 1024 /* 4 MiB of WAL */
+#define FULL_CHECKPOINT_PAGES 1024 /* 4 MiB of WAL. */
 #define MEASURE_EVERY_MS 10000
 #define DAMAGED_MAX 3
 
@@ -37,7 +37,8 @@ void store_note_error(struct store *s, int code, const struct err *err)
     store_unlock(s);
 }
 
-/* From here on the connection is not trusted; see "Failure" in store.h. */
+/* Enters the failing state and closes the connection, which cannot be trusted after an error. See
+ * "Failure" in store.h. */
 void store_start_failing(struct store *s, int code, const struct err *err)
 {
     int64_t now_ms = clock_mono_ms();
@@ -57,18 +58,20 @@ void store_start_failing(struct store *s, int code, const struct err *err)
     store_unlock(s);
 }
 
-/* True when the report went out. */
+/* Queues a `recovered` report if one is due, and returns true if it did. */
 static bool recovered_locked(struct store *s)
 {
     if (!s->owes_recovered || s->failing || s->durable_id < s->owed_id)
         return false;
     if (s->lost > 0 && s->queue_bytes > s->queue_bytes_max / 2)
-        return false; /* what was refused would not fit yet */
+        return false; /* The queue does not yet have room for the rejected transactions. */
     store_report_locked(s, (struct store_report){.txn = s->reported_id,
                                                  .recovered = true,
                                                  .incomplete = s->incomplete,
                                                  .lost = s->lost});
-    if (s->lost > 0) { /* should the owner end before it has put them again */
+    if (s->lost > 0) {
+        /* Record the loss in the high-water mark, in case the process exits before the owner has
+         * written the rows again. */
         s->missing = true;
         s->missing_reported = s->seq_marked = false;
     }
@@ -116,13 +119,14 @@ int store_replace(struct store *s, uint64_t *ret_salvaged, struct err *err)
     store_lock(s);
     s->stats.set_aside++;
     store_unlock(s);
-    memset(s->files, 0, sizeof(s->files)); /* others from here on, and by our own hand */
+    /* The store replaced the files itself, so forget their old IDs. */
+    memset(s->files, 0, sizeof(s->files));
     rc = store_db_open(&s->db, err);
     return rc < 0 ? rc : store_salvage(s, ret_salvaged, err);
 }
 
-/* Opens again after an error. What the WAL still shows may be in the page cache only, so it counts
- * as durable after a checkpoint: that writes and syncs the database itself. */
+/* Reopens the database after an error. The WAL's content may exist only in the page cache, so it
+ * counts as durable only after a checkpoint has written and synced the database file. */
 static bool reopen(struct store *s)
 {
     struct err err = {0};
@@ -136,8 +140,9 @@ static bool reopen(struct store *s)
         rc = store_db_open(&s->db, &err);
     if (rc == 0)
         rc = store_salvage(s, &salvaged, &err);
+    /* Repeated corruption errors indicate damage that store_db_check misses. */
     if (rc == 0 && s->found_damaged >= DAMAGED_MAX)
-        rc = err_set(&err, -EBADMSG, "%s", s->stats.last_error_text); /* what the check overlooks */
+        rc = err_set(&err, -EBADMSG, "%s", s->stats.last_error_text);
     else if (rc == 0 && s->found_damaged > 0)
         rc = store_db_check(&s->db, STORE_CHECK_LIMIT_MS, &err);
     if (rc == -EBADMSG) {
@@ -149,7 +154,9 @@ static bool reopen(struct store *s)
         rc = store_db_checkpoint(&s->db, true, &err);
     if (replaced || (rc == 0 && s->db.seq < s->durable_seq)) {
         store_lock(s);
-        s->incomplete = true; /* also if this attempt fails: the next one sees nothing odd */
+        /* Set this even if the attempt fails, because the next attempt would not detect the
+         * loss. */
+        s->incomplete = true;
         store_unlock(s);
         s->missing = true;
         s->missing_reported = false;
@@ -160,7 +167,7 @@ static bool reopen(struct store *s)
     }
     if (s->db.seq > s->seq)
         s->seq = s->db.seq;
-    s->seq_marked = false; /* perhaps it is another database */
+    s->seq_marked = false; /* Rewrite the mark, because the database may have been replaced. */
     hwm_renew(&s->hwm);
     memset(s->files, 0, sizeof(s->files));
     (void)store_check_files(s, &err);
@@ -182,8 +189,8 @@ static int write_batch(struct store *s, struct txn *first, size_t txns, uint64_t
     for (; rc == 0 && txns > 0; txns--) {
         for (size_t i = 0; rc == 0 && i < t->n; i++)
             rc = store_db_apply(&s->db, &t->ops[i], ++seq, err);
-        /* Only this thread removes from the queue, and only the end of it changes meanwhile: the
-         * link of the batch's last transaction is never followed. */
+        /* No lock is needed here. Only this thread removes transactions, the other thread only
+         * appends, and the link of the batch's last transaction is never read. */
         if (txns > 1)
             t = TAILQ_NEXT(t, entry);
     }
@@ -209,8 +216,8 @@ static void batch_done(struct store *s, size_t txns, uint64_t ops, int64_t us)
         free(t);
     }
     s->busy_since_ms = 0;
-    s->soon_ms =
-        clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS); /* for those that came meanwhile */
+    /* Set the deadline for transactions that were queued during the commit. */
+    s->soon_ms = clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS);
     s->durable_id = last_id;
     s->stats.commits++;
     s->stats.txns += txns;
@@ -231,7 +238,8 @@ bool store_is_due_locked(const struct store *s)
             s->queue_bytes >= STORE_BATCH_BYTES || clock_mono_ms() >= s->soon_ms);
 }
 
-/* One group commit. False when nothing was queued, or, but for `now`, nothing is due. */
+/* Performs one group commit. Returns false if the queue is empty, or if nothing is due and `now` is
+ * false. */
 static bool commit_some(struct store *s, bool now)
 {
     struct err err = {0};
@@ -273,7 +281,8 @@ static bool commit_some(struct store *s, bool now)
     return true;
 }
 
-/* Put off while somebody copies the database, unless the WAL has grown too long. */
+/* Checkpoints the WAL. This is postponed while the database is being copied, unless the WAL has
+ * grown too large. */
 static void checkpoint(struct store *s)
 {
     struct err err = {0};
@@ -310,7 +319,8 @@ void store_measure(struct store *s)
     store_unlock(s);
 }
 
-/* Now and then, as it costs a look at the disk. */
+/* Checks that the files have not been replaced, and refreshes the disk statistics. Runs only
+ * periodically because it accesses the disk. */
 static void look_around(struct store *s)
 {
     struct err err = {0};
@@ -321,7 +331,8 @@ static void look_around(struct store *s)
         store_start_failing(s, rc, &err);
 }
 
-/* One round: reopen when due, commit, mark, look after the WAL. True when there was work. */
+/* Runs one round of the writer. As needed, it reopens the database, commits, writes the high-water
+ * mark and checkpoints. Returns true if there was work to do. */
 bool store_work_round(struct store *s, bool now)
 {
     bool worked = false;
@@ -359,8 +370,8 @@ bool store_work_round(struct store *s, bool now)
     return worked;
 }
 
-/* Nothing is queued: catch up with the mark, then with the WAL. True when that took time, so that
- * the queue is looked at again. */
+/* Uses idle time to write the high-water mark or else to checkpoint the WAL. Returns true if it did
+ * either, in which case the caller should check the queue again. */
 bool store_work_idle(struct store *s, bool long_idle)
 {
     if (s->db.handle == NULL)
@@ -378,7 +389,8 @@ bool store_work_idle(struct store *s, bool long_idle)
     return false;
 }
 
-/* Whether there is more to do than at the beginning of a wait, when something was queued or not. */
+/* Returns true if new work has arrived during a wait. `queued` and `soon_ms` describe the queue at
+ * the start of the wait. */
 static bool has_news_locked(const struct store *s, bool queued, int64_t soon_ms)
 {
     return !s->failing &&
@@ -386,7 +398,7 @@ static bool has_news_locked(const struct store *s, bool queued, int64_t soon_ms)
             (queued ? s->soon_ms < soon_ms || store_is_due_locked(s) : !TAILQ_EMPTY(&s->queue)));
 }
 
-/* Waits for work; true when the wait ran out after IDLE_CHECKPOINT_MS or more. */
+/* Waits for work. Returns true if the wait timed out after at least IDLE_CHECKPOINT_MS. */
 static bool wait_for_work(struct store *s, bool *ret_stop)
 {
     int64_t wait_ms = s->idle_checkpointed || s->db.wal_pages < IDLE_CHECKPOINT_PAGES
@@ -437,6 +449,6 @@ void store_start_writer(struct store *s)
     if (s->manual || s->running)
         return;
     if (thread_start(&s->thread, writer_main, s) < 0)
-        abort(); /* as for memory: a restart is cheap */
+        abort(); /* Handle this like running out of memory, because a restart is cheap. */
     s->running = true;
 }
