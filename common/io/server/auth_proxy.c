@@ -28,7 +28,8 @@ static bool has_controls(struct str s)
 
         if (c < 0x20 || c == 0x7f)
             return true;
-        if (c == 0xc2 && i + 1 < s.n && (unsigned char)s.p[i + 1] < 0xa0) /* U+0080 to U+009F */
+        /* C1 control characters, U+0080 to U+009F. */
+        if (c == 0xc2 && i + 1 < s.n && (unsigned char)s.p[i + 1] < 0xa0)
             return true;
     }
     return false;
@@ -60,7 +61,7 @@ static void networks_load(struct config_loader *l, int line, const struct str_li
     ret->networks = v;
 }
 
-/* A path of this host, or another page. */
+/* Returns true if url is an absolute path on this host or an HTTP or HTTPS URL. */
 static bool is_page(struct str url)
 {
     bool path =
@@ -105,7 +106,8 @@ bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req)
     return false;
 }
 
-/* A comma is how some proxies put two headers into one. */
+/* Returns the reason why the user name is invalid, or NULL if it is valid. Commas are rejected
+ * because some proxies use them to merge repeated headers. */
 static const char *name_objection(struct str name)
 {
     if (name.n > WEB_PROXY_USER_BYTES_MAX)
@@ -129,7 +131,8 @@ enum web_proxy_user web_proxy_user(const struct web_proxy *p, const struct http_
         found++;
         name = req->headers[i].value;
     }
-    if (found == 0 || (found == 1 && name.n == 0)) /* some proxies send it empty */
+    /* Some proxies send an empty header instead of omitting it. */
+    if (found == 0 || (found == 1 && name.n == 0))
         return WEB_PROXY_NOBODY;
     if (!web_proxy_sent(p, req))
         return WEB_PROXY_IGNORED;

@@ -1,25 +1,25 @@
-/* `auth_proxy` of the web.config.file: a proxy in front has logged people in, and names them in a
- * header.
+/* Implements the `auth_proxy` section of web.config.file. A reverse proxy authenticates users and
+ * passes the user name in a request header.
  *
  *     auth_proxy: {networks: [10.0.0.5, fd00::/64, unix], user_header: X-Forwarded-User,
  *                  logout_url: /oauth2/sign_out}
  *
- * The header counts only on a connection from one of the networks, or with `unix` by a Unix socket.
- * From elsewhere it means nothing, and the request is whoever else's it is: what a sender of alerts
- * passes on by accident must not keep the alerts out. A certificate on the proxy's connections is
- * the proxy's own. */
+ * The header is trusted only on connections from the listed networks, and on Unix sockets if `unix`
+ * is listed. On other connections it is ignored and the request is authenticated as usual, so that
+ * alerts are not rejected if a sender forwards the header by accident. A client certificate on a
+ * proxy connection identifies the proxy, not the user. */
 #pragma once
 
 #include "common/io/sys/ip_networks.h"
 
-#define WEB_PROXY_USER_BYTES_MAX 128 /* as long as an ack's */
+#define WEB_PROXY_USER_BYTES_MAX 128 /* Same limit as for the user name in an acknowledgement. */
 
 struct web_proxy {
-    const struct network *networks; /* in the arena of the file */
+    const struct network *networks; /* Allocated in the configuration file's arena. */
     size_t networks_n;
     bool unix_sockets;
-    const char *user_header; /* NULL: there is no proxy */
-    struct str logout_url;   /* where its users log out; empty: not known */
+    const char *user_header; /* NULL if no proxy is configured. */
+    struct str logout_url;   /* The proxy's logout page. Empty if not configured. */
 };
 
 struct config_loader;
@@ -27,15 +27,16 @@ struct http_request;
 struct yaml_node;
 void web_proxy_load(struct config_loader *l, const struct yaml_node *n, struct web_proxy *ret);
 
-/* Whether the request came by the proxy. */
+/* Returns true if the request came from a trusted proxy. */
 bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req);
 
 enum web_proxy_user {
-    WEB_PROXY_NOBODY,  /* the proxy names nobody, or did not send it */
-    WEB_PROXY_IGNORED, /* there is a name, but not by the proxy */
+    WEB_PROXY_NOBODY,  /* The header is missing or empty. */
+    WEB_PROXY_IGNORED, /* The header is set, but the client is not a trusted proxy. */
     WEB_PROXY_NAMED,
-    WEB_PROXY_BAD, /* *ret_why says what is wrong with what the proxy has sent */
+    WEB_PROXY_BAD, /* The proxy sent an invalid header. *ret_why has the reason. */
 };
-/* *ret is lent by the request; set when there is one good name. */
+/* Extracts the user name from the proxy's header. Sets *ret, which points into the request, only if
+ * the result is WEB_PROXY_NAMED. */
 enum web_proxy_user web_proxy_user(const struct web_proxy *p, const struct http_request *req,
                                    struct str *ret, const char **ret_why);

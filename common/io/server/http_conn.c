@@ -16,7 +16,7 @@
 
 #define LOG_COMPONENT "http"
 
-/* What a client may send ahead of its turn. */
+/* Maximum amount of buffered input, such as pipelined requests. */
 #define INPUT_BYTES_MAX KIB(64)
 #define LINGER_MS (2 * MS_PER_S)
 #define LINGER_BYTES_MAX MIB(64)
@@ -44,8 +44,9 @@ static int64_t at_rate_ms(const struct conn *c, uint64_t bytes)
     return (int64_t)(bytes * (uint64_t)MS_PER_S / (uint64_t)c->server->o.body_bytes_s);
 }
 
-/* Deadlines that the state's name implies; HEAD's is also IDLE's on a connection that has not sent
- * anything yet, since a client connects in order to ask. */
+/* Returns the deadline for a connection that enters `state`. A new connection gets the shorter
+ * head_ms instead of idle_ms, because a client is expected to send a request right after
+ * connecting. */
 static int64_t state_deadline(const struct conn *c, enum conn_state state)
 {
     const struct http_server_options *o = &c->server->o;
@@ -97,7 +98,8 @@ static bool is_answering(const struct conn *c)
     return c->state == CONN_GUARD || c->state == CONN_APP || c->state == CONN_REPLY;
 }
 
-/* The reply is complete or will never be: the id means nothing from here on. */
+/* Releases the current request once its reply is complete or abandoned. Later calls with the
+ * request's ID are ignored. */
 void conn_request_forget(struct conn *c)
 {
     if (c->request.id != 0)
@@ -144,7 +146,7 @@ void conn_free(struct conn *c)
     free(c);
 }
 
-/* A request is whole: guard, then application */
+/* ---- Passing a complete request to the guard and the application ---- */
 
 static void request_fill(struct conn *c)
 {
@@ -214,7 +216,8 @@ static bool cert_is_good(struct conn *c)
              KV("remote", (const char *)c->address),
              KV("serial", c->peer != NULL ? (const char *)c->peer->serial : ""),
              KV("reason", (const char *)err.text));
-    return false; /* once a connection, and there was a handshake: it needs no rate limit */
+    /* The warning needs no rate limit, because it occurs at most once per completed handshake. */
+    return false;
 }
 
 void conn_recheck(struct conn *c)
@@ -223,7 +226,7 @@ void conn_recheck(struct conn *c)
         conn_close(c);
 }
 
-/* Reading */
+/* ---- Reading requests ---- */
 
 static bool count_body(struct conn *c)
 {
@@ -271,7 +274,8 @@ static void on_reader_state(struct conn *c)
     }
 }
 
-/* Past libevent's buffer into the body: its socket reads bring at most 4 KiB each, and a copy. */
+/* Reads from the socket directly into the request body. This bypasses libevent, which reads at most
+ * 4 KiB at a time and needs an extra copy. */
 static bool read_direct(struct conn *c)
 {
     size_t room;
@@ -286,13 +290,14 @@ static bool read_direct(struct conn *c)
     if (n <= 0) {
         if (n == 0)
             conn_close(c);
-        return false; /* errors: libevent finds them too */
+        return false; /* libevent will detect and report any socket error. */
     }
     http_reader_filled(&c->reader, (size_t)n);
     return true;
 }
 
-/* True when something was taken and the state may have changed. */
+/* Passes available input to the reader. Returns true if input was consumed, in which case the state
+ * may have changed. */
 static bool conn_read(struct conn *c)
 {
     struct evbuffer *input = bufferevent_get_input(c->bev);
@@ -326,8 +331,8 @@ static void linger_read(struct conn *c)
         conn_close(c);
 }
 
-/* As far as input and answers allow. Not re-entrant: an answer given while the request is being
- * handed out is noticed when the callback returns. */
+/* Processes requests until more input or a reply is needed. Nested calls return immediately. If a
+ * callback replies synchronously, the outer call continues after the callback returns. */
 void conn_process(struct conn *c)
 {
     bool more = true;
@@ -342,7 +347,7 @@ void conn_process(struct conn *c)
     c->processing = false;
 }
 
-/* Events */
+/* ---- libevent callbacks ---- */
 
 static void on_read(struct bufferevent *bev UNUSED, void *arg)
 {
@@ -360,7 +365,8 @@ static void on_written(struct bufferevent *bev UNUSED, void *arg)
     conn_written(c);
 }
 
-/* A client that is not let in is told by an alert, and the operator here. */
+/* Logs a failed handshake or rejected certificate for the operator, and closes the connection. The
+ * client learns of the failure from a TLS alert. */
 static void refuse_client(struct conn *c, const char *reason)
 {
     struct tls_shown shown;
@@ -400,7 +406,7 @@ static void on_eof(struct conn *c)
         conn_close(c);
         return;
     }
-    c->input_ended = true; /* `printf … | nc -N`: it still gets its answer */
+    c->input_ended = true; /* A client that half-closes, such as `nc -N`, still gets its reply. */
     bufferevent_disable(c->bev, EV_READ);
 }
 
@@ -513,7 +519,7 @@ void conn_new(struct listener *l, int fd, const struct sockaddr_storage *from,
 
     c->bev = bufferevent_make(l, fd);
     if (c->bev == NULL)
-        abort(); /* out of memory, as in xmalloc */
+        abort(); /* Abort when out of memory, like xmalloc. */
     c->server = s;
     c->listener = l;
     c->source = source;
@@ -521,7 +527,8 @@ void conn_new(struct listener *l, int fd, const struct sockaddr_storage *from,
     c->tls = l->o.tls != NULL;
     c->unix_socket = from->ss_family == AF_UNIX;
     c->accepted_ms = loop_now(s->loop).mono_ms;
-    /* Within a tenth, so that what connected together does not come back together. */
+    /* Shorten the maximum age by up to 10%, so that clients that connected at the same time do not
+     * all reconnect at the same time. */
     c->age_ms = s->o.age_ms - (int64_t)(hash_mix(s->stats.connections_accepted, 1) %
                                         (uint64_t)(s->o.age_ms / 10 + 1));
     c->port = address_text(from, c->address);

@@ -1,5 +1,6 @@
-/* The inside of the HTTP server, shared by http_server.c (listeners, caps, stopping), http_conn.c
- * (a connection's way from request to request) and http_reply.c (what is written). */
+/* Internal types of the HTTP server, shared by http_server.c (listeners, limits, shutdown),
+ * http_conn.c (the connection state machine), http_reply.c (writing responses) and http_listen.c
+ * (listening sockets). */
 #pragma once
 
 #include "common/base/map.h"
@@ -13,27 +14,29 @@ struct event;
 struct bufferevent;
 
 enum conn_state {
-    CONN_HANDSHAKE, /* TLS; then CONN_IDLE */
-    CONN_IDLE,      /* no byte of the next request has come */
+    CONN_HANDSHAKE, /* The TLS handshake is in progress. CONN_IDLE follows. */
+    CONN_IDLE,      /* Waiting for the first byte of the next request. */
     CONN_HEAD,
     CONN_BODY,
-    CONN_GUARD,  /* the guard thinks; no deadline */
-    CONN_APP,    /* the application thinks; no deadline */
-    CONN_REPLY,  /* a part of the reply was given, more is to come */
-    CONN_DRAIN,  /* the reply is complete but not all of it written */
-    CONN_LINGER, /* closing; swallows what the client still sends, so that no RST overtakes the
-                    reply */
-    CONN_DEAD,   /* waits in `later` to be freed */
+    CONN_GUARD, /* Waiting for the guard to authenticate the request. No deadline. */
+    CONN_APP,   /* Waiting for the application to reply. No deadline. */
+    CONN_REPLY, /* The application has sent part of the reply, and more will follow. */
+    CONN_DRAIN, /* The reply is complete but not yet fully written. */
+    /* Closing. Input is read and discarded, so that a TCP reset does not destroy the reply before
+     * the client has read it. */
+    CONN_LINGER,
+    CONN_DEAD, /* Closed, and queued in server->later to be freed. */
     CONN_STATES
 };
 
 TAILQ_HEAD(conn_list, conn);
 
-struct http_address { /* of one client, as long as it has connections */
+/* State of one client IP address. Exists while that address has open connections. */
+struct http_address {
     UT_hash_handle hh;
-    struct in6_addr key; /* IPv4 mapped */
+    struct in6_addr key; /* IPv4 addresses are stored in IPv4-mapped form. */
     unsigned connections;
-    struct conn_list idle; /* those between two requests, idle longest first */
+    struct conn_list idle; /* Idle keep-alive connections, longest idle first. */
 };
 
 struct listener {
@@ -45,13 +48,13 @@ struct listener {
 };
 
 struct conn {
-    TAILQ_ENTRY(conn) link;      /* in server->conns[state] */
-    TAILQ_ENTRY(conn) idle_link; /* in source->idle */
+    TAILQ_ENTRY(conn) link;      /* Entry in server->conns[state]. */
+    TAILQ_ENTRY(conn) idle_link; /* Entry in source->idle. */
     TAILQ_ENTRY(conn) later_link;
-    UT_hash_handle hh; /* by request.id, while a request is in GUARD, APP or REPLY */
+    UT_hash_handle hh; /* Entry in server->by_id during CONN_GUARD, CONN_APP and CONN_REPLY. */
     struct http_server *server;
     struct listener *listener;
-    struct http_address *source; /* NULL: loopback, not counted */
+    struct http_address *source; /* NULL for local clients, which have no per-address limit. */
     struct bufferevent *bev;
     int fd;
     bool tls, unix_socket;
@@ -60,21 +63,21 @@ struct conn {
     int64_t accepted_ms, age_ms;
     uint64_t requests;
     struct http_reader reader;
-    struct http_request request; /* id 0: none */
+    struct http_request request; /* request.id is 0 if there is no current request. */
     struct tls_peer *peer;
     char address[INET6_ADDRSTRLEN];
     uint16_t port;
     char *user;
     int64_t body_started_ms;
-    size_t lingered;     /* bytes swallowed */
-    size_t body_counted; /* of server->stats.body_bytes */
-    bool processing;     /* conn_process is on the stack */
+    size_t lingered;     /* Bytes discarded in CONN_LINGER. */
+    size_t body_counted; /* This connection's share of server->stats.body_bytes. */
+    bool processing;     /* True while conn_process is running, to prevent reentry. */
     bool is_later;
-    bool drained;     /* on_drain is due */
-    bool keep_alive;  /* as the reply's head said */
-    bool no_body;     /* HEAD: parts are swallowed */
-    bool chunked;     /* the reply */
-    bool input_ended; /* the client half-closed after its request */
+    bool drained;     /* True if a call to on_drain is pending. */
+    bool keep_alive;  /* True if the reply headers keep the connection open. */
+    bool no_body;     /* True for HEAD requests, whose reply body is discarded. */
+    bool chunked;     /* True if the reply uses chunked encoding. */
+    bool input_ended; /* True if the client half-closed the connection after its request. */
 };
 
 struct http_server {
@@ -85,7 +88,8 @@ struct http_server {
         struct listener **v;
         size_t n, cap;
     } listeners;
-    struct conn_list conns[CONN_STATES]; /* oldest in that state first */
+    /* Connections by state, in the order they entered that state. */
+    struct conn_list conns[CONN_STATES];
     struct conn_list later;
     bool later_posted, freed;
     struct conn *by_id;
@@ -101,32 +105,37 @@ struct http_server {
     char date[32];
 };
 
-/* http_server.c */
-void server_later(struct conn *c);     /* frees or drains it when dispatch has ended */
-void server_conn_gone(struct conn *c); /* takes it out of the counts */
+/* ---- http_server.c ---- */
+/* Schedules freeing c, or calling on_drain for it, after the current event has been handled. */
+void server_later(struct conn *c);
+void server_conn_gone(struct conn *c); /* Removes c from the connection counts. */
 
-/* http_listen.c. Both give a descriptor or a negative errno; taking one closes it when it is not
- * a listening stream socket. */
+/* These functions are in http_listen.c. listening_open and listening_take return a file descriptor
+ * or a negative errno. listening_take closes fd if it is not a listening stream socket. */
 int listening_open(const char *address, struct err *err);
 int listening_take(int fd, struct err *err);
-/* Writes "ip:port" (or "unix:path", "vsock://cid:port"); the port, 0 when there is no such thing.
- */
+/* Formats the socket's address as "ip:port", "unix:path" or "vsock://cid:port". Returns the TCP
+ * port, or 0 for other socket types. */
 uint16_t listening_name(int fd, char *ret, size_t n);
-size_t listening_waiting(int fd); /* for being accepted; 0 when that is not known */
-/* Of one just accepted: its client has left, or has waited for so long. */
+/* Returns the length of the accept queue, or 0 if it is unknown. */
+size_t listening_waiting(int fd);
+/* Returns true if the client of a newly accepted connection has already disconnected or has waited
+ * longer than waited_ms. */
 bool listening_is_stale(int fd, int64_t waited_ms);
 
-/* http_conn.c */
+/* ---- http_conn.c ---- */
 void conn_new(struct listener *l, int fd, const struct sockaddr_storage *from,
               struct http_address *source);
 void conn_free(struct conn *c);
 void conn_enter(struct conn *c, enum conn_state state);
-void conn_close(struct conn *c); /* with on_close when a request was being answered */
+/* Closes the connection, and calls on_close if a request was being answered. */
+void conn_close(struct conn *c);
 void conn_process(struct conn *c);
 void conn_request_forget(struct conn *c);
-void conn_recheck(struct conn *c); /* closes it when its certificate is not good any more */
+void conn_recheck(struct conn *c); /* Closes c if its client certificate is no longer valid. */
 
-/* http_reply.c */
-void conn_fail(struct conn *c, int status, const char *reason); /* error page, then close */
-void conn_continue(struct conn *c);                             /* 100 Continue */
-void conn_written(struct conn *c);                              /* the socket took everything */
+/* ---- http_reply.c ---- */
+/* Sends an error response and then closes the connection. */
+void conn_fail(struct conn *c, int status, const char *reason);
+void conn_continue(struct conn *c); /* Sends "100 Continue". */
+void conn_written(struct conn *c);  /* Called when all output has been written to the socket. */

@@ -1,4 +1,4 @@
-/* Listening sockets: opened by address, or handed over by systemd. */
+/* Opens listening sockets by address, or adopts sockets passed by systemd. */
 #include "common/io/server/http_conn.h"
 #include "common/io/sys/address.h"
 
@@ -37,7 +37,7 @@ static int socket_open(const struct addrinfo *ai)
     return bind_and_listen(fd, ai->ai_addr, ai->ai_addrlen);
 }
 
-/* "vsock://:port": of whatever context this machine is for its hypervisor. */
+/* Listens on "vsock://:port", using any context ID of this virtual machine. */
 static int vsock_open(const char *address, struct err *err)
 {
     struct sockaddr_vm at = {.svm_family = AF_VSOCK, .svm_cid = VMADDR_CID_ANY};
@@ -56,7 +56,8 @@ static int vsock_open(const char *address, struct err *err)
     return fd;
 }
 
-/* An empty host means every address of both families, as Go's net.Listen has it. */
+/* Opens a listening socket. An empty host means all IPv4 and IPv6 addresses, as in Go's
+ * net.Listen. */
 int listening_open(const char *address, struct err *err)
 {
     struct addrinfo hints = {.ai_flags = AI_PASSIVE | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
@@ -83,7 +84,7 @@ int listening_open(const char *address, struct err *err)
         family = AF_INET6;
     }
     freeaddrinfo(found);
-    if (fd == -EAFNOSUPPORT && t.host[0] == '\0') { /* a kernel without IPv6 */
+    if (fd == -EAFNOSUPPORT && t.host[0] == '\0') { /* The kernel has no IPv6 support. */
         char any[16];
 
         (void)snprintf(any, sizeof(any), "0.0.0.0:%s", t.port);
@@ -121,7 +122,7 @@ uint16_t listening_name(int fd, char *ret, size_t n)
     if (getsockname(fd, (struct sockaddr *)&at, &at_n) < 0)
         return 0;
     switch (at.any.ss_family) {
-    case AF_UNIX: /* an abstract name begins with a zero byte */
+    case AF_UNIX: /* An abstract socket name starts with a zero byte. */
         (void)snprintf(
             ret, n, "unix:%s%.*s", at.un.sun_path[0] == '\0' ? "@" : "",
             (int)strnlen(at.un.sun_path + (at.un.sun_path[0] == '\0'), sizeof(at.un.sun_path) - 1),
@@ -138,7 +139,8 @@ uint16_t listening_name(int fd, char *ret, size_t n)
     }
 }
 
-static struct tcp_info tcp_info_of(int fd) /* zeroed of other sockets */
+/* Returns the socket's TCP_INFO, or a zeroed struct if it is not a TCP socket. */
+static struct tcp_info tcp_info_of(int fd)
 {
     struct tcp_info info = {0};
     socklen_t n = sizeof(info);
@@ -149,7 +151,8 @@ static struct tcp_info tcp_info_of(int fd) /* zeroed of other sockets */
 
 size_t listening_waiting(int fd)
 {
-    return tcp_info_of(fd).tcpi_unacked; /* which a listener has no other use for */
+    /* For a listening socket, Linux reports the accept queue length in this field. */
+    return tcp_info_of(fd).tcpi_unacked;
 }
 
 bool listening_is_stale(int fd, int64_t waited_ms)

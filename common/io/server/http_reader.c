@@ -4,17 +4,17 @@
 
 #include <assert.h>
 
-/* A body is allocated as it comes, not as it is announced. */
+/* The body buffer grows as data arrives, instead of being allocated from Content-Length. */
 #define BODY_STEP KIB(64)
 #define CHUNK_DIGITS_MAX 8
 
 enum chunk_state {
-    CHUNK_SIZE,    /* hexadecimal digits */
-    CHUNK_SIZE_LF, /* the CR after them was seen */
-    CHUNK_DATA,    /* body_left bytes of it are to come */
-    CHUNK_DATA_CR, /* the CRLF after the data */
+    CHUNK_SIZE,    /* Reading the hexadecimal chunk size. */
+    CHUNK_SIZE_LF, /* Expecting the LF after the chunk size. */
+    CHUNK_DATA,    /* Reading the remaining body_left bytes of the chunk. */
+    CHUNK_DATA_CR, /* Expecting the CRLF after the chunk data. */
     CHUNK_DATA_LF,
-    CHUNK_END_CR, /* after the last chunk: no trailers, the empty line */
+    CHUNK_END_CR, /* Expecting the empty line after the last chunk. Trailers are rejected. */
     CHUNK_END_LF,
 };
 
@@ -71,7 +71,7 @@ struct str http_reader_header(const struct http_reader *r, const char *name)
     return (struct str){0};
 }
 
-/* The request line */
+/* ---- Request line ---- */
 
 static bool method_parse(struct http_reader *r)
 {
@@ -103,7 +103,8 @@ static bool version_parse(struct http_reader *r, struct str v)
     return true;
 }
 
-/* What decoding could smuggle past those who look at the path: NUL, other controls, a slash. */
+/* Percent-decodes the path. Rejects encoded control characters, including NUL, and encoded slashes,
+ * because they could bypass checks on the path. */
 static bool path_decode(struct http_reader *r, struct str raw)
 {
     buf_reserve(&r->path_text, raw.n);
@@ -137,8 +138,8 @@ static bool has_dot_segment(struct str path)
     return false;
 }
 
-/* Path and query. The absolute form, which proxies are sent, is a server's to serve, too (RFC 9112
- * §3.2.2). */
+/* Extracts the path and query from the request target. Also accepts the absolute form that is
+ * normally sent to proxies, as RFC 9112 §3.2.2 requires. */
 static bool path_and_query(struct str target, struct str *ret)
 {
     size_t scheme = str_eq_nocase(str_sub(target, 0, 7), STR("http://"))    ? 7
@@ -196,14 +197,15 @@ static bool request_line_parse(struct http_reader *r)
     return method_parse(r) && version_parse(r, str_sub(line, last, line.n)) && target_parse(r);
 }
 
-/* Headers */
+/* ---- Headers ---- */
 
 static bool header_parse(struct http_reader *r, struct str line)
 {
     size_t colon = str_find_char(line, ':');
     struct str name = str_sub(line, 0, colon), value;
 
-    if (colon == line.n || !ascii_is_token(name)) { /* obs-fold and a space before the colon too */
+    if (colon == line.n || !ascii_is_token(name)) {
+        /* This also rejects obsolete line folding and whitespace before the colon. */
         refuse(r, 400, "bad header name");
         return false;
     }
@@ -228,7 +230,7 @@ static bool header_parse(struct http_reader *r, struct str line)
     return true;
 }
 
-/* How often the header is there; *ret is the first one's value. */
+/* Returns the number of headers with that name, and sets *ret to the value of the first one. */
 static size_t header_count(const struct http_reader *r, const char *name, struct str *ret)
 {
     struct str want = str_from(name);
@@ -285,7 +287,8 @@ static bool length_parse(struct http_reader *r, struct str text)
     return true;
 }
 
-/* RFC 9112 6.3, without what it lets a recipient guess. */
+/* Determines the body length according to RFC 9112 §6.3, but rejects every case where the RFC
+ * allows the recipient to guess. */
 static bool framing_parse(struct http_reader *r)
 {
     struct str length = STR_EMPTY, coding = STR_EMPTY;
@@ -356,7 +359,8 @@ static void head_complete(struct http_reader *r)
     if (!host_check(r) || !framing_parse(r) || !expect_parse(r))
         return;
     connection_parse(r);
-    r->body.max = r->limits.body_bytes_max + 1; /* a limit of zero would mean none */
+    /* Add 1, because a buffer limit of zero means unlimited. */
+    r->body.max = r->limits.body_bytes_max + 1;
     r->body_left = r->chunked ? 0 : r->content_length;
     r->state = r->chunked || r->body_left > 0 ? HTTP_READER_BODY : HTTP_READER_DONE;
 }
@@ -372,7 +376,8 @@ static void view_move(struct str *view, const char *from, const char *to)
         view->p = to + (view->p - from);
 }
 
-/* The views made while lines come in point into head: they move along when it grows. */
+/* Makes room for `more` bytes in `head`. If the buffer is reallocated, updates the already parsed
+ * strings that point into it. */
 static void head_reserve(struct http_reader *r, size_t more)
 {
     size_t want = r->head.n + more, doubled = 2 * r->head.cap, most = head_bytes_most(r);
@@ -433,8 +438,9 @@ static void head_line(struct http_reader *r, size_t end)
     r->line_start = end + 2;
 }
 
-/* Looks at what was added since the last call, line by line. Returns how many bytes of head belong
- * to this request: less than head.n when the body or the next request has begun. */
+/* Parses the lines added since the last call. Returns how many bytes of `head` belong to this
+ * request's head. That is less than head.n if the buffer also contains the start of the body or of
+ * the next request. */
 static size_t head_scan(struct http_reader *r)
 {
     while (r->state == HTTP_READER_HEAD && r->scanned < r->head.n) {
@@ -486,7 +492,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
     return used - before;
 }
 
-/* Bodies */
+/* ---- Body ---- */
 
 static void body_grow(struct http_reader *r, size_t more)
 {
@@ -530,7 +536,7 @@ char *http_reader_space(struct http_reader *r, size_t *ret_n)
         return NULL;
     if (r->body.cap <= r->body.n + 1)
         body_grow(r, r->body_left < BODY_STEP ? (size_t)r->body_left : BODY_STEP);
-    room = r->body.cap - r->body.n - 1; /* a buf ends with NUL */
+    room = r->body.cap - r->body.n - 1; /* Leave room for the buffer's terminating NUL. */
     *ret_n = room < r->body_left ? room : (size_t)r->body_left;
     return r->body.p + r->body.n;
 }
@@ -554,7 +560,8 @@ static void chunk_size_end(struct http_reader *r)
         r->chunk_state = CHUNK_DATA;
 }
 
-/* Chunk extensions are refused: nobody sends them, and they are a way to smuggle. */
+/* Parses one character of the chunk size line. Chunk extensions are rejected, because real clients
+ * do not use them and they enable request smuggling. */
 static void chunk_size_digit(struct http_reader *r, char c)
 {
     int digit = hex_digit(c);

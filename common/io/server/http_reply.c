@@ -1,3 +1,5 @@
+/* Builds the HTTP server's responses and writes them to the connection, either whole or in
+ * chunks. */
 #include "common/base/json/json.h"
 #include "common/io/server/http_conn.h"
 
@@ -56,7 +58,7 @@ const char *http_status_text(int status)
     return "Unknown";
 }
 
-/* Writing */
+/* ---- Writing to the socket ---- */
 
 static size_t output_left(const struct conn *c)
 {
@@ -65,7 +67,7 @@ static size_t output_left(const struct conn *c)
 
 #define PARTS_MAX 3
 
-/* What sendmsg took straight away. */
+/* Sends as much as possible without blocking, and returns the number of bytes sent. */
 static size_t send_now(struct conn *c, const struct str parts[PARTS_MAX])
 {
     struct iovec iov[PARTS_MAX];
@@ -76,16 +78,18 @@ static size_t send_now(struct conn *c, const struct str parts[PARTS_MAX])
         union {
             const char *from;
             void *to;
-        } p = {parts[i].p}; /* sending does not change what iovec fails to call const */
+        } p = {parts[i].p}; /* Cast away const for iov_base. sendmsg does not modify the data. */
 
         iov[i] = (struct iovec){.iov_base = p.to, .iov_len = parts[i].n};
     }
     n = sendmsg(c->fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
-    return n > 0 ? (size_t)n : 0; /* errors: libevent meets them again */
+    /* Ignore errors, because libevent will hit them when it retries the write. */
+    return n > 0 ? (size_t)n : 0;
 }
 
-/* Straight to the socket when nothing waits before it: most answers fit there, and the detour by
- * libevent's buffer costs a copy and two changes of what epoll watches. */
+/* Writes directly to the socket if TLS is off and no output is queued, and passes the rest to
+ * libevent. Most replies fit in the socket buffer, and going through libevent would cost a copy and
+ * two epoll updates. */
 static void conn_write(struct conn *c, struct str head, struct str body, struct str tail)
 {
     const struct str parts[PARTS_MAX] = {head, body, tail};
@@ -105,8 +109,8 @@ void conn_continue(struct conn *c)
     conn_write(c, STR("HTTP/1.1 100 Continue\r\n\r\n"), STR_EMPTY, STR_EMPTY);
 }
 
-/* The deadline of a part: the client must take it in time. While all is taken and the application
- * owes the next one, there is none. */
+/* Sets the deadline for the client to read the queued part of a reply. There is no deadline while
+ * the output is empty and the application has not yet provided the next part. */
 static void part_deadline(struct conn *c)
 {
     const struct http_server *s = c->server;
@@ -128,7 +132,7 @@ static void conn_next_or_close(struct conn *c)
     } else {
         conn_enter(c, CONN_LINGER);
         if (c->tls)
-            (void)SSL_shutdown(bufferevent_openssl_get_ssl(c->bev)); /* sends close_notify */
+            (void)SSL_shutdown(bufferevent_openssl_get_ssl(c->bev)); /* Sends close_notify. */
         shutdown(c->fd, SHUT_WR);
         conn_process(c);
     }
@@ -155,7 +159,7 @@ static void reply_complete(struct conn *c)
         conn_next_or_close(c);
 }
 
-/* Heads */
+/* ---- Building responses ---- */
 
 static const char *date_text(struct http_server *s)
 {
@@ -177,7 +181,8 @@ static const char *date_text(struct http_server *s)
     return s->date;
 }
 
-static bool is_plain(struct str s) /* nothing that would end the line */
+/* Returns true if s has no CR, LF or NUL, which would end a header line. */
+static bool is_plain(struct str s)
 {
     for (size_t i = 0; i < s.n; i++)
         if (s.p[i] == '\r' || s.p[i] == '\n' || s.p[i] == '\0')
@@ -214,7 +219,7 @@ static void head_build(struct conn *c, const struct http_reply *reply, struct bu
         const struct http_header *h = &reply->headers[i];
 
         if (!is_plain(h->name) || !is_plain(h->value))
-            continue; /* what came from outside must not become a header of its own */
+            continue; /* Skip the header to prevent header injection from untrusted input. */
         buf_add_str(b, h->name);
         buf_add_str(b, STR(": "));
         buf_add_str(b, h->value);
@@ -319,7 +324,8 @@ void http_reply_part(struct http_server *server, uint64_t id, struct str body, b
 struct http_reply http_error(const struct http_request *req, int status, struct str text,
                              struct buf *b)
 {
-    static const char own[] = "/api/v1/"; /* a route prefix may stand before it */
+    /* Matched anywhere in the path, because of route prefixes. */
+    static const char own[] = "/api/v1/";
     struct http_reply reply = {.status = status, .content_type = STR("text/plain; charset=utf-8")};
     struct json_writer w;
 
@@ -352,7 +358,8 @@ void http_abort(struct http_server *server, uint64_t id)
     if (c == NULL)
         return;
     conn_request_forget(c);
-    conn_enter(c, CONN_DRAIN); /* so that nobody is told */
+    /* Leave the answering states first, so that conn_close does not call on_close. */
+    conn_enter(c, CONN_DRAIN);
     conn_close(c);
 }
 

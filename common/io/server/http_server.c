@@ -13,9 +13,9 @@
 #define LOG_COMPONENT "http"
 
 #define ACCEPTS_PER_EVENT 64
-#define CROWD 32 /* connections that wait for being accepted */
+#define CROWD 32 /* A listener is overloaded if its accept queue is longer than this. */
 #define RECHECK_MS (15 * MS_PER_S)
-/* Left to everything that is not a client: store, log, outgoing connections, reloads. */
+/* File descriptors reserved for the database, logging, outgoing connections and reloads. */
 #define DESCRIPTORS_RESERVED 128
 #define CONNECTIONS_MIN 16
 
@@ -34,7 +34,7 @@ const struct http_server_stats *http_server_stats(const struct http_server *serv
     return &server->stats;
 }
 
-/* Options */
+/* ---- Options ---- */
 
 static unsigned connections_default(void)
 {
@@ -65,13 +65,14 @@ static void options_defaults(struct http_server_options *o)
     DEFAULT(body_ms, 10 * MS_PER_S);
     DEFAULT(body_bytes_s, (int64_t)KIB(16));
     DEFAULT(drain_ms, 30 * MS_PER_S);
-    DEFAULT(idle_ms, 10 * MS_PER_MIN); /* Prometheus takes one again after up to 5 min */
+    /* Prometheus reuses a connection that has been idle for up to 5 min. */
+    DEFAULT(idle_ms, 10 * MS_PER_MIN);
     DEFAULT(age_ms, MS_PER_H);
     DEFAULT(requests_max, 100000);
     DEFAULT(accept_pause_ms, 100);
 }
 
-/* Work that must wait until dispatch has ended */
+/* ---- Work deferred until the current event has been handled ---- */
 
 static void stopped_check(struct http_server *s)
 {
@@ -127,7 +128,7 @@ void server_later(struct conn *c)
     later_post(c->server);
 }
 
-/* Accepting */
+/* ---- Accepting connections ---- */
 
 static struct http_address *address_take(struct http_server *s, const struct sockaddr_storage *from)
 {
@@ -136,7 +137,8 @@ static struct http_address *address_take(struct http_server *s, const struct soc
     struct http_address *a;
     struct in6_addr key = {0};
 
-    if (from->ss_family != AF_INET && from->ss_family != AF_INET6) /* of this machine */
+    /* Non-IP sockets are local and have no per-address limit. */
+    if (from->ss_family != AF_INET && from->ss_family != AF_INET6)
         return NULL;
     if (from->ss_family == AF_INET) {
         key.s6_addr[10] = key.s6_addr[11] = 0xff;
@@ -180,7 +182,8 @@ static void log_refusal(struct http_server *s, const char *why)
         log_warn("connection refused", KV("reason", why), KV("suppressed", suppressed));
 }
 
-/* At the cap whoever has been idle longest makes room; when nobody is, the newcomer is refused. */
+/* Returns true if there is room for a new connection. At the limit, closes the keep-alive
+ * connection that has been idle longest, or returns false if there is none. */
 static bool make_room(struct http_server *s)
 {
     struct conn *oldest;
@@ -261,9 +264,10 @@ static void turn_away(struct http_server *s, int fd)
     log_refusal(s, "more handshakes wait than can be made in time");
 }
 
-/* A handshake takes milliseconds. So one is begun in a turn of the loop, and who is connected is
- * served between them. Of a crowd, those are turned away who would give up before it is over: else
- * all the time goes into them, and they come again, and nobody ever gets in. */
+/* Accepts pending connections. A TLS handshake takes milliseconds, so only one is started per loop
+ * iteration, and existing connections are served in between. Under overload, clients that would
+ * time out before their handshake completes are dropped. Otherwise the server would spend all its
+ * time on handshakes that are abandoned and retried, and no client would ever connect. */
 static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
 {
     struct listener *l = arg;
@@ -294,7 +298,7 @@ static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
     }
 }
 
-/* Listening */
+/* ---- Listeners ---- */
 
 static void on_recheck(void *arg)
 {
@@ -320,7 +324,8 @@ int http_server_listen(struct http_server *s, const struct http_listener_options
     l = xcalloc(1, sizeof(*l));
     l->server = s;
     l->o = *options;
-    l->o.address = NULL; /* the caller's; l->address says where it really is */
+    /* The string belongs to the caller. l->address holds the actual bound address. */
+    l->o.address = NULL;
     l->o.fd = 0;
     if (l->o.body_bytes_max == 0)
         l->o.body_bytes_max = HTTP_BODY_BYTES_DEFAULT;
@@ -329,7 +334,7 @@ int http_server_listen(struct http_server *s, const struct http_listener_options
     l->event = event_new(loop_base(s->loop), fd, EV_READ | EV_PERSIST, on_accept, l);
     if (l->event == NULL || event_add(l->event, NULL) < 0)
         abort();
-    *VEC_PUSH(&s->listeners) = l; /* NOLINT(bugprone-sizeof-expression): of pointers */
+    *VEC_PUSH(&s->listeners) = l; /* NOLINT(bugprone-sizeof-expression): pointer vector */
     if (l->o.tls != NULL && !heap_has(&s->sweep.node))
         loop_timer_set(&s->sweep, loop_enter(s->loop).mono_ms + RECHECK_MS);
     if (ret_port != NULL)
@@ -343,7 +348,7 @@ struct str http_listener_address(const struct http_server *server, int listener)
     return str_from(server->listeners.v[listener]->address);
 }
 
-/* Life */
+/* ---- Lifecycle ---- */
 
 struct http_server *http_server_new(struct loop *loop, const struct http_server_options *options)
 {
@@ -415,7 +420,7 @@ void http_server_free(struct http_server *s)
     VEC_CLEAR(&s->listeners);
     buf_clear(&s->scratch);
     if (s->later_posted)
-        s->freed = true; /* on_later is on its way, and frees it */
+        s->freed = true; /* on_later is already posted and will free s. */
     else
         free(s);
 }

@@ -1,11 +1,15 @@
-/* HTTP/1.1 over TCP, with or without TLS, on libevent's bufferevents, reading by
- * common/io/server/http_reader.h. It guards itself: absolute deadlines for everything a client has
- * to do, caps on connections, heads, bodies and the memory of all bodies, a pause when descriptors
- * run out. The time the application takes to answer is the application's affair.
+/* An HTTP/1.1 server with optional TLS, built on libevent's bufferevents and the parser in
+ * common/io/server/http_reader.h. It owns the listeners and their connections, and runs entirely on
+ * the loop's thread.
  *
- * One request at a time per connection; pipelined ones wait their turn. A request is named by its
- * id; replying to an id whose client has gone is a no-op, so late answers need no bookkeeping.
- * Everything runs on the loop's thread. */
+ * The server protects itself against slow and excessive clients. Every client action has an
+ * absolute deadline. There are limits on connections, header size, body size and the total memory
+ * for bodies, and accepting pauses when file descriptors run out. The server does not limit how
+ * long the application takes to reply.
+ *
+ * Each connection handles one request at a time, so pipelined requests wait. Requests are
+ * identified by ID. A reply for a client that has disconnected is ignored, so the application needs
+ * no bookkeeping for late replies. */
 #pragma once
 
 #include "common/base/err.h"
@@ -13,129 +17,155 @@
 #include "common/io/sys/loop.h"
 
 struct http_server;
-struct tls_server; /* common/io/tls/tls_server.h */
-struct tls_peer;   /* common/io/tls/tls_server.h */
+struct tls_server; /* Defined in common/io/tls. */
+struct tls_peer;   /* Defined in common/io/tls/tls_server.h. */
 
 struct http_peer {
-    struct str address; /* numeric, without port */
+    struct str address; /* Numeric address without the port. */
     uint16_t port;
-    bool tls;                    /* the connection is encrypted */
-    bool unix_socket;            /* it came by one: of this machine */
-    const struct tls_peer *cert; /* the client's certificate; NULL: none */
+    bool tls;                    /* True if the connection is encrypted. */
+    bool unix_socket;            /* True if the client connected locally through a Unix socket. */
+    const struct tls_peer *cert; /* The client's certificate, or NULL if it sent none. */
 };
 
-/* Lives until the last part of the reply, or until on_close. */
+/* A request is valid until the last part of its reply is submitted, or until on_close is called. */
 struct http_request {
-    uint64_t id; /* never reused, never 0 */
+    uint64_t id; /* Never 0 and never reused. */
     struct http_server *server;
     struct str method, path, query, body, target;
     const struct http_header *headers;
     size_t headers_n;
     struct http_peer peer;
-    struct str user; /* whom http_admit named; empty: nobody gave a password */
+    struct str user; /* User name passed to http_admit. Empty if no user was authenticated. */
     int minor;
 };
 
-struct str http_request_header(const struct http_request *req,
-                               const char *name); /* p NULL: absent */
+/* Returns the value of the first header with that name. p is NULL if there is none. */
+struct str http_request_header(const struct http_request *req, const char *name);
 
 typedef void (*http_on_request)(const struct http_request *req, void *arg);
-/* on_close: the client went, or was put out, before the last part of the reply. on_drain: the
- * socket took what was written and `more` was set: write the next part. */
+/* Type of on_close and on_drain. on_close is called if the connection closes before the last part
+ * of the reply. on_drain is called when a part with `more` set has been written to the socket, and
+ * the application should then send the next part. */
 typedef void (*http_on_id)(struct http_server *server, uint64_t id, void *arg);
 
-/* Decides who may ask, before on_request. It calls http_admit or http_reply for the id, at once or
- * later. headers gives lines ("Name: value\r\n"…) for each reply; NULL: none. */
+/* Authenticates requests before they reach on_request. `authenticate` must call http_admit or
+ * http_reply for the request, immediately or later. `headers` returns header lines in the form
+ * "Name: value\r\n" to add to every reply, and may be NULL. */
 struct http_guard {
     void (*authenticate)(const struct http_request *req, void *arg);
     struct str (*headers)(void *arg);
-    http_on_id gone; /* the client left while the guard was thinking; may be NULL */
+    http_on_id gone; /* Called if the client disconnects during authentication. May be NULL. */
     void *arg;
 };
 
 struct http_listener_options {
-    const char *address; /* "host:port", "[v6]:port", ":port", "vsock://:port"; port 0: any */
-    int fd;              /* > 0: a listening socket that was handed over, instead; taken */
+    /* "host:port", "[v6]:port", ":port" or "vsock://:port". Port 0 selects any free port. */
+    const char *address;
+    /* If greater than 0, an existing listening socket to use instead of `address`. The server takes
+     * ownership of it. */
+    int fd;
     http_on_request on_request;
-    http_on_id on_close, on_drain; /* may be NULL */
+    http_on_id on_close, on_drain; /* Both may be NULL. */
     void *arg;
-    struct tls_server *tls;         /* NULL: plain. Lends; outlives the server */
-    const struct http_guard *guard; /* NULL: everybody. Lends; outlives the server */
-    size_t body_bytes_max;          /* 0: HTTP_BODY_BYTES_DEFAULT */
-    bool impatient; /* its clients give up on a handshake after handshake_ms, and come again */
+    struct tls_server *tls; /* NULL for plain HTTP. Borrowed, and must outlive the server. */
+    /* NULL to allow all requests. Borrowed, and must outlive the server. */
+    const struct http_guard *guard;
+    size_t body_bytes_max; /* 0 means HTTP_BODY_BYTES_DEFAULT. */
+    /* Set if clients abandon a handshake after handshake_ms and retry. Under overload, the server
+     * then drops connections that have waited too long. */
+    bool impatient;
 };
 
-/* 0 in a field means its default. Deadlines are absolute, not per read. */
+/* A zero member selects its default. Timeouts apply to a whole phase, not to each read. */
 struct http_server_options {
     size_t line_bytes_max, head_bytes_max, headers_max;
-    size_t body_total_bytes_max; /* of all requests being read or answered; default 512 MiB */
-    unsigned connections_max;    /* default: RLIMIT_NOFILE - 128, at least 16 */
-    unsigned connections_ip_max; /* default: half of connections_max; loopback is not counted */
-    int64_t handshake_ms;        /* TLS; 5 s */
-    int64_t head_ms;             /* from the request's first byte, or from accepting; 5 s */
-    int64_t body_ms;             /* 10 s plus body size / body_bytes_s */
-    int64_t body_bytes_s;        /* 16 KiB/s; chunked bodies earn time as they come */
-    int64_t drain_ms;            /* the client's time to take a reply (a part of it); 30 s + size */
-    int64_t idle_ms;             /* between requests; 10 min */
-    int64_t age_ms;              /* of a connection; the next answer then ends it; 1 h */
-    uint64_t requests_max;       /* of a connection; default 100 000 */
-    int64_t accept_pause_ms;     /* after EMFILE; 100 ms */
+    /* Memory limit for all requests being read or answered. Default 512 MiB. */
+    size_t body_total_bytes_max;
+    unsigned connections_max; /* Defaults to RLIMIT_NOFILE - 128, but at least 16. */
+    /* Limit per client address, except loopback. Defaults to half of connections_max. */
+    unsigned connections_ip_max;
+    int64_t handshake_ms; /* Timeout for the TLS handshake. Default 5 s. */
+    /* Timeout for the request headers, counted from their first byte. Also limits how long a new
+     * connection may send nothing. Default 5 s. */
+    int64_t head_ms;
+    /* Timeout for the request body, extended by its size divided by body_bytes_s. Default 10 s. */
+    int64_t body_ms;
+    /* Minimum transfer rate. The deadline of a chunked body is extended as its data arrives.
+     * Default 16 KiB/s. */
+    int64_t body_bytes_s;
+    /* Timeout for the client to read a reply or one part of it, extended by its size divided by
+     * body_bytes_s. Default 30 s. */
+    int64_t drain_ms;
+    int64_t idle_ms; /* Timeout between requests. Default 10 min. */
+    /* Maximum connection age, after which the next reply closes the connection. Default 1 h. */
+    int64_t age_ms;
+    uint64_t requests_max;   /* Maximum number of requests per connection. Default 100,000. */
+    int64_t accept_pause_ms; /* How long to stop accepting after EMFILE. Default 100 ms. */
 };
 
-/* Monotonic counters unless named otherwise. */
+/* All members are monotonic counters, except those marked as gauges. */
 struct http_server_stats {
-    uint64_t connections_open; /* gauge */
+    uint64_t connections_open; /* Gauge. */
     uint64_t connections_accepted;
     uint64_t refused_total_cap, refused_ip_cap, refused_body_memory, refused_revoked;
     uint64_t accept_pauses;
     uint64_t handshake_failures;
-    uint64_t refused_crowded; /* TLS: it had waited too long, among many */
+    /* TLS connections dropped after waiting too long in a busy accept queue. */
+    uint64_t refused_crowded;
     uint64_t requests;
-    uint64_t bad_requests; /* framing anomalies and exceeded sizes */
-    uint64_t unauthorized; /* 401 and 429 of a guard */
+    uint64_t bad_requests; /* Requests that were malformed or exceeded a size limit. */
+    uint64_t unauthorized; /* Requests rejected by a guard, for example with 401 or 429. */
     uint64_t timeouts_handshake, timeouts_head, timeouts_body, timeouts_drain, timeouts_idle;
     uint64_t closed_age;
-    uint64_t clients_gone; /* before their reply was complete */
-    uint64_t body_bytes;   /* gauge: memory of bodies, and their heads, held now */
+    uint64_t clients_gone; /* Connections closed before the reply was complete. */
+    uint64_t body_bytes;   /* Gauge of the memory held by request bodies and headers. */
 };
 
 struct http_server *http_server_new(struct loop *loop, const struct http_server_options *options);
-/* Closes everything at once; on_close runs for what was pending. */
+/* Closes all listeners and connections immediately, and calls on_close for pending requests. */
 void http_server_free(struct http_server *server);
 
-/* ret_port is the port bound. Log the address by http_listener_address. Returns a listener number
- * >= 0 or a negative errno. */
+/* Adds a listener and stores the bound port in *ret_port. Returns the listener's index, which can
+ * be passed to http_listener_address for logging, or a negative errno. */
 MUST_CHECK int http_server_listen(struct http_server *server,
                                   const struct http_listener_options *options, uint16_t *ret_port,
                                   struct err *err);
-struct str http_listener_address(const struct http_server *server, int listener); /* "ip:port" */
+/* Returns the bound address, for example "ip:port". */
+struct str http_listener_address(const struct http_server *server, int listener);
 
-/* Accepts no more, closes idle connections, lets requests in flight finish, closes the rest at
- * deadline_mono_ms. done runs once, on the loop, when no connection is left. */
+/* Starts a graceful shutdown. Stops accepting, closes idle connections and lets active requests
+ * finish. Connections still open at deadline_mono_ms are closed. `done` is called once, on the
+ * loop, when no connections remain. */
 void http_server_stop(struct http_server *server, int64_t deadline_mono_ms, loop_fn done,
                       void *arg);
 
 struct http_reply {
     int status;
-    struct str content_type; /* empty: no Content-Type */
+    struct str content_type; /* If empty, no Content-Type header is sent. */
     const struct http_header *headers;
     size_t headers_n;
     struct str body;
-    bool more;  /* the body goes on: chunked, on HTTP/1.0 until close */
-    bool close; /* end the connection afterwards */
+    /* True if more body parts follow. They are chunked, except on HTTP/1.0, where closing the
+     * connection ends the body. */
+    bool more;
+    bool close; /* If true, the connection is closed after the reply. */
 };
 
-/* Copies what it is given. */
+/* http_reply sends a reply or its first part, and http_reply_part sends the following parts. Both
+ * copy the data. */
 void http_reply(struct http_server *server, uint64_t id, const struct http_reply *reply);
 void http_reply_part(struct http_server *server, uint64_t id, struct str body, bool more);
-/* An error in the way of the API that was asked: {"error":"…"} below /api/v1/, which is our own,
- * and else plain text, as Alertmanager answers. text is a line with its end. The body lies in b. */
+/* Builds an error reply in the format of the requested API. tocsin's own API under /api/v1/ gets
+ * JSON with an "error" key. Other paths get plain text, as in Alertmanager. `text` is one line
+ * including its newline. The body is stored in b. */
 struct http_reply http_error(const struct http_request *req, int status, struct str text,
                              struct buf *b);
-/* A reply of text/plain; charset=utf-8. */
+/* Sends a reply with the content type "text/plain; charset=utf-8". */
 void http_reply_text(struct http_server *server, uint64_t id, int status, struct str text);
-void http_admit(struct http_server *server, uint64_t id, struct str user); /* for guards */
-/* Ends the connection of a reply that can't be completed. on_close does not run. */
+/* Called by a guard to accept the request and pass it to on_request. */
+void http_admit(struct http_server *server, uint64_t id, struct str user);
+/* Closes the connection when a reply cannot be completed. Does not call on_close. */
 void http_abort(struct http_server *server, uint64_t id);
 
 const struct http_server_stats *http_server_stats(const struct http_server *server);

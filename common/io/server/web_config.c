@@ -19,24 +19,25 @@
 #define FILE_BYTES_MAX MIB(1)
 #define THREADS 2
 #define RESULTS_MAX 256
-#define CREDENTIALS_MAX 1024 /* base64 decoded; longer ones are nobody's */
+#define CREDENTIALS_MAX 1024 /* Limit after base64 decoding. Longer credentials are rejected. */
 #define SECRET_BYTES 32
-/* A good file whose certificates did not load is tried again: they may come later. */
+/* Retry interval for a valid file whose certificates failed to load, because they may be installed
+ * later. */
 #define RETRY_MS MS_PER_MIN
 
-struct result { /* of one pair of user and password */
+struct result { /* Cached result of checking one user name and password. */
     UT_hash_handle hh;
     uint8_t key[SHA256_BYTES];
     bool good;
 };
 
-/* A password on its way through the worker. */
+/* A password check that is queued or running on a worker thread. */
 struct login {
-    TAILQ_ENTRY(login) link; /* in web->logins */
+    TAILQ_ENTRY(login) link; /* Entry in web->logins. */
     struct web_config *web;
-    const struct http_request *req; /* lent; NULL: the client has gone */
+    const struct http_request *req; /* Borrowed. NULL if the client has disconnected. */
     uint8_t key[SHA256_BYTES];
-    bool known; /* the user is in the file; else the hash is somebody else's */
+    bool known; /* True if the user is in the file. Otherwise `hash` is another user's hash. */
     bool good;
     char user[CREDENTIALS_MAX + 1], password[CREDENTIALS_MAX + 1], hash[64];
 };
@@ -47,23 +48,24 @@ struct web_config {
     struct str base_dir;
     struct loop_timer poll;
     struct file_mark seen;
-    struct arena *arena; /* of file */
+    struct arena *arena; /* Memory for `file`. */
     struct web_file file;
     bool anonymous_rejected;
     struct web_config_observer observer;
-    int64_t tls_again_mono_ms; /* when to try its certificates again; TIME_NEVER: they are in */
+    /* Time to retry loading the certificates, or TIME_NEVER if they are loaded. */
+    int64_t tls_again_mono_ms;
     struct tls_server *tls;
     struct http_guard guard;
     struct worker_pool *workers;
     TAILQ_HEAD(, login) logins;
-    struct result *results; /* the oldest first */
+    struct result *results; /* Cache of password checks, oldest first. */
     uint8_t secret[SECRET_BYTES];
-    int64_t rate_full_us; /* when the bucket was, or will be, full again */
+    int64_t rate_full_us; /* Time at which the rate limiter's token bucket is full again. */
     struct log_every log_proxy;
     struct web_config_stats stats;
 };
 
-/* The file */
+/* ---- Loading the file ---- */
 
 static int file_load(struct web_config *w, struct arena *a, struct web_file *ret,
                      struct mistakes *m, struct err *err)
@@ -79,13 +81,13 @@ static int file_load(struct web_config *w, struct arena *a, struct web_file *ret
         r = web_file_parse(buf_str(&text), w->base_dir, a, ret, m);
     if (r < 0 && m->n > 0)
         err_set(err, r, "%s:%d: %s", w->path, m->v[0].line, m->v[0].text);
-    OPENSSL_cleanse(text.p, text.n); /* inline keys */
+    OPENSSL_cleanse(text.p, text.n); /* The file may contain inline private keys. */
     return r;
 }
 
 enum protection {
-    PROTECTION_NONE,     /* nobody can log in */
-    PROTECTION_OPTIONAL, /* clients can log in, but anonymous requests are admitted too */
+    PROTECTION_NONE,     /* No authentication method is configured. */
+    PROTECTION_OPTIONAL, /* Clients can log in, but anonymous requests are also accepted. */
     PROTECTION_REQUIRED,
 };
 
@@ -98,8 +100,8 @@ static enum protection protection_of(const struct web_file *file, enum tls_clien
     return PROTECTION_NONE;
 }
 
-/* This can differ from the file, because TLS is only turned on or off by a restart, and because
- * new certificates may fail to load. */
+/* Returns the client authentication mode in use. It can differ from the file, because TLS is only
+ * turned on or off by a restart, and because new certificates may fail to load. */
 static enum tls_client_auth active_client_auth(const struct web_config *w)
 {
     struct tls_server_info info = {.client_auth = TLS_NO_CLIENT_CERT};
@@ -125,7 +127,8 @@ static int check_authentication_kept(struct web_config *w, const struct web_file
                    w->path);
 }
 
-/* An editor or a full disk can leave an empty file behind. */
+/* Rejects an empty file if TLS is on, because an editor or a full disk can leave an empty file
+ * behind. */
 static int check_emptied(const struct web_config *w, const struct web_file *file, struct err *err)
 {
     bool nothing = file->users_n == 0 && !file->has_tls && file->headers.n == 0 &&
@@ -145,8 +148,9 @@ static int tls_follow(struct web_config *w, const struct web_file *file, struct 
     return w->tls != NULL ? tls_server_change(w->tls, &file->tls, err) : 0;
 }
 
-/* Takes *arena and returns the previous one in it if the file becomes active. A file can become
- * active although its certificates fail to load, so that user changes do not wait for them. */
+/* Activates the parsed file. If it becomes active, w takes ownership of *arena, and *arena is set
+ * to the previous arena. The file can become active even if its certificates fail to load, so that
+ * a certificate problem does not delay changes to the users. */
 static int apply(struct web_config *w, const struct web_file *file, struct arena **arena,
                  struct err *err)
 {
@@ -217,11 +221,11 @@ static void on_poll(void *arg)
 
     file_mark_take(w->path, &mark);
     if (!file_mark_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_again_mono_ms)
-        (void)!web_config_reload(w, &err); /* it has logged */
+        (void)!web_config_reload(w, &err); /* Any error has already been logged. */
     loop_timer_set(&w->poll, loop_now(w->loop).mono_ms + TLS_SERVER_POLL_MS);
 }
 
-/* Answers */
+/* ---- Responses ---- */
 
 static void answer(const struct web_config *w, const struct http_request *req, int status,
                    const char *text)
@@ -251,10 +255,11 @@ static void decide(struct web_config *w, const struct http_request *req, bool go
     answer(w, req, 401, "Unauthorized\n");
 }
 
-/* What was found out before */
+/* ---- Cache of password checks ---- */
 
-/* Lengths come first, so that no two pairs run together; the secret makes the table worthless to
- * who reads memory; the hash makes an entry void when the user's changes. */
+/* Computes the cache key for a login. The length prefixes keep different pairs of user and password
+ * from colliding. The secret salts the key, so that the cache entries alone do not help to guess
+ * passwords. Including the bcrypt hash invalidates the entry when the user's password changes. */
 static void result_key(const struct web_config *w, const struct login *l, uint8_t ret[SHA256_BYTES])
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -293,7 +298,7 @@ static void result_keep(struct web_config *w, const uint8_t key[SHA256_BYTES], b
     HASH_ADD(hh, w->results, key, sizeof(r->key), r);
 }
 
-/* Passwords */
+/* ---- Password checks ---- */
 
 static void login_free(struct login *l)
 {
@@ -301,7 +306,7 @@ static void login_free(struct login *l)
     free(l);
 }
 
-static void login_work(void *arg) /* on a worker's thread */
+static void login_work(void *arg) /* Checks the password. Runs on a worker thread. */
 {
     struct login *l = arg;
     struct crypt_data *data = xcalloc(1, sizeof(*data));
@@ -326,7 +331,7 @@ static void login_done(void *arg)
     login_free(l);
 }
 
-/* "Basic base64(user:password)" */
+/* Parses an Authorization header of the form "Basic base64(user:password)". */
 static bool credentials_read(struct str header, struct login *l)
 {
     struct str prefix = str_sub(header, 0, 6), pair;
@@ -336,7 +341,9 @@ static bool credentials_read(struct str header, struct login *l)
 
     if (!str_eq_nocase(prefix, STR("Basic ")))
         return false;
-    buf_reserve(&text, CREDENTIALS_MAX); /* so that no copy of a password is left behind */
+    /* Allocate the full size now, so that growing the buffer cannot leave a copy of the password in
+     * freed memory. */
+    buf_reserve(&text, CREDENTIALS_MAX);
     good = base64_read(&text, str_trim(str_sub(header, 6, header.n)), false, NULL) &&
            !text.overflow && memchr(text.p, '\0', text.n) == NULL;
     pair = buf_str(&text);
@@ -350,8 +357,8 @@ static bool credentials_read(struct str header, struct login *l)
     return good;
 }
 
-/* An unknown user is compared with the first one's hash, and refused whatever comes out: it takes
- * as long. */
+/* Selects the bcrypt hash to check. An unknown user is checked against the first user's hash and
+ * then always rejected, so that timing does not reveal which users exist. */
 static void hash_choose(const struct web_config *w, struct login *l)
 {
     const struct web_user *user = &w->file.users[0];
@@ -390,9 +397,10 @@ static void login_begin(struct web_config *w, const struct http_request *req, st
     TAILQ_INSERT_TAIL(&w->logins, l, link);
 }
 
-/* The guard */
+/* ---- HTTP guard ---- */
 
-/* A bucket of `burst` that fills by one each interval, kept as the time when it is full. */
+/* Applies the rate limit, a token bucket of size `burst` that gains one token per interval. The
+ * bucket is represented by the time at which it is full again. */
 static bool rate_allows(struct web_config *w)
 {
     int64_t interval = w->file.rate_interval_us, now = clock_mono_us();
@@ -406,7 +414,8 @@ static bool rate_allows(struct web_config *w)
     return true;
 }
 
-/* Says what the proxy, or who is taken for it, does wrong: nobody else notices. */
+/* Logs a rate-limited warning about an invalid or untrusted proxy header, because the problem would
+ * otherwise go unnoticed. */
 static void tell_proxy(struct web_config *w, const struct http_request *req, const char *what,
                        const char *why)
 {
@@ -417,7 +426,8 @@ static void tell_proxy(struct web_config *w, const struct http_request *req, con
                  KV("reason", why), KV("suppressed", suppressed));
 }
 
-/* True: a proxy has named the user, or tried to, and the request is dealt with. */
+/* Handles the proxy's user header. Returns true if the request was accepted or rejected based on
+ * that header, and false if normal authentication should continue. */
 static bool proxy_decides(struct web_config *w, const struct http_request *req)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -455,9 +465,10 @@ static void on_authenticate(const struct http_request *req, void *arg)
     if (!rate_allows(w)) {
         answer(w, req, 429, "Too Many Requests\n");
     } else if (proxy_decides(w, req)) {
-        /* it has named the user, or been refused */
+        /* The request has already been accepted or rejected. */
     } else if (w->file.users_n == 0) {
-        http_admit(req->server, req->id, STR_EMPTY); /* a certificate speaks for itself */
+        /* No password is required. Any client certificate was checked by the TLS layer. */
+        http_admit(req->server, req->id, STR_EMPTY);
     } else {
         l = xcalloc(1, sizeof(*l));
         if (credentials_read(http_request_header(req, "Authorization"), l)) {
@@ -486,7 +497,7 @@ static struct str on_headers(void *arg)
     return w->file.headers;
 }
 
-/* Life */
+/* ---- Lifecycle ---- */
 
 static int web_config_start(struct web_config *w, struct mistakes *m, struct err *err)
 {

@@ -1,18 +1,22 @@
-/* web.config.file, as Prometheus' exporter-toolkit and thus Alertmanager read it: TLS of the web
- * listener, basic authentication, response headers. Used through struct http_guard.
+/* Loads and applies web.config.file, which configures TLS, basic authentication and response
+ * headers for the web listener. The format is that of the Prometheus exporter-toolkit, which
+ * Alertmanager also uses. A web_config owns the listener's tls_server and provides its http_guard.
  *
  *     tls_server_config: {cert_file, key_file, client_ca_file | cert, key, client_ca (PEM),
  *                         client_auth_type, client_allowed_sans, min_version, max_version,
  *                         cipher_suites, curve_preferences, prefer_server_cipher_suites}
- *     http_server_config: {http2, headers}    http2 is accepted and has no effect
+ *     http_server_config: {http2, headers}    http2 is accepted but has no effect
  *     basic_auth_users: {user: bcrypt hash}
- *     rate_limit: {interval, burst}           of requests, all listeners together
- *     auth_proxy: {networks, user_header, logout_url}    ours: common/io/server/auth_proxy.h
+ *     rate_limit: {interval, burst}           one request limit shared by all listeners
+ *     auth_proxy: {networks, user_header, logout_url}    tocsin extension, see auth_proxy.h
  *
- * Users and headers follow the file within TLS_SERVER_POLL_MS, certificates follow theirs; whether
- * TLS is on is settled at start. While the file is bad, gone or empty, the one before stays in
- * force. Passwords are compared by bcrypt on a worker; unknown users cost the same; results are
- * kept, keyed by a SHA-256 that a random value per process starts. When too many wait: 429. */
+ * Changes to the file and to the certificates take effect within TLS_SERVER_POLL_MS, but turning
+ * TLS on or off requires a restart. While the file is invalid, missing or empty, the previous
+ * configuration stays active.
+ *
+ * Passwords are checked with bcrypt on worker threads, and the check takes equally long for unknown
+ * users. Results are cached under a SHA-256 hash that is salted with a random per-process secret.
+ * If too many checks are queued, requests get status 429. */
 #pragma once
 
 #include "common/io/server/auth_proxy.h"
@@ -20,54 +24,58 @@
 #include "common/io/sys/worker.h"
 #include "common/io/tls/tls_server.h"
 
-#define WEB_CONFIG_QUEUE_MAX 16 /* logins waiting for a worker */
+#define WEB_CONFIG_QUEUE_MAX 16 /* Maximum number of password checks waiting for a worker. */
 
 struct web_config;
 
-/* path NULL or "": no TLS, nobody is asked. The file must be good at start: mistakes has all that
- * is wrong with it, and err the first. */
+/* Loads the file. If path is NULL or empty, there is no TLS and no authentication. Fails if the
+ * file is invalid, in which case `mistakes` lists all errors and err holds the first one. */
 MUST_CHECK int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
                               struct mistakes *mistakes, struct err *err);
-void web_config_free(struct web_config *w); /* after the http_server */
+void web_config_free(struct web_config *w); /* Call this after freeing the http_server. */
 
-/* Both lend and live as long as the web_config. */
-struct tls_server *web_config_tls(struct web_config *w); /* NULL: plain */
+/* The results of these two functions are borrowed and valid until the web_config is freed. */
+struct tls_server *web_config_tls(struct web_config *w); /* Returns NULL if TLS is off. */
 const struct http_guard *web_config_guard(struct web_config *w);
 
 struct web_config_observer {
     /* Called before the guard answers req with an error. */
     void (*on_rejected)(const struct http_request *req, int status, void *arg);
-    void (*on_reloaded)(void *arg); /* after every reload, whether or not it succeeded */
+    void (*on_reloaded)(void *arg); /* Called after every reload, even if it failed. */
     void *arg;
 };
 void web_config_observe(struct web_config *w, struct web_config_observer observer);
 
-/* A reload is rejected if it would admit anonymous requests that are rejected now, or if it would
- * remove the last way to log in. Set this if the application rejects anonymous requests itself, so
- * that a reload can replace passwords with a proxy or with optional client certificates. */
+/* Declares whether the application itself rejects anonymous requests. A reload normally fails if it
+ * would allow anonymous requests that are currently rejected, or remove the last way to log in.
+ * With this set, a reload may replace passwords with a proxy or with optional client
+ * certificates. */
 void web_config_set_anonymous_rejected(struct web_config *w, bool rejected);
 
-/* Whether anybody can prove who they are: users, client certificates that are verified, or those
- * whom a proxy has logged in. */
+/* Returns true if any authentication method is configured: basic authentication, verified client
+ * certificates or an authenticating proxy. */
 bool web_config_authenticates(const struct web_config *w);
 
-const struct web_proxy *
-web_config_proxy(const struct web_config *w); /* lent until the next event */
+/* Returns the proxy settings. The pointer is borrowed and valid until the next loop event. */
+const struct web_proxy *web_config_proxy(const struct web_config *w);
 
-/* Reads the file and the certificates again whether or not they changed (SIGHUP). */
+/* Reloads the file and the certificates even if they have not changed. Used for SIGHUP. */
 MUST_CHECK int web_config_reload(struct web_config *w, struct err *err);
 
 struct web_config_stats {
     uint64_t reloads, reloads_failed;
     uint64_t logins, cache_hits, refused, queue_full;
-    uint64_t proxy_named, proxy_ignored, proxy_bad; /* names in the header of a proxy */
-    struct load_state load;                         /* of the file and its certificates */
-    bool authentication_removed; /* the file is not active because it turns off authentication */
+    /* Requests whose proxy user header was accepted, ignored or invalid. */
+    uint64_t proxy_named, proxy_ignored, proxy_bad;
+    struct load_state load; /* Reload status of the file and its certificates. */
+    /* True if the file was rejected because it would turn off authentication. */
+    bool authentication_removed;
 };
 void web_config_stats_get(const struct web_config *w, struct web_config_stats *ret);
 
 bool web_config_has_file(const struct web_config *w);
 
-/* Checks the text alone, for `check-config`; the latter as web_config_authenticates. */
+/* Validates the content of a file without loading its certificates, for `check-config`.
+ * *ret_authenticates has the same meaning as the result of web_config_authenticates. */
 MUST_CHECK int web_config_check(struct str text, bool *ret_authenticates,
                                 struct mistakes *mistakes);

@@ -68,7 +68,7 @@ static const struct config_section rate_section = {"rate_limit", KEYS(rate_field
 static const struct config_field top_fields[] = {
     KEY_AT(tls_server_config, tls, NODE, ""),  KEY_AT(http_server_config, http, NODE, ""),
     KEY_AT(basic_auth_users, users, NODE, ""), KEY_AT(rate_limit, rate, NODE, ""),
-    KEY_AT(auth_proxy, proxy, NODE, ""), /* ours */
+    KEY_AT(auth_proxy, proxy, NODE, ""), /* tocsin extension. */
 };
 const struct config_section web_file_section = {"web configuration", KEYS(top_fields)};
 
@@ -86,7 +86,8 @@ static const struct name_value auth_types[] = {
     {"RequireAndVerifyClientCert", TLS_REQUIRE_AND_VERIFY_CLIENT_CERT},
 };
 
-/* Versions before 1.2 are taken and raised: a file that allows them also allows 1.2. */
+/* Versions older than TLS 1.2 are accepted but raised to 1.2, because a file that allows them also
+ * allows 1.2. */
 static const struct name_value versions[] = {
     {"", 0},
     {"TLS10", TLS1_2_VERSION},
@@ -98,7 +99,7 @@ static const struct name_value versions[] = {
 struct parser {
     struct config_loader l;
     struct str base_dir;
-    int line; /* of the block being read */
+    int line; /* Line number of the section being parsed. */
 };
 
 static void name_lookup(const struct parser *p, const char *what, struct str text,
@@ -137,7 +138,8 @@ static const char *ciphers_text(const struct parser *p, const struct str_list *n
                          STR_ARG(names->v[i]));
             continue;
         }
-        if (str_starts(str_from(name), STR("TLS_"))) /* 1.3's are not chosen, in Go neither */
+        /* Skip TLS 1.3 cipher suites, which are not configurable, as in Go. */
+        if (str_starts(str_from(name), STR("TLS_")))
             continue;
         text = arena_fmt(p->l.arena, STR_FMT "%s%s", STR_ARG(text), text.n > 0 ? ":" : "", name);
     }
@@ -236,7 +238,8 @@ void web_file_tls_load(const struct yaml_node *node, struct str base_dir, struct
     tls_load(&p, node, ret);
 }
 
-/* Headers and the values they may have; none listed: any. An empty value leaves the header out. */
+/* Allowed response headers and their allowed values. If no values are listed, any value is allowed.
+ * Configuring an empty value omits the header. */
 static const struct {
     const char *name, *values[2];
 } header_rules[] = {
@@ -313,7 +316,8 @@ static void users_load(struct parser *p, const struct yaml_node *n, struct web_f
 
         users[i].name = arena_str(p->l.arena, n->keys[i]);
         users[i].hash = arena_str(p->l.arena, hash);
-        if (!is_bcrypt(users[i].hash.p)) /* never printed: it may be a password by mistake */
+        /* Never print the hash, because it may be a plaintext password entered by mistake. */
+        if (!is_bcrypt(users[i].hash.p))
             mistakes_add(p->l.mistakes, n->key_lines[i], "user \"" STR_FMT "\": not a bcrypt hash",
                          STR_ARG(n->keys[i]));
     }
@@ -347,7 +351,8 @@ int web_file_parse(struct str text, struct str base_dir, struct arena *a, struct
         config_load(&p.l, raw.rate, &rate_section, &rate);
     if (!is_absent(raw.proxy))
         web_proxy_load(&p.l, raw.proxy, &file.proxy);
-    file.rate_interval_us = max_i64(rate.interval_ms, 0) * 1000; /* below 0: no limit, as in Go */
+    /* A negative interval disables the limit, as in Go. */
+    file.rate_interval_us = max_i64(rate.interval_ms, 0) * 1000;
     file.rate_burst = rate.burst;
     if (m->n > before)
         return -EINVAL;
