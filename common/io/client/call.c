@@ -1,3 +1,5 @@
+/* Validates a client_request and copies it into a struct call, the client's own representation of
+ * an accepted request. */
 #include "common/io/client/client_internal.h"
 
 #include "common/base/ascii.h"
@@ -5,7 +7,8 @@
 #include <curl/curl.h>
 #include <stdlib.h>
 
-/* What of a mail goes onto a line of the dialogue by itself. */
+/* Validates the email fields that are sent in SMTP commands, so that they cannot inject other
+ * commands. */
 static int check_mail(const struct engine_mail *m, struct err *err)
 {
     const struct str texts[] = {m->host, m->port, m->hello, m->from, m->username, m->identity};
@@ -63,12 +66,12 @@ int client_check_request(const struct client_request *r, struct err *err)
     return 0;
 }
 
-/* Appends a NUL-terminated copy at *at and moves on. */
+/* Copies s to *at with a terminating NUL, advances *at, and returns the copy. */
 static char *put(char **at, struct str s)
 {
     char *p = *at;
 
-    if (s.n > 0)             /* the end is set below */
+    if (s.n > 0)             /* The terminating NUL is added below. */
         memcpy(p, s.p, s.n); // NOLINT(bugprone-not-null-terminated-result)
     p[s.n] = '\0';
     *at += s.n + 1;
@@ -89,7 +92,8 @@ size_t client_call_bytes(const struct client_request *r)
     return n;
 }
 
-/* bücher.example as certificates and resolvers have it; what is no such name stays. */
+/* Converts an internationalized host name such as bücher.example to the Punycode form used in
+ * certificates and DNS. Returns the host unchanged if it cannot be converted. */
 static struct str ascii_host(struct str host, struct arena *a)
 {
     CURLU *u = curl_url();
@@ -122,7 +126,7 @@ static void copy_mail(struct call *call, const struct engine_mail *from)
                                  &m->identity, &m->password, &m->secret, &m->from};
 
     *m = *from;
-    m->tls = NULL; /* the queue's transport has it */
+    m->tls = NULL; /* The TLS settings are kept in the queue's transport. */
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         *texts[i] = arena_str(a, *texts[i]);
     if (!is_ascii(m->host))

@@ -28,7 +28,7 @@ const char *client_outcome_name(enum client_outcome o)
     return names[o];
 }
 
-/* --- Queues and pools --- */
+/* ---- Queues and pools ---- */
 
 static bool has_room(const struct client *c, const struct request_queue *l)
 {
@@ -53,8 +53,9 @@ void client_queue_refile(struct client *c, struct request_queue *l)
     }
 }
 
-/* The key is "queue\0scheme://host:port\0tls profile transport peer"; whether the port is spelt out
- * does not matter enough to parse it. */
+/* Returns the queue for a request, creating it if necessary. The key is
+ * "queue\0scheme://host:port\0tls profile transport peer". The port is not normalized, so spelling
+ * out the default port gives a separate queue, which is harmless. */
 struct request_queue *client_queue_for(struct client *c, const struct client_request *r,
                                        struct str origin, struct client_profile *profile,
                                        struct client_transport *transport)
@@ -107,8 +108,9 @@ static void set_timer(struct client *c)
     loop_timer_set(&c->timer, TAILQ_EMPTY(&c->broken) ? next_ms : loop_now(c->loop).mono_ms);
 }
 
-/* Pools with old certificates go when their last transfer ends, those that nobody uses any more
- * after a while, with the descriptors of their connections. The plain one stays. */
+/* Frees pools that are no longer needed, which closes their connections. A pool with outdated
+ * certificates is freed after its last transfer, and an unused pool after a timeout. The default
+ * pool, which has no TLS profile or transport, is kept. */
 static void on_idle(void *arg)
 {
     struct client *c = arg;
@@ -162,9 +164,9 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
     return pool;
 }
 
-/* --- Calls --- */
+/* ---- Calls ---- */
 
-/* Takes a queued call off its queue; the queue is not yet refiled. */
+/* Removes a call from its queue. The caller must then call client_queue_refile. */
 static void unqueue(struct client *c, struct call *call)
 {
     TAILQ_REMOVE(&call->queue->calls, call, link);
@@ -175,7 +177,8 @@ static void unqueue(struct client *c, struct call *call)
     c->stats.queued_bytes -= call->bytes;
 }
 
-/* Counts as in flight until it is delivered. */
+/* Marks a call that could not be started as failed. It counts as in flight until its result is
+ * delivered. */
 static void break_call(struct client *c, struct call *call, enum client_outcome outcome,
                        const char *why)
 {
@@ -198,7 +201,7 @@ static void take_on(struct client *c, struct call *call)
     heap_set(&c->deadlines, &call->deadline, now_ms + c->opt.patience_ms);
 }
 
-/* The queue is not yet refiled. */
+/* Removes a call from the in-flight counts. The caller must then call client_queue_refile. */
 static void take_off(struct client *c, struct call *call)
 {
     heap_remove(&c->deadlines, &call->deadline);
@@ -208,7 +211,8 @@ static void take_off(struct client *c, struct call *call)
     c->slow -= call->slow;
 }
 
-/* Slow ones never take all of in_flight_max: hung receivers would delay the others. */
+/* Marks a call as slow, which frees its slot in its queue. Slow calls are limited to half of
+ * in_flight_max, so that hung receivers cannot delay the others. */
 static void lose_patience(struct client *c, struct call *call)
 {
     if (c->slow >= c->opt.in_flight_max / 2) {
@@ -233,8 +237,8 @@ void client_fail_queued(struct client *c, struct request_queue *l, enum client_o
     }
 }
 
-/* Starts what may be started. A queue goes to the end of the others after each request, so that one
- * receiver with thousands of them holds up nobody else's. */
+/* Starts as many queued calls as the limits allow. Queues are served round-robin, so that a
+ * receiver with thousands of requests does not delay other receivers. */
 void client_pump(struct client *c)
 {
     struct request_queue *l;
@@ -248,8 +252,10 @@ void client_pump(struct client *c)
             struct err err;
 
             take_on(c, call);
+            /* The failure is reported later from the timer, because on_done must not run inside
+             * client_send. */
             if (client_hop_start(c, call, &outcome, &err) < 0)
-                break_call(c, call, outcome, err.text); /* told by the loop, not from within here */
+                break_call(c, call, outcome, err.text);
         }
         client_queue_refile(c, l);
     }
@@ -323,7 +329,7 @@ static void on_timer(void *arg)
     on_idle(c);
 }
 
-/* --- Sending --- */
+/* ---- Sending ---- */
 
 void client_hurry(struct client *c)
 {
@@ -333,7 +339,8 @@ void client_hurry(struct client *c)
         e = TAILQ_NEXT(e, link);
 }
 
-/* Half of the queue is the most that one queue gets: a hung receiver must leave room for others. */
+/* Returns true if a new request would exceed a queue limit. One queue may use at most half of the
+ * total, so that a hung receiver leaves room for the others. */
 static bool is_full(const struct client *c, const struct request_queue *l, size_t bytes)
 {
     bool starts_now = l->queued == 0 && has_room(c, l) && c->stats.in_flight < c->opt.in_flight_max;
@@ -373,7 +380,8 @@ static int check_new(const struct client *c, const struct client_request *r,
     return 0;
 }
 
-/* The queue of a request, made when there is none. */
+/* Determines the request's profile and transport and returns its queue, creating it if
+ * necessary. */
 static struct request_queue *file(struct client *c, const struct client_request *r,
                                   const struct client_origin *origin)
 {
@@ -410,7 +418,8 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
     int rc;
 
     if (r->receiver && r->mail == NULL && r->url.n <= CLIENT_URL_BYTES_MAX) {
-        client_escape_url(r->url, &url); /* a template may have put labels into it */
+        /* A template may have inserted label values into the URL. */
+        client_escape_url(r->url, &url);
         escaped.url = buf_str(&url);
     }
     rc = check_new(c, &escaped, &origin, err);
@@ -421,7 +430,7 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
         c->stats.refused_full++;
         rc = err_set(err, -ENOSPC, "the queue is full: %zu requests of %zu bytes wait",
                      c->stats.queued, c->stats.queued_bytes);
-        client_queue_refile(c, l); /* it may have been made for this one */
+        client_queue_refile(c, l); /* Free the queue if it was created only for this request. */
         goto out;
     }
     call = client_call_new(&escaped, loop_now(c->loop).mono_ms);
@@ -437,7 +446,8 @@ out:
     return rc;
 }
 
-/* Takes a call out of everything but the table of ids; its queue is left to refile. */
+/* Aborts a call and removes it from everything except the ID table. The caller must then call
+ * client_queue_refile. */
 static void withdraw(struct client *c, struct call *call)
 {
     switch (call->state) {
@@ -491,7 +501,8 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
 
     if (!curl_ready && curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK)
         return err_set(err, -EIO, "libcurl does not start");
-    if (!curl_ready) /* in which libcurl takes the names of hosts such as bücher.example */
+    /* libcurl needs a UTF-8 locale to convert host names such as bücher.example. */
+    if (!curl_ready)
         (void)setlocale(LC_CTYPE, "C.UTF-8");
     curl_ready = true;
     c = xcalloc(1, sizeof(*c));

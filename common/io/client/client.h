@@ -1,20 +1,23 @@
-/* Outgoing HTTP over libcurl's multi-socket API on the loop, and mail: integrations, uplink.
+/* The client for outgoing HTTP requests and email, used by integrations and the uplink. It runs
+ * libcurl's multi-socket API on the event loop, and owns the request queues and the connections.
+ * Call it only from the loop's thread. Name resolution runs in libcurl's own threads.
  *
- * http and https only, no Expect header, no silent second sending of a request that is not
- * idempotent, unless the first cannot have been read. Connections are kept alive and reused, and
- * dropped at the age of CLIENT_CONNECTION_AGE_S, idle ones of receivers much sooner. One thread
- * (the loop's) calls everything here; name resolution happens in libcurl's own threads.
+ * Only http and https URLs are allowed, and no Expect header is sent. A non-idempotent request is
+ * resent automatically only if the server cannot have read the first attempt. Connections are
+ * reused up to an age of CLIENT_CONNECTION_AGE_S, but idle connections to receivers are dropped
+ * much sooner.
  *
- * A request to a receiver gets what its http_config says: TLS, proxy, HTTP/2, credentials, headers,
- * tokens (io/client_profile.h), and redirects are followed here, so that every bound and check
- * holds for each hop. No other request is redirected or asks a proxy.
+ * Requests to a receiver use its http_config for TLS, proxy, HTTP/2, credentials, headers and
+ * tokens (see profile.h). The client follows their redirects itself, so that all limits and checks
+ * apply to each hop. Other requests never follow redirects or use a proxy.
  *
- * Requests are filed by (queue, scheme, host, port, profile). At most `queue_connections` of one
- * such file are in flight, the rest wait in its own queue, first come first served, so that a hung
- * receiver delays no other; give a queue's name to tell apart those who share a host. One that has
- * no answer after `patience_ms` makes room for the next, until such requests are half of all that
- * may be in flight: of several servers behind a name one may hang. Above all queues stand
- * `in_flight_max` and `queue_max`; queues take turns for what in_flight_max leaves. */
+ * Each combination of queue name, scheme, host, port and profile has its own FIFO queue with at
+ * most `queue_connections` requests in flight, so a hung receiver does not delay the others. Use
+ * queue names to separate receivers that share a host. A request that has no response after
+ * `patience_ms` stops counting toward that limit, because only one of several servers behind a host
+ * name may be hung. At most half of `in_flight_max` requests get this exemption. `in_flight_max`
+ * and `queue_max` apply to all queues together, and the queues share the free capacity
+ * round-robin. */
 #pragma once
 
 #include "common/base/err.h"
@@ -32,117 +35,138 @@ struct tls_client;
 #define CLIENT_HEADERS_MAX 64
 #define CLIENT_CONNECTION_AGE_S 3600L
 #define CLIENT_REDIRECTS_MAX 10
-#define CLIENT_RECIPIENTS_MAX 1000     /* of a mail */
-#define CLIENT_ID_MAX (UINT64_MAX / 2) /* those above are the client's own */
+#define CLIENT_RECIPIENTS_MAX 1000 /* Maximum number of recipients per email. */
+/* Higher IDs are reserved for the client's internal requests. */
+#define CLIENT_ID_MAX (UINT64_MAX / 2)
 
 struct client_header {
-    struct str name;  /* a token as in RFC 9110 §5.6.2 */
-    struct str value; /* without CR, LF and NUL */
+    struct str name;  /* Must be a token (RFC 9110 §5.6.2). */
+    struct str value; /* Must not contain CR, LF or NUL. */
 };
 
 struct client_request {
-    uint64_t id;        /* the caller's; unique among those not yet done */
-    const char *method; /* upper case; NULL: POST when there is a body, else GET */
-    struct str url;     /* http:// or https://; user:password@ becomes basic authentication. Of a
-                           receiver blanks and what is not ASCII are escaped */
+    uint64_t id;        /* Chosen by the caller. Must be unique among pending requests. */
+    const char *method; /* Uppercase. NULL means POST if there is a body, and GET otherwise. */
+    /* Must start with http:// or https://. A user:password@ part is sent as basic authentication.
+     * For receivers, spaces and non-ASCII characters are percent-encoded. */
+    struct str url;
     const struct client_header *headers;
     size_t headers_n;
     struct str body;
-    int64_t timeout_ms;         /* > 0; from client_send to the answer's last byte, time in the
-                                   queue included: on_done comes no later than that. To a receiver:
-                                   as long in the queue, and as long again once it leaves */
-    int64_t connect_timeout_ms; /* name, TCP and TLS; 0: as timeout_ms */
-    size_t response_bytes_max;  /* 0: CLIENT_RESPONSE_BYTES_DEFAULT; a longer body is an error */
-    struct str queue;           /* may be empty */
+    /* Time from client_send to the last byte of the response, including time in the queue. on_done
+     * is called no later than that. For receivers, the timeout applies once to the time in the
+     * queue and again to the request itself. Must be greater than 0. */
+    int64_t timeout_ms;
+    int64_t connect_timeout_ms; /* Timeout for DNS, TCP and TLS together. 0 means timeout_ms. */
+    /* A larger response body is an error. 0 means CLIENT_RESPONSE_BYTES_DEFAULT. */
+    size_t response_bytes_max;
+    struct str queue; /* Queue name. May be empty. */
 
-    /* NULL: the system's CAs and host names, TLS 1.2 at least. Otherwise the mutual TLS of
-     * io/tls_client.h, and `peer` is the one URI SAN that the server must present, for example
-     * spiffe://example.org/global/g1; the URL must be https. The client keeps a reference for as
-     * long as it needs. */
+    /* If `tls` is NULL, the server is verified by host name against the system CAs, with TLS 1.2 or
+     * later. Otherwise the request uses the mutual TLS of common/io/tls/tls_client.h and the URL
+     * must be https. `peer` is then the URI SAN that the server must present, for example
+     * spiffe://example.org/global/g1. The client keeps its own reference to `tls`. */
     struct tls_client *tls;
     struct str peer;
 
-    /* For a receiver: http_config is in force (NULL: one in which nothing is set), and so are the
-     * destinations of the options. Not together with tls. */
+    /* Set `receiver` for requests to a receiver. They use the settings in `http` (the defaults if
+     * NULL) and are restricted by client_options.destinations. Cannot be combined with `tls`. */
     bool receiver;
     const struct http_config *http;
-    /* Of a receiver; not NULL: the body is a mail, and neither method, url nor headers count. The
-     * answer's status is SMTP's last one. */
+    /* If not NULL, `body` is sent as an email, and method, url and headers are ignored. The
+     * result's status is the last SMTP reply code. Requires `receiver`. */
     const struct engine_mail *mail;
 };
 
 enum client_outcome {
-    CLIENT_OK,        /* an answer came, whatever its status */
-    CLIENT_CONNECT,   /* name not found, refused, unreachable: nothing was sent */
-    CLIENT_TIMEOUT,   /* time ran out before a byte of the request was sent */
-    CLIENT_TLS,       /* handshake failed or the peer is not who it should be: nothing was sent */
-    CLIENT_TOO_LARGE, /* answered (status is set), but with a body past response_bytes_max */
-    CLIENT_SENT_UNKNOWN, /* bytes were sent and no whole answer came: may have been delivered */
-    CLIENT_FAILED,       /* none of these; nothing was sent. A bug or a lack of memory, sockets */
+    CLIENT_OK,        /* A response was received, with any status. */
+    CLIENT_CONNECT,   /* DNS lookup or connection failed. Nothing was sent. */
+    CLIENT_TIMEOUT,   /* Timed out before any part of the request was sent. */
+    CLIENT_TLS,       /* The handshake or the server verification failed. Nothing was sent. */
+    CLIENT_TOO_LARGE, /* The response body exceeded response_bytes_max. `status` is set. */
+    /* Data was sent but no complete response arrived, so the request may have been delivered. */
+    CLIENT_SENT_UNKNOWN,
+    /* Any other error, such as a bug or running out of memory or sockets. Nothing was sent. */
+    CLIENT_FAILED,
     CLIENT_OUTCOMES
 };
 
-const char *client_outcome_name(enum client_outcome o); /* ok connect timeout tls too_large … */
+/* Returns a short name such as "ok", "timeout" or "too_large". */
+const char *client_outcome_name(enum client_outcome o);
 
-struct client_result { /* lent for the duration of on_done */
+struct client_result { /* Valid only during the on_done callback. */
     uint64_t id;
     enum client_outcome outcome;
-    bool timed_out;          /* with CLIENT_TIMEOUT and CLIENT_SENT_UNKNOWN: the time ran out */
-    bool unstarted;          /* with CLIENT_TIMEOUT: no place became free, nothing was tried */
-    int status;              /* 0 when not even a status line came */
-    bool elsewhere;          /* a redirect led to another page, whose answer this is; the same path
-                                of another host is none */
-    struct str body;         /* empty unless CLIENT_OK; what came until the bound or the break
-                                otherwise */
-    struct str content_type; /* as sent; empty when absent */
-    int64_t retry_after_ms;  /* of Retry-After, seconds or date; 0 when absent */
-    int64_t took_ms;         /* since client_send */
-    char error[256];         /* for a person; "" with CLIENT_OK. Holds neither URL nor secrets */
+    /* True if a timeout caused the CLIENT_TIMEOUT or CLIENT_SENT_UNKNOWN outcome. */
+    bool timed_out;
+    /* With CLIENT_TIMEOUT, true if the request never got a connection slot and was not
+     * attempted. */
+    bool unstarted;
+    int status; /* 0 if no status line was received. */
+    /* True if this response comes from a different resource after a redirect. The same path on
+     * another host counts as the same resource. */
+    bool elsewhere;
+    /* Complete only with CLIENT_OK. Otherwise it holds whatever arrived before the size limit or
+     * the error. */
+    struct str body;
+    struct str content_type; /* Value of the Content-Type header, or empty. */
+    int64_t retry_after_ms;  /* Delay from the Retry-After header (seconds or a date), or 0. */
+    int64_t took_ms;         /* Time since client_send. */
+    /* User-facing error message, or "" with CLIENT_OK. Never contains the URL or secrets. */
+    char error[256];
 };
 
-/* Called once for each request accepted by client_send and not cancelled, from the loop, never from
- * within client_send. It may send and cancel; it must not free the client. */
+/* Called exactly once for each request that client_send accepted, unless it was canceled. Runs from
+ * the loop, never inside client_send. It may send and cancel requests, but must not free the
+ * client. */
 typedef void (*client_on_done)(const struct client_result *r, void *arg);
 
 struct client_options {
-    const char *user_agent;   /* NULL: tocsin/VERSION. The edge gives Alertmanager/0.34.0 */
-    size_t queue_connections; /* 0: 8 */
-    int64_t patience_ms;      /* 0: 10 s; also with an answer that stops in its middle */
-    size_t in_flight_max;     /* 0: 1024 */
-    size_t queue_max;         /* 0: 16384; waiting, beside those in flight */
-    size_t queue_bytes_max; /* 0: 256 MiB; of those waiting. One queue gets half of each at most */
-    const struct destinations *destinations; /* of receivers; NULL: everywhere. Lives as long */
+    const char *user_agent; /* NULL means "tocsin/VERSION". The edge uses "Alertmanager/0.34.0". */
+    size_t queue_connections; /* Maximum requests in flight per queue. 0 means 8. */
+    /* Time after which a request counts as slow, and timeout for a receiver's stalled response
+     * body. 0 means 10 s. */
+    int64_t patience_ms;
+    size_t in_flight_max; /* Maximum requests in flight in total. 0 means 1024. */
+    size_t queue_max; /* Maximum queued requests, not counting those in flight. 0 means 16,384. */
+    /* Maximum total size of queued requests. 0 means 256 MiB. A single queue may use at most half
+     * of this limit and half of queue_max. */
+    size_t queue_bytes_max;
+    /* Allowed destinations for receivers, or NULL to allow all. Must outlive the client. */
+    const struct destinations *destinations;
 };
 
 struct client_stats {
     size_t in_flight, queued;
     size_t queued_bytes;
-    uint64_t accepted;     /* by client_send */
-    uint64_t refused_full; /* by client_send: a bound of the queue reached */
+    uint64_t accepted;     /* Requests accepted by client_send. */
+    uint64_t refused_full; /* Requests rejected because a queue limit was reached. */
     uint64_t cancelled;
     uint64_t done[CLIENT_OUTCOMES];
-    uint64_t connections; /* opened, for the reuse ratio */
-    uint64_t redirects;   /* followed */
+    uint64_t connections; /* Connections opened, for computing the reuse ratio. */
+    uint64_t redirects;   /* Redirects followed. */
     uint64_t refused_destinations;
-    uint64_t tokens, tokens_failed; /* of oauth2; no part of accepted and done */
+    /* Successful and failed OAuth 2.0 token fetches. Not included in `accepted` and `done`. */
+    uint64_t tokens, tokens_failed;
 };
 
 MUST_CHECK int client_new(struct loop *loop, const struct client_options *opt /* may be NULL */,
                           struct client **ret, struct err *err, client_on_done on_done, void *arg);
 
-/* Drops what is in flight and queued without calling on_done. NULL is fine. */
+/* Frees the client, dropping queued and in-flight requests without calling on_done. Accepts
+ * NULL. */
 void client_free(struct client *c);
 
-/* Copies all of *r. 0, -EINVAL (URL, method, header, id in use …) or -ENOSPC (the queue's bounds).
- */
+/* Copies the request and queues it. Returns -EINVAL if it is invalid (for example a bad URL, method
+ * or header, or an ID in use) and -ENOSPC if a queue limit is reached. */
 MUST_CHECK int client_send(struct client *c, const struct client_request *r, struct err *err);
 
-/* After this on_done is not called for the id. true when it was waiting or in flight; what was in
- * flight may have been delivered. */
+/* Cancels a request, so that on_done is not called for it. Returns true if it was queued or in
+ * flight. A request that was in flight may already have been delivered. */
 bool client_cancel(struct client *c, uint64_t id);
 
-/* A request that was just started leaves now, where a connection stands, and not when the caller is
- * back in the loop. on_done may be called. */
+/* Sends a newly started request immediately if a connection is open, instead of waiting for the
+ * next loop iteration. May call on_done. */
 void client_hurry(struct client *c);
 
 void client_stats_get(const struct client *c, struct client_stats *ret);

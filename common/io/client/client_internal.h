@@ -1,5 +1,6 @@
-/* The inside of io/client, shared by client.c (queues, deadlines), client_call.c (what a call is
- * made of), client_hop.c (one request after the other of a call) and client_token.c. */
+/* Internal types of the client, shared by client.c (queues and deadlines), call.c (validating and
+ * copying requests), redirects.c (starting each hop and following redirects) and token_wait.c
+ * (OAuth 2.0 tokens). */
 #pragma once
 
 #include "common/base/map.h"
@@ -16,57 +17,62 @@
 enum call_state {
     CALL_QUEUED,
     CALL_IN_FLIGHT,
-    CALL_BROKEN, /* could not be started; on_done is still to be called, from the loop */
+    CALL_BROKEN, /* The call failed to start, and the loop has yet to call on_done. */
 };
 
-/* One accepted request. Its strings lie behind it in the same allocation. */
+/* A request accepted by the client. Its strings follow it in the same allocation. */
 struct call {
-    UT_hash_handle hh; /* in client.calls, by id */
+    UT_hash_handle hh; /* Entry in client.calls, keyed by ID. */
     uint64_t id;
-    TAILQ_ENTRY(call) link;    /* in queue.calls or client.broken */
-    struct heap_node deadline; /* in client.deadlines: its own while queued, then patience's end */
+    TAILQ_ENTRY(call) link; /* Entry in queue.calls or client.broken. */
+    /* Entry in client.deadlines. This is the timeout while the call is queued, and the time at
+     * which it becomes slow while it is in flight. */
+    struct heap_node deadline;
     enum call_state state;
-    bool slow; /* in flight past the client's patience */
+    bool slow; /* True if the call has been in flight longer than patience_ms. */
     struct request_queue *queue;
-    struct client_pool *pool;         /* CALL_IN_FLIGHT, with transfer */
-    struct client_transfer *transfer; /* CALL_IN_FLIGHT; NULL once a mail is being spoken */
-    struct client_call_spec spec;     /* as it was asked for */
-    struct str host;                  /* of spec.url */
-    size_t bytes;                     /* of all of this */
-    int64_t sent_mono_ms;             /* by client_send */
+    struct client_pool *pool; /* Pool that runs `transfer`, in CALL_IN_FLIGHT. */
+    /* Set in CALL_IN_FLIGHT, but NULL once an SMTP session has taken over the connection. */
+    struct client_transfer *transfer;
+    struct client_call_spec spec; /* The original request, before any redirect. */
+    struct str host;              /* Host part of spec.url. */
+    size_t bytes;                 /* Size of the allocation, including the strings. */
+    int64_t sent_mono_ms;         /* Time of client_send. */
     int64_t due_mono_ms;
-    int64_t own_ms;              /* > 0: its time begins anew when it leaves, and is this long */
-    enum client_outcome outcome; /* CALL_BROKEN */
-    char error[256];             /* CALL_BROKEN */
+    /* If greater than 0, the timeout restarts with this duration when the call leaves the queue. */
+    int64_t own_ms;
+    enum client_outcome outcome; /* Result to report in CALL_BROKEN. */
+    char error[256];             /* Error message to report in CALL_BROKEN. */
 
-    /* of the chain of redirects */
+    /* State of the redirect chain. */
     unsigned redirects;
-    char *url; /* owned; NULL: spec.url */
+    char *url; /* Target of the last redirect, owned by the call. NULL if spec.url applies. */
     bool is_get, left_host;
-    bool direct;         /* the last request went through no proxy */
-    enum client_way way; /* of the next request */
+    bool direct;         /* True if the last hop did not use a proxy. */
+    enum client_way way; /* Connection requirement for the next hop. */
 
-    struct client_profile *token_of; /* a request for its token; a reference */
-    struct arena *mail_arena;        /* a mail; owned */
+    /* For a token request, a reference to the profile that needs the token. */
+    struct client_profile *token_of;
+    struct arena *mail_arena; /* For an email, the memory for `mail`. Owned by the call. */
     struct engine_mail *mail;
-    struct smtp *smtp; /* once it is connected */
+    struct smtp *smtp; /* SMTP session, set once the connection is established. */
 };
 
 TAILQ_HEAD(call_list, call);
 
-/* Requests that share connections: same name of the queue, scheme, host, port and profile. Exists
- * while it has calls. In client.ready while it has queued calls, room for one more in flight, and a
- * token if it needs one. */
+/* The requests that have the same queue name, scheme, host, port and profile, and therefore share
+ * connections. A queue exists only while it has calls. It is in client.ready while it has queued
+ * calls and a free slot and is not waiting for a token. */
 struct request_queue {
-    UT_hash_handle hh; /* in client.queues, by key */
+    UT_hash_handle hh; /* Entry in client.queues, keyed by `key`. */
     TAILQ_ENTRY(request_queue) link;
-    struct tls_client *tls; /* a reference, or NULL */
+    struct tls_client *tls; /* Counted reference, or NULL. */
     struct str peer;
-    struct client_profile *profile;     /* a reference, or NULL */
-    struct client_transport *transport; /* a reference, or NULL */
+    struct client_profile *profile;     /* Counted reference, or NULL. */
+    struct client_transport *transport; /* Counted reference, or NULL. */
     struct call_list calls;
     size_t in_flight, queued, queued_bytes;
-    size_t slow; /* of those in flight: they don't count for queue_connections */
+    size_t slow; /* Number of slow calls in flight. They do not count toward queue_connections. */
     bool ready, waits_for_token;
     size_t key_n;
     char key[];
@@ -80,7 +86,8 @@ struct pool_entry {
 struct client {
     struct loop *loop;
     struct client_options opt;
-    struct destinations *everywhere; /* when the options name none */
+    /* Allows all destinations. Used if opt.destinations is not given. */
+    struct destinations *everywhere;
     char *user_agent;
     client_on_done on_done;
     void *arg;
@@ -93,25 +100,28 @@ struct client {
     TAILQ_HEAD(, request_queue) ready;
     TAILQ_HEAD(, pool_entry) pools;
     struct call_list broken;
-    size_t slow; /* of all queues */
+    size_t slow; /* Number of slow calls in all queues. */
     struct heap deadlines;
-    int64_t sweep_mono_ms;     /* when a pool is to be freed, TIME_NEVER: none */
-    struct loop_timer timer;   /* the first of deadlines and sweep, or at once for broken ones */
-    unsigned delivering;       /* on_done is on the stack */
-    uint64_t connections_gone; /* opened by pools that were freed */
-    uint64_t own_ids;          /* given away */
+    int64_t sweep_mono_ms; /* Time at which the next unused pool expires, or TIME_NEVER. */
+    /* Fires at the earliest call deadline or pool expiry, or immediately if `broken` is not
+     * empty. */
+    struct loop_timer timer;
+    unsigned delivering;       /* Nonzero while on_done is running. */
+    uint64_t connections_gone; /* Connections opened by pools that have since been freed. */
+    uint64_t own_ids;          /* Number of IDs assigned to internal requests. */
     struct client_stats stats;
 };
 
 /* ---- client.c ---- */
 
-/* The call ends with this result: it is delivered and freed. Its transfer has ended. */
+/* Delivers the result of a call whose transfer has finished, and frees the call. */
 void client_end_call(struct client *c, struct call *call, struct client_result *r);
-void client_queue_refile(struct client *c, struct request_queue *l); /* may free it */
+/* Updates the queue's membership in the ready list. Frees the queue if it has no calls. */
+void client_queue_refile(struct client *c, struct request_queue *l);
 void client_fail_queued(struct client *c, struct request_queue *l, enum client_outcome outcome,
                         const char *why);
 void client_pump(struct client *c);
-/* Beside any bound: for the client's own requests. */
+/* Adds a call to a queue without checking the limits, so internal requests can bypass them. */
 void client_enqueue(struct client *c, struct call *call, struct request_queue *l);
 struct request_queue *client_queue_for(struct client *c, const struct client_request *r,
                                        struct str origin, struct client_profile *profile,
@@ -119,24 +129,25 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
 struct client_pool *client_pool_for(struct client *c, const struct request_queue *l,
                                     struct err *err);
 
-/* ---- client_call.c ---- */
+/* ---- call.c ---- */
 
 MUST_CHECK int client_check_request(const struct client_request *r, struct err *err);
 struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms);
 size_t client_call_bytes(const struct client_request *r);
 void client_call_free(struct call *call);
 
-/* ---- client_hop.c ---- */
+/* ---- redirects.c ---- */
 
-/* Starts the call's next request; *ret_outcome says what a failure is. */
+/* Starts the call's next HTTP request (hop). On failure, *ret_outcome is the outcome to report. */
 MUST_CHECK int client_hop_start(struct client *c, struct call *call,
                                 enum client_outcome *ret_outcome, struct err *err);
-/* Of a pool. */
+/* The on_end callback of the pools. Retries the request, follows a redirect or ends the call. */
 void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct client_result *r,
                             void *arg);
 
-/* ---- client_token.c ---- */
+/* ---- token_wait.c ---- */
 
-/* Whether the queue's requests can start. Otherwise a token is being fetched for it. */
+/* Returns true if the queue has a valid OAuth 2.0 token or needs none. Otherwise makes the queue
+ * wait for a token fetch, or fails its calls if the fetch cannot be started. */
 bool client_token_ready(struct client *c, struct request_queue *l);
 void client_on_token(struct client *c, struct call *call, const struct client_result *r);

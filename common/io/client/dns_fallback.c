@@ -6,7 +6,7 @@
 struct client_address {
     UT_hash_handle hh;
     char ip[IP_TEXT_BYTES];
-    int64_t instead_until_mono_ms; /* 0: look the name up */
+    int64_t instead_until_mono_ms; /* End of the fallback period, or 0 to use DNS. */
     char host[];
 };
 

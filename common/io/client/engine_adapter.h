@@ -1,4 +1,5 @@
-/* What the engine sends and hears, in the client's words. Texts are lent by the argument. */
+/* Converts between the engine's send and delivery types and the client's headers and results. The
+ * strings in a result are borrowed from the argument. */
 #pragma once
 
 #include "common/core/engine/engine.h"

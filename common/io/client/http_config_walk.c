@@ -41,7 +41,7 @@ static void visit_list(struct config_visit *v, struct str_list *l)
         l->v = copy;
 }
 
-/* What a pointer is to lead to: the struct as it was, or its visited copy in the arena. */
+/* Returns an arena copy of the visited struct when copying, and otherwise the original pointer. */
 static const void *kept(struct config_visit *v, const void *from, const void *visited, size_t size)
 {
     if (v->arena == NULL)
@@ -208,7 +208,7 @@ void visit_http(struct config_visit *v, struct http_config *c)
     visit_headers(v, &c->headers);
 }
 
-/* ---- claims ---- */
+/* ---- JWT claims ---- */
 
 static void add_scalar(struct json_writer *w, const struct yaml_node *n)
 {

@@ -7,19 +7,20 @@
 #include "common/io/sys/url_form.h"
 #include "common/io/tls/jwt.h"
 
-/* How the client's id and secret are said: in the header, or as parameters. Servers take one or
- * both; which is tried out once. */
+/* Whether the client ID and secret are sent in the Authorization header or as form parameters.
+ * Servers support either or both, so the client tries them in that order and remembers the one that
+ * works. */
 enum style { STYLE_UNKNOWN, STYLE_TRY_PARAMETERS, STYLE_HEADER, STYLE_PARAMETERS };
 
 struct oauth2 {
     const struct oauth2_config *c;
     bool jwt;
-    struct buf claims; /* JSON of an object, or empty */
+    struct buf claims; /* Additional JWT claims as a JSON object, or empty. */
     struct client_transport *transport;
     enum style style;
     bool fetching;
-    struct file_mark mark; /* of the secret's file, when the token was fetched */
-    struct buf token;      /* with its type; empty: none */
+    struct file_mark mark; /* State of the secret file when the token was fetched. */
+    struct buf token;      /* Token with its type prefix, or empty if there is none. */
     int64_t until_mono_ms;
 };
 
@@ -53,7 +54,7 @@ struct client_transport *oauth2_transport(const struct oauth2 *o)
     return o->transport;
 }
 
-/* ---- the token ---- */
+/* ---- Cached token ---- */
 
 static const char *secret_path(const struct oauth2 *o)
 {
@@ -87,9 +88,10 @@ bool oauth2_fetching(const struct oauth2 *o)
     return o->fetching;
 }
 
-/* ---- the request ---- */
+/* ---- Token request ---- */
 
-/* endpoint_params may replace the grant's type, and nothing else that is set. */
+/* Adds endpoint_params to the form. They may override grant_type, but no other parameter that is
+ * already set. */
 static int add_params(struct form *f, const struct labels *params, struct err *err)
 {
     LABELS_EACH (params, it) {
@@ -173,7 +175,8 @@ int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a, struct oa
     form_set(&f, STR("grant_type"), o->jwt ? STR(OAUTH2_JWT_BEARER) : STR("client_credentials"));
     if (all_scopes.n > 0)
         form_set(&f, STR("scope"), all_scopes);
-    file_mark_take(secret_path(o), &o->mark); /* before reading: a later change is seen */
+    /* Record the stamp before reading the file, so that any later change is detected. */
+    file_mark_take(secret_path(o), &o->mark);
     if (o->jwt)
         r = ask_with_assertion(o, &f, now_wall_ms, a, err);
     if (r == 0)
@@ -189,14 +192,14 @@ int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a, struct oa
     return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- Token response ---- */
 
 struct token {
     struct str access, type, error;
     int64_t expires_in_s;
 };
 
-/* Servers send the number as text, too. */
+/* Returns expires_in, which some servers send as a string, or 0 if it is missing or invalid. */
 static int64_t seconds(struct json_object *o)
 {
     struct json_object *v = json_find_nocase(o, "expires_in");
@@ -267,8 +270,8 @@ static struct str normal_type(struct str type)
     return type.n > 0 ? type : known[0];
 }
 
-/* The error code of RFC 6749 §5.2 is a word for people; anything else the server says is not
- * repeated. */
+/* Returns true if s looks like an error code from RFC 6749 §5.2. Only such codes are included in
+ * error messages, never other text from the server. */
 static bool is_error_word(struct str s)
 {
     for (size_t i = 0; i < s.n; i++) {

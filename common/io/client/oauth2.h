@@ -1,8 +1,8 @@
-/* Tokens for requests, from an authorization server: client credentials (RFC 6749 §4.4) and JWT
- * bearer (RFC 7523). What users see: docs/operate/receivers-http.md.
+/* Obtains and caches an OAuth 2.0 access token, using the client credentials grant (RFC 6749 §4.4)
+ * or the JWT bearer grant (RFC 7523). The user guide is docs/operate/receivers-http.md.
  *
- * It makes the requests for a token and reads their answers; io/client sends them, one at a time,
- * and lets the requests that need the token wait. */
+ * This module builds the token requests and parses the responses. token_wait.c sends them, one at a
+ * time, and holds back the requests that need the token. */
 #pragma once
 
 #include "common/base/now.h"
@@ -12,29 +12,34 @@ struct oauth2;
 struct client_result;
 struct client_headers;
 
-#define OAUTH2_TIMEOUT_MS (30 * MS_PER_S) /* of one request for a token */
+#define OAUTH2_TIMEOUT_MS (30 * MS_PER_S) /* Timeout for one token request. */
 #define OAUTH2_ANSWER_BYTES_MAX KIB(64)
 #define OAUTH2_TOKEN_BYTES_MAX KIB(16)
-#define OAUTH2_EARLY_MS (10 * MS_PER_S) /* a token counts as expired so long before it is */
-#define OAUTH2_SHORTEST_MS MS_PER_S     /* … but lasts so long: for those who wait */
+/* A token is treated as expired this long before its actual expiry. */
+#define OAUTH2_EARLY_MS (10 * MS_PER_S)
+/* Minimum token lifetime, so that the waiting requests can use the token. */
+#define OAUTH2_SHORTEST_MS MS_PER_S
 
-/* c lives as long; claims are read now. */
+/* Creates a token source. c must outlive it. `claims` is only read during the call. */
 struct oauth2 *oauth2_new(const struct oauth2_config *c, const struct yaml_node *claims, bool http2,
                           struct client_transports *transports);
-void oauth2_free(struct oauth2 *o);                                /* NULL is fine */
-struct client_transport *oauth2_transport(const struct oauth2 *o); /* lent */
+void oauth2_free(struct oauth2 *o);                                /* Accepts NULL. */
+struct client_transport *oauth2_transport(const struct oauth2 *o); /* Returns a borrowed pointer. */
 
-/* "Bearer abc", lent until the next call; false when one must be fetched first. A changed file with
- * a secret discards it. */
+/* Sets *ret to the Authorization value, such as "Bearer abc", which is valid until the next call.
+ * Returns false if a token must be fetched first. The token is discarded if the secret file has
+ * changed. */
 bool oauth2_token(struct oauth2 *o, int64_t now_mono_ms, struct str *ret);
-void oauth2_discard(struct oauth2 *o); /* the receiver has refused it */
+void oauth2_discard(struct oauth2 *o); /* Discards the token after a receiver has rejected it. */
 
-bool oauth2_fetching(const struct oauth2 *o); /* from oauth2_ask to oauth2_answer */
+/* Returns true between oauth2_ask and oauth2_answer. */
+bool oauth2_fetching(const struct oauth2 *o);
 
-/* A POST; all texts lie in the arena. Negative errno with words: it can't be made. */
+/* A POST request for a token, with its strings allocated in the arena. oauth2_ask builds it, or
+ * returns a negative errno and an error message. */
 struct oauth2_request {
     struct str url, body;
-    struct str authorization; /* "" for none */
+    struct str authorization; /* Value of the Authorization header, or "" to omit it. */
 };
 
 MUST_CHECK int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a,
@@ -42,9 +47,9 @@ MUST_CHECK int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a
 
 enum oauth2_verdict {
     OAUTH2_FETCHED,
-    OAUTH2_AGAIN, /* oauth2_ask once more: the other way to say who we are */
-    OAUTH2_FAILED /* *err says why, without secrets */
+    OAUTH2_AGAIN, /* Call oauth2_ask again to try the other client authentication method. */
+    OAUTH2_FAILED /* *err contains the reason, without secrets. */
 };
-void oauth2_give_up(struct oauth2 *o); /* what was asked for can't be sent */
+void oauth2_give_up(struct oauth2 *o); /* Cancels a fetch whose request could not be sent. */
 enum oauth2_verdict oauth2_answer(struct oauth2 *o, const struct client_result *r,
                                   int64_t now_mono_ms, struct err *err);

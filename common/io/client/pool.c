@@ -15,46 +15,57 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A transfer's buffer is kept for the next one up to this size. */
+/* A response buffer up to this size is kept for the next transfer. */
 #define BODY_KEPT_BYTES KIB(64)
 
-/* How soon a receiver's connection counts as dead when nothing acknowledges what was sent on it, as
- * after a network's failover. One that is slow to answer acknowledges all the same. */
+/* A connection to a receiver is considered dead if sent data stays unacknowledged for this long,
+ * for example after a network failover. A slow receiver is not affected, because its TCP stack
+ * still acknowledges the data. */
 #define UNACKNOWLEDGED_MS (20 * MS_PER_S)
-/* Linux counts a window that stays shut as such silence, too, though each probe is answered. So the
- * limit is for what a receiver's system takes while the receiver itself is busy. */
+/* UNACKNOWLEDGED_MS is applied only to request bodies up to this size, which the receiver's kernel
+ * can buffer while the application is busy. A larger body could close the TCP receive window, and
+ * Linux counts that toward the timeout even if the window probes are answered. */
 #define TAKEN_UNREAD_BYTES KIB(32)
 #define KEEPALIVE_S 15L
-#define KEEPALIVE_PROBES 2 /* where there is no such limit */
-#define CONNECT_RETRIES 3  /* likewise; the system waits for 1 s at first, then twice as long */
-/* Most servers close idle connections after 5 seconds or more, and what lies between may forget one
- * without a word. A request that crosses with that is lost more often than it can be proved; a new
- * handshake costs a page little. libcurl counts whole seconds. */
+/* Keepalive probes for connections without the UNACKNOWLEDGED_MS timeout. */
+#define KEEPALIVE_PROBES 2
+/* SYN retries for connections without the UNACKNOWLEDGED_MS timeout. The kernel waits 1 s at first
+ * and doubles the wait each time. */
+#define CONNECT_RETRIES 3
+/* Maximum idle time for reusing a connection to a receiver, in whole seconds as libcurl requires.
+ * Most servers close idle connections after 5 seconds or more, and middleboxes may drop them
+ * silently. If a request is lost that way, the client often cannot prove that it is safe to resend.
+ * A new handshake delays a page very little. */
 #define RECEIVER_IDLE_S 3L
-/* Until then its idle connections hold their descriptors. */
+/* A receiver's pool is freed after being unused for this long. Until then, its idle connections
+ * keep their file descriptors. */
 #define RECEIVER_POOL_MS MS_PER_MIN
 
 struct client_transfer {
-    TAILQ_ENTRY(client_transfer) link; /* in pool.free or pool.busy */
+    TAILQ_ENTRY(client_transfer) link; /* Entry in pool.free or pool.busy. */
     struct client_pool *pool;
     CURL *easy;
     struct curl_slist *headers, *proxy_headers, *connect_to;
     void *call_arg;
     struct buf body;
     size_t header_bytes;
-    const char *too_large; /* NULL, or what of the answer was */
+    /* Error message if the response exceeded a size limit, otherwise NULL. */
+    const char *too_large;
     bool idempotent;
-    struct client_socket_use use; /* of the connection, once the request has begun */
-    bool begun;                   /* a connection stands, and the request was about to be written */
-    long unsent_bytes;            /* of libcurl's count, those written before: a proxy's CONNECT */
-    bool resend_refused;          /* libcurl wanted to send a second time */
-    char refused[128];            /* "", or why its destination is */
+    struct client_socket_use use; /* State of the connection, valid once `begun` is set. */
+    bool begun; /* True once the connection is up and libcurl is about to write the request. */
+    /* Bytes in CURLINFO_REQUEST_SIZE that precede this request, such as a proxy CONNECT. */
+    long unsent_bytes;
+    bool resend_refused; /* True if libcurl was stopped from sending the request a second time. */
+    char refused[128];   /* Reason why the destination is not allowed, or "". */
     bool connect_only;
-    bool may_stall;  /* sends more than is taken unread */
-    bool downgraded; /* does not offer HTTP/2, though it is switched on */
+    bool may_stall;  /* True if the transfer may send more than the receiver's kernel buffers. */
+    bool downgraded; /* True if HTTP/2 is enabled but not offered for this transfer. */
     bool wants_http2;
     bool unresolved;
-    int socket; /* of connect_only, while on_end runs; -1: none, or taken */
+    /* Socket of a connect_only transfer while on_end runs. -1 if there is none or the caller took
+     * it. */
+    int socket;
     struct tls_client_check check;
     char error[CURL_ERROR_SIZE];
 };
@@ -66,12 +77,13 @@ struct client_pool {
     CURLM *multi;
     struct client_sockets *sockets;
     struct loop_timer timer;
-    struct event kick; /* in place of timer when it is due at once: saves two system calls */
+    /* Used instead of `timer` for zero timeouts, which saves two system calls. */
+    struct event kick;
     struct tls_client *tls;
     char *peer;
     struct client_transport *transport;
     const struct destinations *destinations;
-    uint64_t generation; /* of tls or transport, when the pool was made */
+    uint64_t generation; /* Generation of `tls` or `transport` when the pool was created. */
     long patience_s;
     char *user_agent;
     struct transfer_list free, busy;
@@ -128,8 +140,9 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     return size * n;
 }
 
-/* A body may be shorter than announced, and the connection stay open. Most receivers have said all
- * by their status, so the rest is not waited for as long as the answer itself. */
+/* Starts a shorter timeout for a receiver's response body. A server may send less than it announced
+ * and keep the connection open. For most receivers only the status matters, so the body is not
+ * worth the full request timeout. */
 static void expect_body(struct client_transfer *t)
 {
     long status = 0;
@@ -141,13 +154,15 @@ static void expect_body(struct client_transfer *t)
     curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, t->pool->patience_s);
 }
 
-/* libcurl keeps every header of an answer; without a bound a receiver could go on for ever. */
+/* Enforces a limit on the response headers. libcurl keeps all of them in memory, so without a limit
+ * a receiver could send headers forever. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
 static size_t on_header(char *data, size_t size, size_t n, void *arg)
 {
     struct client_transfer *t = arg;
 
-    if (size * n <= 2 && (data[0] == '\r' || data[0] == '\n')) /* behind the last one */
+    /* This is the empty line that ends the headers. */
+    if (size * n <= 2 && (data[0] == '\r' || data[0] == '\n'))
         expect_body(t);
     t->header_bytes += size * n;
     if (t->header_bytes > CLIENT_ANSWER_HEADER_BYTES_MAX) {
@@ -157,7 +172,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
     return size * n;
 }
 
-/* Without these a lost connection is only noticed later. */
+/* Sets TCP timeouts so that a dead connection is detected sooner than with the kernel's
+ * defaults. */
 static void bound_silence(int fd, bool may_stall)
 {
     unsigned unacknowledged_ms = UNACKNOWLEDGED_MS, probes = KEEPALIVE_PROBES;
@@ -172,7 +188,8 @@ static void bound_silence(int fd, bool may_stall)
     }
 }
 
-/* Each address that a name has led to comes here, and so does a proxy's. */
+/* Opens a socket for libcurl, after checking that a receiver may connect to the address. Called for
+ * every resolved address that libcurl tries, including a proxy's. */
 static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
                                     struct curl_sockaddr *address)
 {
@@ -197,8 +214,9 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
     return fd;
 }
 
-/* libcurl is about to write the request. It comes here a second time when a reused connection died
- * without an answer; by then the receiver may have acted on the first. */
+/* Called just before libcurl writes the request. libcurl calls it again if a reused connection died
+ * without a response. That resend is aborted if the request is not idempotent and the receiver may
+ * have processed it. */
 static int on_prerequest(void *arg, char *peer_ip, char *our_ip UNUSED, int peer_port, int our_port)
 {
     struct client_transfer *t = arg;
@@ -240,15 +258,17 @@ static CURLcode set_uplink(struct client_transfer *t)
 
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     SET(CURLOPT_SSL_VERIFYPEER, 1L);
-    SET(CURLOPT_SSL_VERIFYHOST, 0L); /* identity is the URI SAN: io/tls_client.h */
+    /* The peer is identified by its URI SAN. See common/io/tls/tls_client.h. */
+    SET(CURLOPT_SSL_VERIFYHOST, 0L);
     SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     SET(CURLOPT_CAINFO, NULL);
     SET(CURLOPT_CAPATH, NULL);
     return rc;
 }
 
-/* The TLS of a proxy is that of the receiver behind it, as in Go: same CA, same certificate. A
- * server name that is asked for is verified by OpenSSL itself, for libcurl knows the URL's only. */
+/* Sets the options for connections to a receiver. As in Go, an HTTPS proxy uses the same CA and
+ * client certificate as the receiver. A configured server_name is verified directly by OpenSSL,
+ * because libcurl can only verify the URL's host. */
 static CURLcode set_transport(struct client_transfer *t)
 {
     const struct client_transport *tr = t->pool->transport;
@@ -260,7 +280,7 @@ static CURLcode set_transport(struct client_transfer *t)
     SET(CURLOPT_SSL_VERIFYHOST, verifies && !named ? 2L : 0L);
     SET(CURLOPT_PROXY_SSL_VERIFYPEER, verifies ? 1L : 0L);
     SET(CURLOPT_PROXY_SSL_VERIFYHOST, verifies && !named ? 2L : 0L);
-    SET(CURLOPT_CAINFO, NULL); /* client_transport_apply brings the CAs */
+    SET(CURLOPT_CAINFO, NULL); /* client_transport_apply sets the CAs. */
     SET(CURLOPT_CAPATH, NULL);
     SET(CURLOPT_PROXY_CAINFO, NULL);
     SET(CURLOPT_PROXY_CAPATH, NULL);
@@ -272,7 +292,7 @@ static CURLcode set_transport(struct client_transfer *t)
     return rc;
 }
 
-/* Options that no request changes. */
+/* Sets the options that are the same for every request in the pool. */
 static CURLcode set_fixed(struct client_transfer *t)
 {
     const struct client_pool *p = t->pool;
@@ -296,7 +316,7 @@ static CURLcode set_fixed(struct client_transfer *t)
     SET(CURLOPT_PROXY, "");
     SET(CURLOPT_NOPROXY, "*");
     SET(CURLOPT_NOSIGNAL, 1L);
-    /* Otherwise giving up on a name that does not resolve waits for the resolver's thread. */
+    /* Without this, aborting a hung DNS lookup would block until the resolver thread ends. */
     SET(CURLOPT_QUICK_EXIT, 1L);
     SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     SET(CURLOPT_TCP_NODELAY, 1L);
@@ -309,7 +329,8 @@ static CURLcode set_fixed(struct client_transfer *t)
     if (p->transport != NULL && rc == CURLE_OK)
         rc = set_transport(t);
     if (p->tls != NULL || p->transport != NULL) {
-        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* it would put an earlier store in place of ours */
+        /* libcurl's CA cache would replace the configured store with an older one. */
+        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
         SET(CURLOPT_SSL_CTX_FUNCTION, on_ssl_ctx);
         SET(CURLOPT_SSL_CTX_DATA, t);
     }
@@ -348,7 +369,8 @@ static struct client_transfer *transfer_get(struct client_pool *p)
     return t;
 }
 
-/* Back to the free ones; the easy handle must be off the multi handle. */
+/* Returns a transfer to the free list. Its easy handle must already be removed from the multi
+ * handle. */
 static void transfer_put(struct client_transfer *t)
 {
     curl_slist_free_all(t->headers);
@@ -376,7 +398,7 @@ static int add_line(struct curl_slist **list, struct str name, struct str value)
 
     buf_add_str(&line, name);
     if (value.n == 0) {
-        buf_add_char(&line, ';'); /* libcurl's way to send a header without a value */
+        buf_add_char(&line, ';'); /* libcurl's syntax for a header with an empty value. */
     } else {
         buf_add(&line, ": ", 2);
         buf_add_str(&line, value);
@@ -393,7 +415,8 @@ static bool has_header(const struct client_call_spec *spec, struct str name)
     return false;
 }
 
-/* Ours first: no Expect, and nothing about content types that the caller did not choose. */
+/* Builds the header list. Suppresses the default headers that libcurl would add, which are Expect,
+ * Content-Type and, for receivers, Accept. */
 static int make_headers(struct client_transfer *t, const struct client_call_spec *spec)
 {
     int rc = add_header(&t->headers, "Expect:");
@@ -407,7 +430,8 @@ static int make_headers(struct client_transfer *t, const struct client_call_spec
     return rc;
 }
 
-/* For the proxy alone, so only of requests that go through it by CONNECT. */
+/* Builds the headers for the proxy's CONNECT request. They are meant only for the proxy, so they
+ * are set only for HTTPS requests, which use CONNECT. */
 static int make_proxy_headers(struct client_transfer *t, const struct client_call_spec *spec)
 {
     const struct config_map *m;
@@ -424,7 +448,7 @@ static int make_proxy_headers(struct client_transfer *t, const struct client_cal
     return rc;
 }
 
-/* Any host and port, to that address and the same port. */
+/* Builds a CURLOPT_CONNECT_TO rule that sends the request to spec->address, keeping the port. */
 static int make_connect_to(struct client_transfer *t, const struct client_call_spec *spec)
 {
     bool v6 = spec->address != NULL && strchr(spec->address, ':') != NULL;
@@ -462,7 +486,7 @@ static CURLcode set_method(struct client_transfer *t, const struct client_call_s
             rc =
                 curl_easy_setopt(t->easy, CURLOPT_POSTFIELDS, spec->body.n > 0 ? spec->body.p : "");
     } else {
-        rc = curl_easy_setopt(t->easy, CURLOPT_HTTPGET, 1L); /* takes NOBODY back, too */
+        rc = curl_easy_setopt(t->easy, CURLOPT_HTTPGET, 1L); /* This also resets CURLOPT_NOBODY. */
         if (rc == CURLE_OK && strcmp(spec->method, "HEAD") == 0) {
             implied = "HEAD";
             rc = curl_easy_setopt(t->easy, CURLOPT_NOBODY, 1L);
@@ -486,9 +510,10 @@ static CURLcode set_proxy(struct client_transfer *t, const struct proxy *proxy)
     return rc;
 }
 
-/* What may stall goes out on a connection of its own: an old one may be dead, which would not be
- * noticed for long. A mail's is one already. It speaks HTTP/1.1, for libcurl 7.88 loses an HTTP/2
- * answer that comes before the body has been taken. */
+/* Chooses the connection and HTTP version. A large request to a receiver gets a new connection,
+ * because it has no TCP_USER_TIMEOUT and would be slow to detect a dead reused one. Email always
+ * uses a new connection anyway. A large request also uses HTTP/1.1, because libcurl 7.88 loses an
+ * HTTP/2 response that arrives before the body is fully sent. */
 static CURLcode set_connection(struct client_transfer *t, const struct client_call_spec *spec)
 {
     bool own = t->pool->transport != NULL && spec->body.n > TAKEN_UNREAD_BYTES;
@@ -638,7 +663,8 @@ static int dup_socket(const struct client_transfer *t)
     return fcntl(fd, F_DUPFD_CLOEXEC, 0);
 }
 
-/* Its connection was an old one, closed before any of the request had got there. */
+/* Returns true if the request used an old connection that the server closed before receiving any of
+ * the request. */
 static bool missed(const struct client_transfer *t)
 {
     return t->use.reused && t->use.unread;
@@ -658,23 +684,28 @@ static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc
     curl_easy_getinfo(t->easy, CURLINFO_CONTENT_TYPE, &type);
     p->connections += (uint64_t)opened;
     client_socket_end(&t->use, rc == CURLE_OK);
-    if (rc == CURLE_OPERATION_TIMEDOUT) /* nobody has closed it */
+    /* A timeout does not prove that the request was unread, because the server did not close the
+     * connection. */
+    if (rc == CURLE_OPERATION_TIMEDOUT)
         t->use.unread = false;
-    if (rc == CURLE_HTTP2 && t->error[0] == '\0') /* a GOAWAY that leaves this request out */
+    /* The server sent a GOAWAY that excludes this request, so it was not processed. */
+    if (rc == CURLE_HTTP2 && t->error[0] == '\0')
         t->use.unread = true;
     t->wants_http2 = t->downgraded && rc == CURLE_SSL_CONNECT_ERROR;
-    if (rc == CURLE_OK && missed(t)) /* a 408 to an idle connection */
+    /* The response predates the request, for example a 408 sent on the idle connection. */
+    if (rc == CURLE_OK && missed(t))
         rc = CURLE_RECV_ERROR;
     t->unresolved = rc == CURLE_COULDNT_RESOLVE_HOST;
     r.outcome = judge(t, rc, sent);
     r.timed_out = rc == CURLE_OPERATION_TIMEDOUT;
-    r.status = t->begun ? (int)status : 0; /* else a proxy's */
+    /* Before the request has begun, any status comes from the proxy. */
+    r.status = t->begun ? (int)status : 0;
     r.body = buf_str(&t->body);
     r.content_type = type != NULL ? str_from(type) : STR_EMPTY;
     r.retry_after_ms = clamp_i64(retry_after_s, 0, MS_PER_DAY / MS_PER_S) * MS_PER_S;
     explain(t, rc, &r);
     t->socket = rc == CURLE_OK && t->connect_only ? dup_socket(t) : -1;
-    take_off(p, t); /* closes libcurl's descriptor of a connection that was only made */
+    take_off(p, t); /* For connect_only, this also closes libcurl's descriptor of the socket. */
     p->on_end(t->call_arg, t, &r, p->arg);
     if (t->socket >= 0)
         close(t->socket);
@@ -720,9 +751,10 @@ int client_transfer_take_socket(struct client_transfer *t)
     return fd;
 }
 
-/* libcurl 7.88 goes on to a name's next address only when it looks at the transfer again, and asks
- * for neither a socket nor a timer until half of the time-out has passed. It looks at once when a
- * pause is over. */
+/* Works around a libcurl 7.88 problem. After a failed connection attempt, libcurl tries the host's
+ * next address only when it next processes the transfer, and it requests no socket event or timer
+ * until half of the timeout has passed. Pausing and resuming the transfer makes it continue
+ * immediately. */
 static void try_next_address(struct client_pool *p)
 {
     struct client_transfer *t;
@@ -750,7 +782,7 @@ static void dispatch(struct client_pool *p, curl_socket_t fd, int what)
     }
     if (client_sockets_take_missed(p->sockets))
         try_next_address(p);
-    p->on_idle(p->arg); /* may free p */
+    p->on_idle(p->arg); /* This may free p. */
 }
 
 bool client_pool_hurry(struct client_pool *p)
@@ -807,7 +839,8 @@ void client_pool_free(struct client_pool *p)
         return;
     while ((t = TAILQ_FIRST(&p->busy)) != NULL)
         client_pool_abort(p, t);
-    curl_multi_cleanup(p->multi); /* closes the connections, whose checks lie in transfers */
+    /* Close the connections first, because their TLS callbacks point into the transfers. */
+    curl_multi_cleanup(p->multi);
     client_sockets_free(p->sockets);
     while ((t = TAILQ_FIRST(&p->free)) != NULL) {
         TAILQ_REMOVE(&p->free, t, link);

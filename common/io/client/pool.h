@@ -1,8 +1,9 @@
-/* The libcurl half of io/client: one pool is one multi handle, hence one set of connections, for
- * one TLS profile or one transport in one generation. libcurl does not compare client certificates
- * given through CURLOPT_SSL_CTX_FUNCTION when it looks for a connection to reuse; separate pools
- * see to it that a connection checked for one peer, or with old certificates, never serves another.
- */
+/* The libcurl layer of the client. A pool owns one multi handle, and therefore one set of
+ * connections, for one generation of one TLS profile or transport.
+ *
+ * When libcurl picks a connection to reuse, it does not compare certificates set through
+ * CURLOPT_SSL_CTX_FUNCTION. Separate pools ensure that a connection is never reused for a different
+ * peer or after the certificates have changed. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -11,78 +12,97 @@
 #include "common/io/sys/ip_networks.h"
 #include "common/io/sys/loop.h"
 
-#define CLIENT_ANSWER_HEADER_BYTES_MAX KIB(256) /* of all headers of an answer */
+#define CLIENT_ANSWER_HEADER_BYTES_MAX KIB(256) /* Limit for all headers of one response. */
 
 struct client_pool;
-struct client_transfer; /* a request in flight: an easy handle and its buffers, reused */
+/* A reusable libcurl easy handle with its buffers, which runs one request at a time. */
+struct client_transfer;
 
-/* What a request asks of its connection. */
+/* The kind of connection that a request needs. */
 enum client_way {
     CLIENT_WAY_ANY,
-    CLIENT_WAY_FRESH, /* one that has carried nothing yet */
-    CLIENT_WAY_HTTP2, /* HTTP/2 if it is switched on, whatever the body's length */
+    CLIENT_WAY_FRESH, /* Use a new connection. */
+    CLIENT_WAY_HTTP2, /* Use HTTP/2 if it is enabled, even for a large body. */
 };
 
-/* What a transfer needs of a request. The body is lent until the transfer ended or is aborted, all
- * else for the call. */
+/* The parameters of one transfer. The body must stay valid until the transfer ends or is aborted.
+ * Everything else is needed only during client_pool_start. */
 struct client_call_spec {
-    const char *method, *url; /* NUL-terminated, checked */
+    const char *method, *url; /* NUL-terminated and already validated. */
     struct str body;
     const struct client_header *headers;
     size_t headers_n;
-    int64_t timeout_ms, connect_timeout_ms; /* > 0 */
+    int64_t timeout_ms, connect_timeout_ms; /* Both must be greater than 0. */
     size_t response_bytes_max;
-    struct proxy proxy; /* url NULL: none */
+    struct proxy proxy; /* proxy.url is NULL for a direct connection. */
     enum client_way way;
-    const char *address; /* where the host is; NULL: its name is looked up */
-    bool connect_only;   /* nothing is sent: client_transfer_take_socket has the connection */
-    void *arg;           /* for on_end */
+    const char *address; /* IP address to connect to, or NULL to resolve the host name. */
+    /* Only connect, without sending a request. Use client_transfer_take_socket to get the
+     * connection. */
+    bool connect_only;
+    void *arg; /* Passed to on_end as call_arg. */
 };
 
-/* Called from libevent's callbacks, when libcurl is not on the stack. t and r are lent; r->id and
- * r->took_ms are the caller's to fill in. May start and abort other transfers of the pool. */
+/* Called when a transfer has finished. Runs from a libevent callback, never inside libcurl, and may
+ * start or abort other transfers in the pool. t and r are valid only during the call. The pool does
+ * not set r->id and r->took_ms. */
 typedef void (*client_on_end)(void *call_arg, struct client_transfer *t, struct client_result *r,
                               void *arg);
 
-/* From within client_on_end. Where the answer redirects to, absolute, or NULL; lent. */
+/* Returns the absolute URL that the response redirects to, or NULL. The string is borrowed. Call
+ * this only inside the client_on_end callback. */
 const char *client_transfer_redirect(const struct client_transfer *t);
-/* How the same request goes again at once, for it has got nowhere yet: its connection was an old
- * one that closed before, or the receiver speaks HTTP/2 only. CLIENT_WAY_ANY: it does not. */
+/* Returns how to retry a request that certainly did not reach the server, or CLIENT_WAY_ANY if it
+ * must not be retried. An immediate retry is needed if a reused connection was already closed, or
+ * if the receiver supports only HTTP/2. */
 enum client_way client_transfer_again(const struct client_transfer *t);
-/* Where it was connected to; "" when it was not. Lent. */
+/* Returns the IP address that the transfer connected to as a borrowed string, or "" if it did not
+ * connect. */
 const char *client_transfer_address(const struct client_transfer *t);
 bool client_transfer_unresolved(
-    const struct client_transfer *t);                          /* its host's name was not found */
-bool client_transfer_refused(const struct client_transfer *t); /* its destination is not allowed */
-int client_transfer_take_socket(struct client_transfer *t);    /* of connect_only; or -1 */
+    const struct client_transfer *t); /* Returns true if the DNS lookup of the host failed. */
+/* Returns true if the destination address was not allowed. */
+bool client_transfer_refused(const struct client_transfer *t);
+/* Transfers ownership of a connect_only socket to the caller. Returns -1 if there is none. */
+int client_transfer_take_socket(struct client_transfer *t);
 
 struct client_pool_options {
     struct loop *loop;
-    struct tls_client *tls; /* or NULL. The pool keeps a reference */
+    struct tls_client *tls; /* May be NULL. The pool keeps a reference. */
     struct str peer;
-    struct client_transport *transport; /* or NULL, checked. With neither: system CAs. Likewise */
-    const struct destinations *destinations; /* of a pool with a transport; lives as long */
+    /* May be NULL, and otherwise must have passed client_transport_check. The pool keeps a
+     * reference. If neither this nor `tls` is set, the system CAs are used. */
+    struct client_transport *transport;
+    /* Enforced only if `transport` is set. Must outlive the pool. */
+    const struct destinations *destinations;
     const char *user_agent;
-    size_t idle_max;     /* idle connections kept */
-    int64_t patience_ms; /* with a receiver's answer that has begun and does not go on */
+    size_t idle_max;     /* Maximum number of idle connections to keep. */
+    int64_t patience_ms; /* Timeout for a receiver's response body that has stalled. */
     client_on_end on_end;
-    void (*on_idle)(void *arg); /* after each dispatch: the place to free pools */
+    /* Called after each batch of libcurl events, when it is safe to free pools. */
+    void (*on_idle)(void *arg);
     void *arg;
 };
 
 MUST_CHECK int client_pool_new(const struct client_pool_options *opt, struct client_pool **ret,
                                struct err *err);
-void client_pool_free(struct client_pool *p); /* aborts what is in flight; not from on_end */
+/* Aborts all transfers and frees the pool. Do not call this from on_end. */
+void client_pool_free(struct client_pool *p);
 
 bool client_pool_fits(const struct client_pool *p, const struct tls_client *tls, struct str peer,
                       const struct client_transport *transport);
-bool client_pool_stale(const struct client_pool *p); /* its certificates are no longer current */
+/* Returns true if the certificates have been reloaded since the pool was created. */
+bool client_pool_stale(const struct client_pool *p);
 size_t client_pool_busy(const struct client_pool *p);
-int64_t client_pool_kept_until_mono_ms(const struct client_pool *p); /* unless it is used again */
-uint64_t client_pool_connections(const struct client_pool *p);       /* opened so far */
+/* Returns the time at which the pool expires unless it is used again. */
+int64_t client_pool_kept_until_mono_ms(const struct client_pool *p);
+/* Returns the number of connections opened so far. */
+uint64_t client_pool_connections(const struct client_pool *p);
 
 MUST_CHECK int client_pool_start(struct client_pool *p, const struct client_call_spec *spec,
                                  struct client_transfer **ret, struct err *err);
-void client_pool_abort(struct client_pool *p, struct client_transfer *t); /* no on_end */
-/* Does now what the loop would have it do next, if anything; then any pool may be gone. */
+/* Aborts a transfer without calling on_end. */
+void client_pool_abort(struct client_pool *p, struct client_transfer *t);
+/* Runs libcurl's pending work immediately instead of in the next loop iteration. Returns true if
+ * there was any, in which case any pool may have been freed. */
 bool client_pool_hurry(struct client_pool *p);

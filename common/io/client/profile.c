@@ -13,8 +13,8 @@
 #include <openssl/evp.h>
 
 struct client_profile {
-    UT_hash_handle hh;                /* in set->all, by key */
-    TAILQ_ENTRY(client_profile) link; /* in set->used, the one used last at the end */
+    UT_hash_handle hh;                /* Entry in set->all, keyed by `key`. */
+    TAILQ_ENTRY(client_profile) link; /* Entry in set->used, least recently used first. */
     struct client_profiles *set;
     unsigned refs;
     int64_t used_mono_ms;
@@ -22,7 +22,7 @@ struct client_profile {
     struct arena *arena;
     struct http_config config;
     struct client_transport *transport;
-    struct oauth2 *oauth2; /* or NULL */
+    struct oauth2 *oauth2; /* NULL if OAuth 2.0 is not configured. */
 };
 
 struct client_profiles {
@@ -148,7 +148,7 @@ struct oauth2 *client_profile_oauth2(const struct client_profile *p)
     return p->oauth2;
 }
 
-/* ---- headers ---- */
+/* ---- Request headers ---- */
 
 int client_secret(struct str inline_text, struct str file, const char *what, struct arena *a,
                   struct str *ret, struct err *err)
@@ -189,7 +189,8 @@ static bool has_header(const struct client_headers *h, struct str name)
     return false;
 }
 
-/* What does not leave the host it was meant for. */
+/* Returns true for headers that carry credentials and must not follow a redirect to another
+ * host. */
 static bool is_credential(struct str name)
 {
     static const struct str names[] = {
@@ -220,8 +221,8 @@ static int add_own(const struct client_header *own, size_t n, const struct clien
     return r;
 }
 
-/* Secrets and files stay on the host they were meant for; plain values go on, as in Alertmanager.
- */
+/* Adds the headers from http_headers. As in Alertmanager, values from `secrets` and `files` are
+ * sent only to the original host, while plain values also follow redirects to other hosts. */
 static int add_configured(const struct config_map *m, const struct client_hop *hop,
                           struct client_headers *ret, struct err *err)
 {

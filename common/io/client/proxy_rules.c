@@ -5,8 +5,8 @@
 #include <curl/curl.h>
 #include <unistd.h>
 
-/* What libcurl calls it, and the port that is meant without one. Both kinds of socks5 leave the
- * resolving of names to the proxy, as in Alertmanager. */
+/* Supported proxy schemes, with their libcurl names and default ports. As in Alertmanager, both
+ * socks5 and socks5h let the proxy resolve host names. */
 static const struct {
     const char *scheme, *curl, *port;
 } schemes[] = {
@@ -86,7 +86,7 @@ static struct str variable(const char *const *environment, const char *upper, co
     return STR_EMPTY;
 }
 
-/* A proxy of the environment may be written without a scheme. */
+/* Adds "http://" if the URL has no scheme, which is allowed in the environment variables. */
 static struct str with_scheme(struct str url, struct arena *a)
 {
     if (url.n == 0 || str_contains(url, STR("://")))
@@ -101,7 +101,7 @@ void proxy_rules_from_environment(struct proxy_rules *ret, const char *const *en
 
     *ret = (struct proxy_rules){.no_proxy =
                                     arena_str(a, variable(environment, "NO_PROXY", "no_proxy"))};
-    /* Under CGI HTTP_PROXY is what a client sent as a header named Proxy. */
+    /* Ignore HTTP_PROXY under CGI, where a client can set it by sending a Proxy header. */
     if (!cgi)
         read_url(&ret->http, with_scheme(variable(environment, "HTTP_PROXY", "http_proxy"), a), a);
     read_url(&ret->https, with_scheme(variable(environment, "HTTPS_PROXY", "https_proxy"), a), a);
@@ -126,7 +126,8 @@ static bool ends_nocase(struct str s, struct str suffix)
     return s.n >= suffix.n && str_eq_nocase(str_sub(s, s.n - suffix.n, s.n), suffix);
 }
 
-/* host, .domain, *.domain: the first covers its sub-domains, too. */
+/* Returns true if a no_proxy rule matches the host. "domain" matches the domain and its subdomains.
+ * ".domain" and "*.domain" match only subdomains. */
 static bool domain_covers(struct str rule, struct str host)
 {
     if (str_starts(rule, STR("*.")))
@@ -138,7 +139,8 @@ static bool domain_covers(struct str rule, struct str host)
     return host.n > rule.n && host.p[host.n - rule.n - 1] == '.' && ends_nocase(host, rule);
 }
 
-/* Takes ":port" off; ret_port 0 when there is none. False when what stands there is no port. */
+/* Removes a ":port" suffix from *rule and stores the port, or 0 if there is none. Returns false if
+ * the suffix is not a number. */
 static bool take_port(struct str *rule, uint64_t *ret_port)
 {
     size_t i = rule->n;

@@ -7,7 +7,8 @@
 
 #include <errno.h>
 
-/* Kept until the end: most receivers share one, and its files are read once. */
+/* Keeps the transports referenced until the check ends. Most receivers share a transport, so its
+ * files are then read only once. */
 struct transports {
     struct client_transports *set;
     struct client_transport **v;

@@ -1,13 +1,12 @@
-/* What Alertmanager refuses when it makes the HTTP clients of its receivers, though the text is
- * right: certificates that cannot be used, TLS versions that exclude each other, secrets of a
- * store that is not there. Files with passwords and tokens are not looked at: they may come later.
- */
+/* Detects valid-looking receiver settings that Alertmanager rejects when it creates its HTTP
+ * clients: unusable certificates, conflicting TLS versions, and references to a secret store, which
+ * does not exist. Password and token files are not checked, because they may be created later. */
 #pragma once
 
 #include "common/core/receivers/receivers.h"
 #include "common/core/schema/diagnostics.h"
 
-/* -EINVAL with mistakes in the report. Only receivers with used[receiver->index] are looked at, as
- * there. */
+/* Checks the receivers for which used[receiver->index] is true. As in Alertmanager, unused
+ * receivers are skipped. If there are errors, adds them to the report and returns -EINVAL. */
 MUST_CHECK int receivers_check_clients(const struct receivers *r, const bool *used,
                                        struct config_report *report);

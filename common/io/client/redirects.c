@@ -1,14 +1,16 @@
-/* One request after the other of a call: what each carries, and where an answer leads. */
+/* Runs a call as a sequence of hops (individual requests). Prepares the headers and proxy for each
+ * hop, and decides whether to retry, follow a redirect or end the call. */
 #include "common/io/client/client_internal.h"
 
 #include <curl/curl.h>
 
 #define LEAST_MS 1
 
-/* ---- starting ---- */
+/* ---- Starting a hop ---- */
 
-/* Behind a proxy libcurl connects to that alone. A literal address is known all the same, in any
- * of the spellings that libcurl takes for one; a name is the proxy's to resolve and to refuse. */
+/* Checks a proxied request against the allowed destinations. libcurl connects only to the proxy, so
+ * the socket check does not see the real destination. This function checks a literal IP address in
+ * any notation that libcurl accepts. Resolving and filtering host names is left to the proxy. */
 static int check_literal(const struct client *c, const char *url, struct err *err)
 {
     CURLU *u = curl_url();
@@ -63,7 +65,7 @@ static int set_headers(struct client *c, const struct call *call, struct client_
     return r;
 }
 
-/* Of the call's next request; "" behind a redirect. */
+/* Returns the host to use for the DNS fallback, or "" after a redirect. */
 static struct str host_of(const struct call *call)
 {
     if (call->redirects > 0)
@@ -86,8 +88,8 @@ static void set_mail(const struct call *call, struct client_call_spec *spec, str
                     .p;
 }
 
-/* What this request has of its own: less time than the call had, and behind a redirect another URL,
- * fewer credentials, perhaps another proxy. */
+/* Adjusts spec for the next hop. The hop gets the call's remaining time. After a redirect, it also
+ * gets the new URL, and possibly fewer credentials and a different proxy. */
 static int prepare(struct client *c, const struct call *call, struct client_call_spec *spec,
                    struct client_headers *headers, enum client_outcome *ret_outcome,
                    struct err *err)
@@ -144,14 +146,15 @@ int client_hop_start(struct client *c, struct call *call, enum client_outcome *r
     return r;
 }
 
-/* ---- redirects ---- */
+/* ---- Redirects ---- */
 
 static bool redirects(int status)
 {
     return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
 
-/* Sub-domains are the same host, as for Go; an address has none. */
+/* Returns true if `other` is the same host as `first` or, as in Go, one of its subdomains. IP
+ * addresses must match exactly. */
 static bool is_same_host(struct str first, struct str other)
 {
     struct ip ip;
@@ -163,13 +166,15 @@ static bool is_same_host(struct str first, struct str other)
            str_eq_nocase(str_sub(other, other.n - first.n, other.n), first);
 }
 
-/* Who listens on the way would see in the clear what was meant to be encrypted. */
+/* Returns true if a call that started with HTTPS is redirected to HTTP, which would expose its
+ * credentials to eavesdroppers. */
 static bool is_downgrade(const struct call *call, const struct client_origin *to)
 {
     return str_eq_nocase(str_sub(str_from(call->spec.url), 0, 8), STR("https://")) && !to->https;
 }
 
-/* A path and its query, without the slash that servers add to the path's end. */
+/* The path and query of a URL. A trailing slash is removed from the path, because servers often add
+ * one. */
 struct place {
     struct str path, query;
 };
@@ -193,9 +198,10 @@ static bool is_same_place(struct place a, struct place b)
     return str_eq(a.path, b.path) && str_eq(a.query, b.query);
 }
 
-/* Whether the receiver is elsewhere, for good or under the same path, as when http leads to https:
- * then nobody has read the message, and who gets a GET there may well say 200. Otherwise 302 and
- * 303 are the answer of one who has read it. */
+/* Returns true if the redirect means that the receiver has moved and has not processed the message.
+ * That is assumed for 301, and for 302 to the same path, such as from http to https. The body must
+ * then be sent again, because a GET could return 200 without delivering anything. Any other 302 or
+ * 303 means that the message was processed. */
 static bool has_moved(const struct call *call, const char *to, int status)
 {
     const char *from = call->url != NULL ? call->url : call->spec.url;
@@ -225,7 +231,8 @@ static int follow(struct client *c, struct call *call, const char *to, int statu
     return client_hop_start(c, call, ret_outcome, err);
 }
 
-/* A GET without the message, or a page that the receiver's URL does not name. */
+/* Returns true if redirects turned the request into a GET without the message, or led to a
+ * different path or query than the receiver's URL. */
 static bool is_elsewhere(const struct call *call)
 {
     struct place asked, there;
@@ -237,16 +244,17 @@ static bool is_elsewhere(const struct call *call)
     return call->is_get || !is_same_place(asked, there);
 }
 
-/* What answered with a redirect may have done its work, so nothing that comes after it can promise
- * that nothing was sent. */
+/* Turns a failure after a redirect into CLIENT_SENT_UNKNOWN, because the server that sent the
+ * redirect may already have processed the request. */
 static enum client_outcome after_redirect(const struct call *call, enum client_outcome o)
 {
     return call->redirects > 0 && o != CLIENT_OK && o != CLIENT_TOO_LARGE ? CLIENT_SENT_UNKNOWN : o;
 }
 
-/* ---- addresses ---- */
+/* ---- DNS fallback ---- */
 
-/* True when the request is to go again, to where its host was before. */
+/* Updates the DNS fallback with the result of a transfer. Returns true if the lookup failed and the
+ * request should be retried at the host's last known address. */
 static bool learn_address(struct client *c, const struct call *call,
                           const struct client_transfer *t, enum client_outcome outcome)
 {
@@ -265,7 +273,7 @@ static bool learn_address(struct client *c, const struct call *call,
     return false;
 }
 
-/* ---- ends ---- */
+/* ---- Finishing a hop ---- */
 
 static void on_smtp_end(struct client_result *r, void *arg);
 
@@ -324,8 +332,9 @@ static void fail(struct client_result *r, enum client_outcome outcome, const str
     (void)snprintf(r->error, sizeof(r->error), "%s", why->text);
 }
 
-/* The engine redacts the secrets that it knows. Credentials from the files of an http_config and
- * OAuth 2.0 tokens are only known here. A successful response is data, and stays unchanged. */
+/* Removes credentials from the body of an error response. The engine redacts the secrets that it
+ * knows, but only the client knows OAuth 2.0 tokens and the content of http_config's secret files.
+ * A successful response is data and stays unchanged. */
 static void redact_error_body(struct client *c, const struct call *call, struct client_result *r,
                               struct arena *a)
 {
@@ -336,7 +345,8 @@ static void redact_error_body(struct client *c, const struct call *call, struct 
 
     if (call->queue->profile == NULL || r->status / 100 == 2 || r->body.n == 0)
         return;
-    (void)set_headers(c, call, &spec, &headers, &err); /* after an error, it uses those it has */
+    /* If this fails, redact using the headers that were built before the error. */
+    (void)set_headers(c, call, &spec, &headers, &err);
     client_profile_secrets(call->queue->profile, &headers, &secrets);
     if (secrets.n > 0)
         r->body = redactor_apply(&secrets, r->body, a);
@@ -378,7 +388,7 @@ void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct cl
     a = arena_new(KIB(1));
     redact_error_body(c, call, r, a);
     if (p != NULL && r->status == 401 && client_profile_oauth2(p) != NULL)
-        oauth2_discard(client_profile_oauth2(p)); /* it may have been revoked */
+        oauth2_discard(client_profile_oauth2(p)); /* The token may have been revoked. */
     r->outcome = after_redirect(call, r->outcome);
     r->elsewhere = is_elsewhere(call);
     client_end_call(c, call, r);

@@ -34,7 +34,7 @@ int client_check_header(const struct client_header *h, struct err *err)
     return 0;
 }
 
-/* Splits host:port or [address]:port. */
+/* Splits the authority, which is host:port or [address]:port, into host and port. */
 static int split_authority(struct client_origin *o, struct err *err)
 {
     struct str a = o->authority;

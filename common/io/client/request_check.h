@@ -1,26 +1,30 @@
-/* What io/client takes into a request, and nothing else: no text of a caller makes a second header,
- * a second request, or leads to another protocol. */
+/* Validates the URLs and headers of outgoing requests, so that caller-supplied strings cannot
+ * inject a header or a request, or switch to another protocol. */
 #pragma once
 
 #include "common/base/buf.h"
 #include "common/io/client/client.h"
 
-/* A token as in RFC 9110 §5.6.2, and a value without control characters; none of the headers that
- * frame a message. */
+/* Checks that the name is a token (RFC 9110 §5.6.2) and that the value has no control characters.
+ * Rejects headers that control message framing, such as Content-Length. */
 MUST_CHECK int client_check_header(const struct client_header *h, struct err *err);
-bool client_has_control(struct str s, unsigned char lowest); /* below lowest but a tab, or DEL */
+/* Returns true if s contains DEL, or a byte below `lowest` other than tab. */
+bool client_has_control(struct str s, unsigned char lowest);
 
 struct client_origin {
     bool https;
-    struct str authority; /* host, or host:port as written; without user information */
-    struct str host;      /* without brackets and port */
+    /* "host" or "host:port" as written in the URL, without user information. */
+    struct str authority;
+    struct str host; /* Without brackets or port. */
     unsigned port;
-    bool user; /* the URL names one */
+    bool user; /* True if the URL contains user information. */
 };
 
-/* Of an http or https URL; pieces of it. libcurl looks at the rest of the URL. */
+/* Validates an http or https URL and extracts its origin. The strings in *ret point into url.
+ * libcurl validates the rest of the URL. */
 MUST_CHECK int client_check_url(struct str url, struct client_origin *ret, struct err *err);
 
-/* Blanks, bytes beyond ASCII and what no URL holds, behind the authority, as %XX: what a template
- * has made of labels. Control characters stay, to be refused. */
+/* Percent-encodes spaces, non-ASCII bytes and other characters that are invalid after the authority
+ * of a URL. Templates can insert these from label values. Control characters are left unchanged, so
+ * that validation rejects them. */
 void client_escape_url(struct str url, struct buf *b);

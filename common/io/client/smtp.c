@@ -20,42 +20,46 @@
 
 #define LOG_COMPONENT "smtp"
 
-/* What the answer that comes next answers. */
+/* Identifies the server reply that the session is waiting for. */
 enum step {
     STEP_GREETING,
     STEP_EHLO,
     STEP_HELO,
     STEP_STARTTLS,
-    STEP_HANDSHAKE, /* no answer: TLS begins or has begun */
+    STEP_HANDSHAKE, /* Waiting for the TLS handshake instead of a reply. */
     STEP_AUTH,
     STEP_MAIL,
     STEP_RCPT,
     STEP_DATA,
-    STEP_END, /* of the data */
+    STEP_END, /* Sending the message and waiting for it to be accepted. */
     STEP_QUIT
 };
 
 struct smtp {
-    TAILQ_ENTRY(smtp) link; /* in sessions->all */
+    TAILQ_ENTRY(smtp) link; /* Entry in sessions->all. */
     struct smtp_options o;
     struct bufferevent *bev;
     struct loop_timer deadline;
     enum step step;
     bool encrypted;
-    bool guessed;     /* TLS, for nobody has spoken in the clear */
-    bool recalled;    /* TLS, for it was guessed before */
-    bool known;       /* the server has taken the credentials */
-    bool by_address;  /* it is greeted so, for it does not like the name */
-    bool handed_over; /* the mail's last byte has left: it may have arrived */
-    bool ended;       /* on_end has been called */
-    bool dead; /* to be freed when the timer comes: never from within a callback of its own */
-    char failed[200]; /* before it began */
+    bool guessed; /* True if implicit TLS is being tried because no plaintext greeting arrived. */
+    /* True if implicit TLS is used because an earlier session found that the server needs it. */
+    bool recalled;
+    bool known; /* True once the server has accepted the credentials. */
+    /* True if EHLO uses the local IP address because the server rejected the host name. */
+    bool by_address;
+    bool handed_over; /* True once the whole message is sent, so it may have been delivered. */
+    bool ended;       /* True once on_end has been called. */
+    /* True if the timer is about to free the session. A session is never freed inside its own I/O
+     * callbacks. */
+    bool dead;
+    char failed[200]; /* Error from smtp_new, to be reported by the timer. */
     int64_t step_ms, end_ms;
-    size_t rcpt;  /* of o.mail->to, the one being told */
-    size_t taken; /* of those before it */
+    size_t rcpt;  /* Index of the current recipient in o.mail->to. */
+    size_t taken; /* Number of recipients accepted so far. */
     struct smtp_refusals refusals;
     struct smtp_answer answer;
-    struct smtp_offer offer; /* of the last EHLO */
+    struct smtp_offer offer; /* Extensions from the last EHLO reply. */
     struct smtp_auth auth;
 };
 
@@ -99,7 +103,8 @@ void smtp_abort(struct smtp *s)
     free(s);
 }
 
-/* 0: as long as the whole may take. */
+/* Sets the timeout for the current step, capped at the overall deadline. If ms is 0, only the
+ * overall deadline applies. */
 static void wait_for(struct smtp *s, int64_t ms)
 {
     int64_t due = s->o.due_mono_ms;
@@ -109,7 +114,7 @@ static void wait_for(struct smtp *s, int64_t ms)
     loop_timer_set(&s->deadline, due);
 }
 
-/* ---- the end ---- */
+/* ---- Ending a session ---- */
 
 static void say(struct smtp *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
 static void say(struct smtp *s, const char *fmt, ...)
@@ -133,8 +138,8 @@ static void bury(struct smtp *s)
     loop_timer_set(&s->deadline, loop_now(s->o.loop).mono_ms);
 }
 
-/* The session says QUIT after that and goes on by itself, if there is still somebody to say it to.
- */
+/* Reports the result through on_end. If `alive` is true, the connection is still usable, and the
+ * session then sends QUIT in the background. */
 static void end(struct smtp *s, enum client_outcome outcome, const char *error, bool alive)
 {
     struct client_result r = {.outcome = outcome,
@@ -152,8 +157,9 @@ static void end(struct smtp *s, enum client_outcome outcome, const char *error, 
         r.body = smtp_refusals_end(&s->refusals, &s->answer);
         r.content_type = STR("application/json");
     }
+    /* The server may no longer need implicit TLS. */
     if (s->recalled && s->step == STEP_GREETING && outcome != CLIENT_OK)
-        smtp_silent_remove(&s->o.sessions->silent, s->o.mail); /* it may have changed */
+        smtp_silent_remove(&s->o.sessions->silent, s->o.mail);
     r.timed_out = outcome == CLIENT_TIMEOUT;
     (void)snprintf(r.error, sizeof(r.error), "%s", error);
     s->ended = true;
@@ -167,12 +173,14 @@ static void end(struct smtp *s, enum client_outcome outcome, const char *error, 
     loop_timer_set(&s->deadline, loop_now(s->o.loop).mono_ms + SMTP_QUIT_MS);
 }
 
-static void refused(struct smtp *s) /* or taken: the code says it */
+/* Ends the session with the server's last reply, whose code indicates acceptance or rejection. */
+static void refused(struct smtp *s)
 {
     end(s, CLIENT_OK, "", true);
 }
 
-/* An answer that would read as success where there is none. */
+/* Fails the session because of an unexpected 2xx or 3xx reply, which the caller could otherwise
+ * mistake for success. */
 static void confused(struct smtp *s)
 {
     char text[100];
@@ -192,7 +200,8 @@ static void not_wanted(struct smtp *s)
 
 static void begin_tls(struct smtp *s);
 
-/* A server that wants TLS from the first byte waits for us, as we do for it. */
+/* Tries implicit TLS after the greeting has timed out, because a server that expects TLS from the
+ * first byte waits for the client to start. Returns false if that does not apply. */
 static bool guess_tls(struct smtp *s)
 {
     if (s->step != STEP_GREETING || s->encrypted || s->answer.code != 0 ||
@@ -241,14 +250,14 @@ static void on_deadline(void *arg)
         out_of_time(s);
 }
 
-/* ---- steps ---- */
+/* ---- SMTP commands ---- */
 
 static struct str own_name(const struct smtp *s)
 {
     return s->o.mail->hello.n > 0 ? s->o.mail->hello : STR("localhost");
 }
 
-/* "" when the system does not tell it. */
+/* Returns the local IP address of the connection, or "" if it is not available. */
 static const char *own_address(const struct smtp *s, char ret[IP_TEXT_BYTES])
 {
     struct sockaddr_storage a = {0};
@@ -288,8 +297,9 @@ static bool speaks_of_greeting(struct str text)
     return false;
 }
 
-/* Many servers want to hear the name of a host, which the usual "localhost" is not, and say so only
- * at the first recipient. An address is as good (RFC 5321 §4.1.3). */
+/* Restarts the dialog with the local IP address in EHLO (RFC 5321 §4.1.3) if the server rejected
+ * the default name "localhost". Many servers require a real host name, and often report that only
+ * at the first recipient. Returns true if the dialog was restarted. */
 static bool greet_by_address(struct smtp *s)
 {
     char address[IP_TEXT_BYTES];
@@ -315,7 +325,8 @@ static bool is_ascii(struct str s)
     return true;
 }
 
-/* A relay bounces what is marked so when the next server does not know it, needed or not (RFC 6531
+/* Returns true if the email contains non-ASCII characters. SMTPUTF8 is requested only then, because
+ * a relay bounces any email with that flag if the next server does not support it (RFC 6531
  * §3.4). */
 static bool needs_utf8(const struct smtp *s)
 {
@@ -340,8 +351,8 @@ static void rcpt_to(struct smtp *s)
     say(s, "RCPT TO:<" STR_FMT ">", STR_ARG(s->o.mail->to[s->rcpt]));
 }
 
-/* Without the line that ends it a mail is none, so that it can be sent again without doubling it.
- */
+/* Tracks the progress of sending the message. Until the terminating line is sent, the server cannot
+ * have accepted the email, so it can be retried without causing a duplicate. */
 static void on_output(struct evbuffer *out, const struct evbuffer_cb_info *info, void *arg)
 {
     struct smtp *s = arg;
@@ -367,17 +378,19 @@ static void send_body(struct smtp *s)
     wait_for(s, s->step_ms);
 }
 
-/* One that is refused is no reason to keep the mail from the others. */
+/* Handles the reply to RCPT TO. If a recipient is rejected, the email is still sent to the
+ * others. */
 static void on_recipient(struct smtp *s, int code)
 {
-    if (code ==
-        552) /* more recipients than it takes at once, as old servers say it (§4.5.3.1.10) */
+    /* Old servers use 552 for "too many recipients", which is a temporary error (RFC 5321
+     * §4.5.3.1.10). */
+    if (code == 552)
         code = s->answer.code = 452;
     if (code < 400 && code / 10 != 25) {
         confused(s);
         return;
     }
-    if (code == 421) { /* the server closes the connection */
+    if (code == 421) { /* The server is closing the connection. */
         refused(s);
         return;
     }
@@ -397,7 +410,8 @@ static void on_recipient(struct smtp *s, int code)
     }
 }
 
-/* One line of the exchange; it ends in 235, or in a refusal. */
+/* Sends the next line of the AUTH exchange, which continues until the server replies with 235 or an
+ * error. */
 static void continue_auth(struct smtp *s, struct str challenge)
 {
     struct buf line CLEARED = BUF_EMPTY;
@@ -455,8 +469,8 @@ static struct bufferevent *new_bufferevent(struct smtp *s, int fd, bool tls, str
     return bev;
 }
 
-/* What came in the clear behind the answer to STARTTLS was not said by whom TLS will show: such
- * commands and answers have been slipped in before. */
+/* Starts the TLS handshake. Fails if plaintext input remains after the STARTTLS reply, because that
+ * data is not authenticated and is a known way to inject commands and replies. */
 static void begin_tls(struct smtp *s)
 {
     struct err err = {.text = "smtp: no descriptor for TLS"};
@@ -467,7 +481,7 @@ static void begin_tls(struct smtp *s)
         return;
     }
     fd = fcntl(bufferevent_getfd(s->bev), F_DUPFD_CLOEXEC, 0);
-    bufferevent_free(s->bev); /* with its own descriptor */
+    bufferevent_free(s->bev); /* This closes the original descriptor. */
     s->step = STEP_HANDSHAKE;
     s->encrypted = true;
     s->bev = fd >= 0 ? new_bufferevent(s, fd, true, &err) : NULL;
@@ -554,7 +568,7 @@ static void on_answer(struct smtp *s)
     }
 }
 
-/* ---- the connection ---- */
+/* ---- Connection events ---- */
 
 static void on_bad(struct smtp *s, const char *error)
 {

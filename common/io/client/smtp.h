@@ -1,39 +1,45 @@
-/* A mail handed over by SMTP (RFC 5321) on a connection that stands: the dialogue and its TLS, on
- * the loop. One mail a connection, as Alertmanager does. What users see: docs/operate/receivers.md.
+/* An asynchronous SMTP client (RFC 5321). A session takes ownership of an established connection
+ * and runs the SMTP dialog and TLS on the event loop. As in Alertmanager, each connection sends one
+ * email. The user guide is docs/operate/receivers.md.
  *
- * libcurl speaks SMTP, too, but waits for the answers to the end of DATA and to QUIT with the whole
- * loop, takes one password for all mechanisms, and ranks these itself:
- * docs/decisions/own-smtp.md. */
+ * libcurl's SMTP support is not used because it blocks the loop while waiting for the replies to
+ * the end of DATA and to QUIT, uses one password for all mechanisms, and chooses the mechanism
+ * itself. See docs/decisions/own-smtp.md. */
 #pragma once
 
 #include "common/io/client/client.h"
 #include "common/io/client/transport.h"
 
 struct smtp;
-struct smtp_sessions; /* all of a client's, those that say good-bye included */
+struct smtp_sessions; /* All sessions of one client, including those still sending QUIT. */
 
-#define SMTP_LINE_BYTES_MAX KIB(4)    /* of an answer */
-#define SMTP_ANSWER_BYTES_MAX KIB(64) /* of all its lines */
-#define SMTP_QUIT_MS 2000             /* for the answer to QUIT, which nobody waits for */
+#define SMTP_LINE_BYTES_MAX KIB(4)    /* Limit for one line of a server reply. */
+#define SMTP_ANSWER_BYTES_MAX KIB(64) /* Limit for a whole multiline reply. */
+/* Timeout for the reply to QUIT. The result is reported without waiting for it. */
+#define SMTP_QUIT_MS 2000
 
-/* Called once, from the loop, unless it is aborted. r is lent: outcome, status, body (the text of
- * the last answer), error. The session goes on by itself to say QUIT. */
+/* Called once from the loop, unless the session is aborted. r is valid only during the call, and
+ * contains the outcome, the status, the text of the last reply as its body, and the error.
+ * Afterward, the session sends QUIT and frees itself. */
 typedef void (*smtp_on_end)(struct client_result *r, void *arg);
 
 struct smtp_options {
     struct loop *loop;
     struct smtp_sessions *sessions;
-    struct client_transport *transport; /* checked; the session keeps a reference */
-    const struct engine_mail *mail;     /* lent until on_end */
-    struct str body;                    /* likewise; lines end with CRLF */
-    int fd;                             /* connected; taken */
+    /* Must have passed client_transport_check. The session keeps a reference. */
+    struct client_transport *transport;
+    const struct engine_mail *mail; /* Borrowed until on_end. */
+    struct str body;                /* Borrowed until on_end. Lines end with CRLF. */
+    int fd;                         /* Connected socket. The session takes ownership of it. */
     int64_t due_mono_ms;
     smtp_on_end on_end;
     void *arg;
 };
 
 struct smtp_sessions *smtp_sessions_new(void);
-void smtp_sessions_free(struct smtp_sessions *all); /* aborts them; NULL is fine */
+/* Aborts all sessions and frees the set. Accepts NULL. */
+void smtp_sessions_free(struct smtp_sessions *all);
 
 struct smtp *smtp_new(const struct smtp_options *o);
-void smtp_abort(struct smtp *s); /* closes, without on_end; NULL is fine */
+/* Closes and frees the session without calling on_end. Accepts NULL. */
+void smtp_abort(struct smtp *s);

@@ -9,7 +9,7 @@
 
 #define CHALLENGE_BYTES_MAX KIB(3)
 
-/* Where there is no one to listen between us and the server. */
+/* Returns true for localhost, where the connection cannot be intercepted on the network. */
 static bool is_here(struct str host)
 {
     return str_eq_c(host, "localhost") || str_eq_c(host, "127.0.0.1") || str_eq_c(host, "::1");
@@ -27,7 +27,8 @@ static void add_reason(struct buf *b, const char *fmt, ...)
     va_end(ap);
 }
 
-/* Whether the mechanism is one for us. What is missing goes into *why. */
+/* Returns true if the mechanism `word` is supported and its credentials are configured. Otherwise
+ * appends the reason to *why. */
 static bool fits(struct smtp_auth *ret, struct str word, struct buf *why)
 {
     const struct engine_mail *m = ret->mail;
@@ -102,8 +103,8 @@ static void plain(const struct engine_mail *m, struct buf *ret)
     OPENSSL_cleanse(b.p, b.n);
 }
 
-/* Servers ask for "Username:" and "Password:", or, as the draft of LOGIN has it, for "User Name"
- * and "Password", a NUL behind each. */
+/* Returns true if a LOGIN prompt asks for `what`. Servers send either "Username:" and "Password:",
+ * or NUL-terminated "User Name" and "Password" as in the LOGIN draft. */
 static bool asks_for(struct str question, const char *what)
 {
     while (question.n > 0 &&
@@ -142,8 +143,8 @@ static int cram(const struct engine_mail *m, struct str challenge, struct buf *r
     return 0;
 }
 
-/* Which of our lines this is decides; a server that asks for more than there is to say is refused.
- */
+/* Chooses the next line based on how many have been sent. Fails if the server sends more challenges
+ * than the mechanism defines. */
 int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret, struct err *err)
 {
     unsigned turn = a->turn++;

@@ -1,4 +1,5 @@
-/* SMTP AUTH (RFC 4954): CRAM-MD5, PLAIN, LOGIN, taken in the server's order. No socket here. */
+/* Implements the SMTP AUTH mechanisms (RFC 4954) CRAM-MD5, PLAIN and LOGIN, preferring them in the
+ * order that the server lists. This module does no I/O. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -11,14 +12,14 @@ enum smtp_mechanism { SMTP_CRAM_MD5, SMTP_PLAIN, SMTP_LOGIN };
 struct smtp_auth {
     const struct engine_mail *mail;
     enum smtp_mechanism mechanism;
-    unsigned turn; /* lines said so far */
+    unsigned turn; /* Number of lines sent so far. */
 };
 
-/* The first of the offered mechanisms that we have a secret for. PLAIN is for encrypted connections
- * and this very machine: when it is the one, and the connection is neither, that is a failure. */
+/* Chooses the first offered mechanism for which credentials are configured. Fails if that mechanism
+ * is PLAIN and the connection is neither encrypted nor to localhost. */
 MUST_CHECK int smtp_auth_choose(struct smtp_auth *ret, const struct engine_mail *mail,
                                 struct str offered, bool encrypted, struct err *err);
-/* Our next line, without its end; the first one begins with AUTH. challenge is the text of the
- * server's 334. */
+/* Appends the next line to send, without CRLF. The first line is the AUTH command. For later lines,
+ * `challenge` is the text of the server's 334 reply. */
 MUST_CHECK int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret,
                               struct err *err);

@@ -7,7 +7,7 @@
 
 struct smtp_silent {
     UT_hash_handle hh;
-    char place[]; /* port:host */
+    char place[]; /* Hash key in the form "port:host". */
 };
 
 static struct smtp_silent *find(struct smtp_silent *const *all, const struct engine_mail *server,

@@ -1,6 +1,6 @@
 #include "common/io/client/smtp_rejections.h"
 
-#define TEXT_BYTES 200 /* of what the server says about one recipient */
+#define TEXT_BYTES 200 /* Maximum reply text kept for each rejected recipient. */
 
 void smtp_refusals_init(struct smtp_refusals *r)
 {

@@ -1,10 +1,10 @@
-/* The recipients of a mail that its server would not take, and how the caller is told of them. */
+/* Collects the recipients that an SMTP server rejected, and formats them as JSON for the caller. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/io/client/smtp_text.h"
 
-struct smtp_refusals { /* not to be moved once it has some */
+struct smtp_refusals { /* Must not be moved in memory after the first rejection is added. */
     size_t n;
     struct buf body;
     struct json_writer writer;
@@ -12,8 +12,11 @@ struct smtp_refusals { /* not to be moved once it has some */
 
 void smtp_refusals_init(struct smtp_refusals *r);
 void smtp_refusals_clear(struct smtp_refusals *r);
-/* `to` is the recipient's place in the mail's list. */
+/* Records a rejected recipient. `to` is its index in the email's recipient list. */
 void smtp_refusals_add(struct smtp_refusals *r, size_t to, const struct smtp_answer *answer);
-/* {"refused": [{"to": 1, "code": 550, "text": "…"}], "answer": "…"} with the text of the last
- * answer: what core/integrations/email_answer.h reads. Once, when there are any; lent. */
+/* Finishes the report and returns it as a borrowed string. Call this once, and only if a recipient
+ * was rejected. The report is parsed by common/core/integrations/services/email_response.h, and
+ * "answer" is the text of the last reply:
+ *
+ *     {"refused": [{"to": 1, "code": 550, "text": "..."}], "answer": "..."} */
 struct str smtp_refusals_end(struct smtp_refusals *r, const struct smtp_answer *last);

@@ -65,7 +65,7 @@ void smtp_offer_read(struct smtp_offer *ret, struct str ehlo_text)
     struct str line;
 
     *ret = (struct smtp_offer){0};
-    if (!str_split(&ehlo_text, '\n', &line)) /* the first line greets */
+    if (!str_split(&ehlo_text, '\n', &line)) /* Skip the first line, which is a greeting. */
         return;
     while (ehlo_text.n > 0 && str_split(&ehlo_text, '\n', &line))
         read_line(ret, str_trim(line));

@@ -16,7 +16,7 @@ static bool expect_host(SSL *ssl, struct str host)
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     if (ip_from_text(&ip, host))
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.p) == 1;
-    /* The macro wants a pointer to what it does not change. */
+    /* The OpenSSL macro takes a non-const pointer but does not modify the name. */
     return SSL_set_tlsext_host_name(ssl, (void *)(uintptr_t)host.p) == 1 &&
            SSL_set1_host(ssl, host.p) == 1;
 }
@@ -28,7 +28,7 @@ static SSL *new_ssl(const struct client_transport *transport, struct str host)
 
     if (ctx != NULL && client_transport_apply(transport, ctx) == 0)
         ssl = SSL_new(ctx);
-    SSL_CTX_free(ctx); /* ssl keeps it */
+    SSL_CTX_free(ctx); /* ssl holds its own reference. */
     if (ssl != NULL && client_transport_server_name(transport).n == 0 && !expect_host(ssl, host)) {
         SSL_free(ssl);
         ssl = NULL;

@@ -1,5 +1,5 @@
-/* TLS of a mail's connection, by the transport's options; the smarthost's name is the one that is
- * verified unless they have another. */
+/* Sets up TLS on an SMTP connection using the transport's settings. The server is verified against
+ * the smarthost's name unless server_name is configured. */
 #pragma once
 
 #include "common/io/client/transport.h"
@@ -7,9 +7,11 @@
 struct bufferevent;
 struct event_base;
 
-/* Begins the handshake. Takes fd, closed with the bufferevent; also on failure (NULL). */
+/* Starts the TLS handshake and returns its bufferevent, or NULL on failure. Always takes ownership
+ * of fd, which is closed with the bufferevent or on failure. */
 struct bufferevent *smtp_tls_new(struct event_base *base, int fd,
                                  const struct client_transport *transport, struct str host,
                                  struct err *err);
-/* Whether it was TLS that failed, and why, for a person. */
+/* Returns true if the connection failed because of a TLS error, and writes a user-facing message to
+ * ret. */
 bool smtp_tls_failed(struct bufferevent *bev, char *ret, size_t ret_n);

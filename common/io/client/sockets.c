@@ -17,47 +17,50 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define STATE_CLOSE_WAIT 8 /* TCP_CLOSE_WAIT of netinet/tcp.h, which linux/tcp.h excludes */
+/* TCP_CLOSE_WAIT from netinet/tcp.h, which cannot be included together with linux/tcp.h. */
+#define STATE_CLOSE_WAIT 8
 
-/* What tells a connection from the others. */
+/* The endpoints that identify a connection. */
 struct ends {
     struct ip peer;
     uint16_t peer_port, our_port;
 };
 
 struct client_socket {
-    UT_hash_handle hh;               /* in set->all, by fd */
-    UT_hash_handle hh_ends;          /* in set->connected, by ends */
-    TAILQ_ENTRY(client_socket) link; /* in set->connecting */
+    UT_hash_handle hh;               /* Entry in set->all, keyed by fd. */
+    UT_hash_handle hh_ends;          /* Entry in set->connected, keyed by `ends`. */
+    TAILQ_ENTRY(client_socket) link; /* Entry in set->connecting. */
     struct client_sockets *set;
     int fd;
     struct event ev;
-    short events; /* those watched for; 0: none */
+    short events; /* The libevent events being watched, or 0. */
     enum {
-        SOCKET_OTHER /* of libcurl's resolver */,
+        SOCKET_OTHER, /* Used by libcurl's resolver. */
         SOCKET_CONNECTING,
         SOCKET_CONNECTED,
         SOCKET_DEAD
     } state;
-    bool wanted; /* by libcurl */
+    bool wanted; /* True if libcurl has asked for events on this socket. */
     bool used;
     struct ends ends;
-    const struct client_socket_use *opener; /* SOCKET_CONNECTING; compared only */
-    struct client_socket_use *use;          /* or NULL */
-    uint64_t written, received;             /* bytes on the connection before use's request */
-    uint32_t resent;                        /* segments, likewise */
+    /* In SOCKET_CONNECTING, the request that opened the socket. Only compared, never
+     * dereferenced. */
+    const struct client_socket_use *opener;
+    struct client_socket_use *use; /* The request using the connection, or NULL. */
+    uint64_t written, received;    /* Byte counts at the start of the current request. */
+    uint32_t resent;               /* Retransmitted segments at the start of the current request. */
 };
 
 struct client_sockets {
     struct loop *loop;
     struct client_socket *all, *connected;
     TAILQ_HEAD(, client_socket) connecting;
-    bool missed; /* one of `connecting` is gone */
+    bool missed; /* True if a socket was closed while still connecting. */
     client_socket_fn on_ready;
     void *arg;
 };
 
-/* ---- what the far end has got ---- */
+/* ---- Detecting whether the server received a request ---- */
 
 static bool tcp_info(const struct client_socket *s, struct tcp_info *ret)
 {
@@ -80,9 +83,9 @@ static void mark(struct client_socket *s)
     s->resent = info.tcpi_total_retrans;
 }
 
-/* After something was resent an acknowledgement may have been lost, unless the far end's last word
- * (its FIN) has come, which acknowledges all that was there. Without a mark (a system that does not
- * count) nothing is known. */
+/* Returns true if the server certainly received none of the request. After a retransmission, an ACK
+ * may have been lost, so this is certain only once the server's FIN has arrived, which acknowledges
+ * everything it received. Returns false if the kernel provides no byte counters. */
 static bool nothing_arrived(const struct client_socket *s)
 {
     struct tcp_info info;
@@ -91,7 +94,7 @@ static bool nothing_arrived(const struct client_socket *s)
            (info.tcpi_total_retrans == s->resent || info.tcpi_state == STATE_CLOSE_WAIT);
 }
 
-/* ---- watching ---- */
+/* ---- Watching sockets ---- */
 
 static void on_event(evutil_socket_t fd, short events, void *arg);
 
@@ -115,8 +118,8 @@ static void forget_ends(struct client_socket *s)
         HASH_DELETE(hh_ends, s->set->connected, s);
 }
 
-/* Closes the connection and leaves libcurl a descriptor at whose end it sees, when it looks for one
- * to reuse, that nobody is there. */
+/* Closes the connection but keeps libcurl's descriptor valid, by replacing it with a socket whose
+ * peer is closed. libcurl then sees that the connection is dead when it tries to reuse it. */
 static void kill_idle(struct client_socket *s)
 {
     int pair[2];
@@ -146,17 +149,17 @@ static void on_event(evutil_socket_t fd, short events, void *arg)
     }
     if (s->use != NULL && (events & EV_READ))
         s->use->unread = nothing_arrived(s);
-    s->set->on_ready(fd, what, s->set->arg); /* may free s */
+    s->set->on_ready(fd, what, s->set->arg); /* This may free s. */
 }
 
-/* A connection that neither libcurl nor a request needs is idle. */
+/* Starts watching the connection as idle if neither libcurl nor a request is using it. */
 static void settle(struct client_socket *s)
 {
     if (!s->wanted && s->use == NULL && s->state != SOCKET_DEAD)
         (void)watch(s, EV_READ);
 }
 
-/* ---- told by libcurl ---- */
+/* ---- libcurl callbacks ---- */
 
 static struct client_socket *find(struct client_sockets *set, int fd)
 {
@@ -198,8 +201,8 @@ static int on_curl_socket(CURL *easy UNUSED, curl_socket_t fd, int what, void *a
         s = add(set, fd);
     s->wanted = what != CURL_POLL_REMOVE;
     if (!s->wanted) {
-        /* One that did not get to be a connection may be closed already: libcurl closes it without
-         * a word. */
+        /* Forget a socket that never connected, because libcurl may already have closed it without
+         * calling the close callback. */
         if (s->state == SOCKET_OTHER || s->state == SOCKET_CONNECTING)
             forget(s);
         else
@@ -210,7 +213,7 @@ static int on_curl_socket(CURL *easy UNUSED, curl_socket_t fd, int what, void *a
         events |= EV_READ;
     if (what & CURL_POLL_OUT)
         events |= EV_WRITE;
-    return watch(s, events) ? 0 : -1; /* libcurl fails its transfers */
+    return watch(s, events) ? 0 : -1; /* Returning -1 makes libcurl fail its transfers. */
 }
 
 void client_socket_opened(struct client_sockets *set, int fd, const struct client_socket_use *use)
@@ -218,7 +221,9 @@ void client_socket_opened(struct client_sockets *set, int fd, const struct clien
     struct client_socket *s = find(set, fd);
     short events = 0;
 
-    if (s != NULL) { /* closed without a word; libcurl need not say again what it waits for */
+    if (s != NULL) {
+        /* libcurl closed the previous socket with this number without notice. Keep its events,
+         * because libcurl may not request them again. */
         events = s->events;
         forget(s);
     }
@@ -230,8 +235,9 @@ void client_socket_opened(struct client_sockets *set, int fd, const struct clien
     (void)watch(s, events);
 }
 
-/* libcurl may have read TLS's close_notify before we were told that something had come, and before
- * the end of the connection that follows it. */
+/* Returns true if the server has closed the connection or sent any data since the request began.
+ * The byte count is needed because libcurl may have read a TLS close_notify before libevent
+ * reported it and before the FIN arrived. */
 static bool has_come(const struct client_socket *s)
 {
     struct pollfd p = {.fd = s->fd, .events = POLLRDHUP};
@@ -260,9 +266,9 @@ bool client_sockets_take_missed(struct client_sockets *set)
     return missed;
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
-/* Zeroed first: it is compared as bytes. */
+/* Zeroes the struct including its padding, because it is compared bytewise. */
 static struct ends *ends_clear(struct ends *e)
 {
     return memset(e, 0, sizeof(*e));
@@ -270,7 +276,7 @@ static struct ends *ends_clear(struct ends *e)
 
 static uint16_t port_of(const struct sockaddr_storage *a)
 {
-    struct sockaddr_in v4; /* IPv6 has it in the same place */
+    struct sockaddr_in v4; /* sockaddr_in6 has the port at the same offset. */
 
     memcpy(&v4, a, sizeof(v4));
     return ntohs(v4.sin_port);
@@ -320,7 +326,7 @@ static bool is_quiet(int fd)
 
 static void let_go(struct client_socket *s, bool answered)
 {
-    /* What had come unasked may have been followed by the answer. */
+    /* Check again, because unexpected data may have been followed by the real response. */
     s->use->unread = s->use->unread && (!answered || nothing_arrived(s));
     s->use->socket = NULL;
     s->use = NULL;
@@ -337,12 +343,13 @@ bool client_socket_begin(struct client_sockets *set, struct client_socket_use *u
         ends.our_port = (uint16_t)our_port;
         s = find_connected(set, use, &ends);
     }
-    if (use->socket != NULL) /* of a try before */
+    if (use->socket != NULL) /* Detach from the socket of the previous attempt. */
         use->socket->use = NULL;
     *use = (struct client_socket_use){.socket = s};
     if (s == NULL)
         return true;
-    if (s->use != NULL) /* answered, though libcurl has not yet said so */
+    /* The previous request on this socket was answered, but libcurl has not reported that yet. */
+    if (s->use != NULL)
         let_go(s, true);
     s->use = use;
     use->reused = s->used;
@@ -368,7 +375,7 @@ void client_socket_end(struct client_socket_use *use, bool answered)
         settle(s);
 }
 
-/* ---- the set ---- */
+/* ---- Lifecycle ---- */
 
 struct client_sockets *client_sockets_new(struct loop *loop, CURLM *multi,
                                           client_socket_fn on_ready, void *arg)

@@ -1,9 +1,11 @@
-/* The sockets of a pool's connections. While libcurl uses one, it is watched for libcurl; while it
- * is idle, for ourselves: whatever comes then (the far end's close, TLS's close_notify, an HTTP/2
- * GOAWAY) ends the connection at once. libcurl 7.88 would take one with bytes waiting for alive.
+/* Tracks the sockets of a pool's connections and watches them with libevent. While libcurl uses a
+ * socket, events are passed to libcurl. On an idle socket, any input (a close, a TLS close_notify
+ * or an HTTP/2 GOAWAY) closes the connection immediately, because libcurl 7.88 would treat a
+ * connection with pending input as alive.
  *
- * Of a connection that dies under a request they say whether the request can have been read. It
- * can't when the far end's system had acknowledged none of its bytes as it closed. */
+ * If a connection dies during a request, this module also determines whether the server can have
+ * read the request. It cannot have if its TCP stack acknowledged none of the request's bytes before
+ * closing. */
 #pragma once
 
 #include "common/base/base.h"
@@ -11,35 +13,39 @@
 #include <curl/curl.h>
 
 struct client_socket;
-struct client_sockets; /* those of one multi handle */
+struct client_sockets; /* All sockets of one libcurl multi handle. */
 struct loop;
 
-/* A request's hold on its connection. Zeroed: none. */
+/* Links a request to the connection that it is using. A zeroed struct means no connection. */
 struct client_socket_use {
-    struct client_socket *socket; /* NULL: not known, or closed */
-    bool reused;                  /* it had carried a request before */
-    bool unread;                  /* what came last was said before any of the request was there */
+    struct client_socket *socket; /* NULL if the socket is unknown or closed. */
+    bool reused;                  /* True if an earlier request has used the connection. */
+    /* True if the server sent its last data or closed the connection before receiving any of the
+     * request. */
+    bool unread;
 };
 
-/* From libevent's callbacks. what: CURL_CSELECT_… */
+/* Called from libevent when a socket is ready. `what` is a mask of CURL_CSELECT_* flags. */
 typedef void (*client_socket_fn)(curl_socket_t fd, int what, void *arg);
 
-/* Has itself called by the multi handle. */
+/* Creates the set and registers it as the multi handle's socket callback. */
 struct client_sockets *client_sockets_new(struct loop *loop, CURLM *multi,
                                           client_socket_fn on_ready, void *arg);
-void client_sockets_free(struct client_sockets *set); /* after curl_multi_cleanup */
+void client_sockets_free(struct client_sockets *set); /* Call this after curl_multi_cleanup. */
 
-/* A connection will be made on fd, for the request of use. */
+/* Registers a new socket that is about to connect for the request identified by `use`. */
 void client_socket_opened(struct client_sockets *set, int fd, const struct client_socket_use *use);
-int client_socket_close(void *set, curl_socket_t fd); /* for CURLOPT_CLOSESOCKETFUNCTION */
-/* Whether an attempt to connect has ended without a connection since this was last asked. */
+/* Callback for CURLOPT_CLOSESOCKETFUNCTION. */
+int client_socket_close(void *set, curl_socket_t fd);
+/* Returns true if a connection attempt has failed since the previous call. */
 bool client_sockets_take_missed(struct client_sockets *set);
 
-/* The request is about to be written on the connection with these ends, as libcurl names them.
- * False: nothing may be written, for the far end has closed it or speaks unasked; unread is set. */
+/* Links a request to its connection, identified by the address and ports that libcurl reports. Call
+ * it just before the request is written. If the server has closed the connection or sent unexpected
+ * data, sets use->unread and returns false, and the request must not be written. */
 MUST_CHECK bool client_socket_begin(struct client_sockets *set, struct client_socket_use *use,
                                     const char *peer_ip, int peer_port, int our_port);
 
-/* The request is over; the connection stays open for others only if it was answered. Settles
- * use->unread. */
+/* Unlinks a finished request from its connection and sets the final value of use->unread. The
+ * connection stays open for reuse only if the request was answered. */
 void client_socket_end(struct client_socket_use *use, bool answered);

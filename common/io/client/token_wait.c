@@ -1,8 +1,8 @@
-/* Requests that need a token of oauth2 wait in their queues while it is fetched; one fetch at a
- * time for a profile. */
+/* Fetches OAuth 2.0 tokens while the requests that need them wait in their queues. Each profile has
+ * at most one fetch in progress. */
 #include "common/io/client/client_internal.h"
 
-/* The client's own request, beside all bounds: there is one for each profile at most. */
+/* Queues a token request. It bypasses the queue limits, because each profile has at most one. */
 static int fetch(struct client *c, struct client_profile *p, struct err *err)
 {
     struct oauth2 *o = client_profile_oauth2(p);

@@ -16,16 +16,16 @@
 
 enum { FILE_CA, FILE_CERT, FILE_KEY, FILES };
 
-/* Parsed; never changed after loading. */
+/* Parsed certificates and key. Immutable after loading. */
 struct material {
-    X509_STORE *store; /* NULL: the system's */
-    X509 *cert;        /* NULL: none */
+    X509_STORE *store; /* Trusted CAs, or NULL to use the system's. */
+    X509 *cert;        /* Client certificate, or NULL. */
     STACK_OF(X509) * chain;
     EVP_PKEY *key;
 };
 
 struct client_transport {
-    UT_hash_handle hh; /* in set->all, by key */
+    UT_hash_handle hh; /* Entry in set->all, keyed by `key`. */
     struct client_transports *set;
     unsigned refs;
     struct buf key;
@@ -34,10 +34,11 @@ struct client_transport {
     struct proxy_config proxy;
     struct proxy_rules rules;
     bool http2;
-    int min, max;             /* 0: none */
-    const char *files[FILES]; /* NULL: none */
+    int min, max;             /* TLS version limits, or 0 if not configured. */
+    const char *files[FILES]; /* NULL for each file that is not configured. */
     struct file_mark marks[FILES];
-    struct material *material; /* NULL: not loaded, or not usable since marks were taken */
+    /* NULL if the files have not been loaded yet or the last load failed. */
+    struct material *material;
     uint64_t generation;
 };
 
@@ -45,7 +46,7 @@ struct client_transports {
     struct client_transport *all;
 };
 
-/* ---- material ---- */
+/* ---- Loading certificates ---- */
 
 static void material_free(struct material *m)
 {
@@ -60,10 +61,10 @@ static void material_free(struct material *m)
 
 static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
 {
-    return -1; /* a daemon cannot ask */
+    return -1; /* A daemon cannot prompt for a passphrase. */
 }
 
-/* OpenSSL's reason for its last failure; empties its queue. */
+/* Sets err from OpenSSL's last error and clears OpenSSL's error queue. */
 static int unusable(struct err *err, const char *what, const char *file)
 {
     unsigned long code = ERR_peek_last_error();
@@ -74,7 +75,8 @@ static int unusable(struct err *err, const char *what, const char *file)
                    why != NULL ? why : "is not usable");
 }
 
-/* The PEM of one kind, inline or from its file. *ret NULL: neither is given. */
+/* Opens PEM data that is given either inline or as a file. Sets *ret to NULL if neither is
+ * configured. */
 static int open_pem(struct str inline_text, const char *file, const char *what, struct buf *scratch,
                     BIO **ret, struct err *err)
 {
@@ -174,7 +176,7 @@ static int load(const struct client_transport *t, struct material **ret, struct 
     return r;
 }
 
-/* ---- the set ---- */
+/* ---- Creating and sharing transports ---- */
 
 struct client_transports *client_transports_new(void)
 {
@@ -275,7 +277,7 @@ void client_transport_unref(struct client_transport *t)
     free(t);
 }
 
-/* ---- before a request ---- */
+/* ---- Checks before a request ---- */
 
 static bool take_marks(struct client_transport *t)
 {
@@ -345,7 +347,7 @@ int client_transport_proxy(const struct client_transport *t, bool https, struct 
     return proxy_for(&t->rules, https, host, port, ret, err);
 }
 
-/* ---- the handshake ---- */
+/* ---- TLS handshake ---- */
 
 static int transport_index(void)
 {
@@ -356,8 +358,9 @@ static int transport_index(void)
     return index;
 }
 
-/* libcurl asks for the URL's host by SNI. This comes before the first message is made, and is the
- * one place that libcurl leaves us; OpenSSL hands out the connection as const for other uses. */
+/* Replaces the SNI name, which libcurl sets to the URL's host, with server_name. This callback is
+ * the only hook that runs after libcurl sets the name and before the ClientHello is built. OpenSSL
+ * passes the connection as const, so a cast is needed. */
 static void on_info(const SSL *ssl, int where, int ret UNUSED)
 {
     const struct client_transport *t;
@@ -390,9 +393,10 @@ int client_transport_apply(const struct client_transport *t, SSL_CTX *ctx)
     int min = t->min != 0 ? t->min : TLS1_2_VERSION;
     bool fine = m != NULL && SSL_CTX_set_ex_data(ctx, transport_index(), (void *)(uintptr_t)t) == 1;
 
-    /* As Go: who does not know RFC 5746 is talked to, and nobody renegotiates. */
+    /* As in Go, allow servers without RFC 5746 support, and never renegotiate. */
     SSL_CTX_set_options(ctx, SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_RENEGOTIATION);
-    if (min < TLS1_2_VERSION) /* OpenSSL's default level leaves these versions no cipher */
+    /* OpenSSL's default security level disables all ciphers for these versions. */
+    if (min < TLS1_2_VERSION)
         SSL_CTX_set_security_level(ctx, 0);
     SSL_CTX_set_verify(ctx, t->tls.insecure_skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
     fine = fine && SSL_CTX_set_min_proto_version(ctx, min) == 1 &&
