@@ -1,5 +1,6 @@
-/* Alerts, as they are notified together or by labels of one's choice; a filter that lives in the address. The node counts, and sends
- * the first ones of each group: however many alerts there are, the page stays small. */
+/* The alerts view. It groups alerts as they are notified, or by labels that the user chooses, and keeps its filter
+ * in the URL. The node counts the alerts and sends only the first few of each group, so the view stays small however
+ * many alerts there are. */
 import { complete } from "./complete.js";
 import { read } from "./links.js";
 import * as matchers from "./matchers.js";
@@ -10,7 +11,7 @@ import { ahead, poll } from "./polls.js";
 import { age } from "./times.js";
 
 /**
- * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} By a silence
+ * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} By A silence that mutes an alert.
  * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
  *   generator_url?: string, silenced_by: By[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
  *   suppressed?: string}} Alert
@@ -22,17 +23,22 @@ import { age } from "./times.js";
 
 const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"]);
 const WORDS = { active: "fires", silenced: "silenced", inhibited: "inhibited", muted: "muted by time" };
-const TONES = ["critical", "page", "error", "warning", "info"]; // nothing else of a label becomes a class
-const GROUPS = 50, MOST = 500; // shown at first; as many as a node sends
-const TOP_PX = 140, GROUP_PX = 80, ALERT_PX = 60, NOTE_PX = 21; // of a screen at least: what fills the first one is made at once, nobody waits for the rest
-const REST_MS = 20; // until the first ones are on the screen, and the rest is begun
-const SLICE_MS = 8; // of making it, before whoever types gets their turn
+// Only these severity label values may be used as CSS classes.
+const TONES = ["critical", "page", "error", "warning", "info"];
+const GROUPS = 50, MOST = 500; // Number of groups shown initially, and the most groups or alerts that a node returns.
+// Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
+const TOP_PX = 140, GROUP_PX = 80, ALERT_PX = 60, NOTE_PX = 21;
+const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.
+const SLICE_MS = 8; // Longest time spent rendering before yielding to user input.
 
-/** @type {{said?: List, address: string, made: number}} what stands on the page, and how much of it fills the window */
+/**
+ * The displayed response and its query, and the number of groups that fill the window.
+ * @type {{said?: List, address: string, made: number}}
+ */
 const last = { address: "", made: 0 };
 
 /**
- * What is asked of the node.
+ * Builds the API query string from the view's parameters.
  * @param {URLSearchParams} address
  * @returns {string}
  */
@@ -52,15 +58,17 @@ function path(address) {
   return `api/tocsin/v1/alerts?${query(address)}`;
 }
 
-/** The address at this moment: a form outlives the view that made it while somebody types in it. */
+/**
+ * Returns the current URL parameters. They are read again because a form outlives its view while the user types in it.
+ */
 function here() {
   return new URLSearchParams(location.hash.split("?").slice(1).join("?"));
 }
 
 /**
- * The same address with something changed.
+ * Returns the URL of this view with some parameters changed.
  * @param {URLSearchParams} address
- * @param {Record<string, string>} change "" takes it out
+ * @param {Record<string, string>} change An empty value removes the parameter.
  * @returns {string}
  */
 function changed(address, change) {
@@ -70,7 +78,8 @@ function changed(address, change) {
 }
 
 /**
- * Makes addresses with more matchers. A page has thousands of them: what they have in common is made once.
+ * Returns a function that builds a URL with additional matchers. A view has thousands of these links, so their common
+ * part is built only once.
  * @param {URLSearchParams} address
  * @returns {Narrow}
  */
@@ -85,7 +94,7 @@ function narrowing(address) {
 
 /**
  * @param {Narrow} narrow
- * @param {string[]} texts matchers
+ * @param {string[]} texts The matchers to show.
  * @returns {HTMLElement}
  */
 function chips(narrow, texts) {
@@ -94,12 +103,13 @@ function chips(narrow, texts) {
 }
 
 /**
- * Why nobody is notified of it, by whom and until when; nothing if somebody is.
+ * Describes why an alert is suppressed, by whom and until when. Returns an empty list if it is not suppressed.
  * @param {Alert} a
  * @returns {(Node | string)[]}
  */
 function hushed(a) {
-  const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s); // as its edge has told a global node
+  // On a global node, this is the reason that the alert's edge reported.
+  const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
   const by = [
     ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${s.created_by} until `, when(s.ends_at),
@@ -112,7 +122,8 @@ function hushed(a) {
 }
 
 /**
- * What stands there, if nothing has changed but the time that has passed.
+ * If the response and URL are unchanged, updates the displayed ages and returns the existing nodes. Otherwise returns
+ * undefined.
  * @param {List} said
  * @param {string} address
  * @returns {Node[] | undefined}
@@ -128,11 +139,11 @@ function unchanged(said, address) {
 }
 
 /**
- * What is wrong, where, since when, and what can be done; then the rest.
+ * Renders one alert: its summary, labels, age and action links, followed by its other annotations.
  * @param {Narrow} narrow
  * @param {Alert} a
- * @param {Record<string, string>} known labels of its group
- * @param {string} told a description that stands there
+ * @param {Record<string, string>} known Labels that the group already shows.
+ * @param {string} told Description that the group already shows.
  * @returns {HTMLElement}
  */
 function row(narrow, a, known, told) {
@@ -151,7 +162,7 @@ function row(narrow, a, known, told) {
 }
 
 /**
- * The matchers that select a group.
+ * Returns the matchers that select a group.
  * @param {URLSearchParams} address
  * @param {Group} g
  * @returns {string[]}
@@ -162,7 +173,7 @@ function whole(address, g) {
 }
 
 /**
- * The rest of a group, or how to find it.
+ * Renders a link to the group's remaining alerts, or a hint to narrow the filter.
  * @param {Narrow} narrow
  * @param {URLSearchParams} address
  * @param {Group} g
@@ -176,11 +187,11 @@ function rest(narrow, address, g) {
 }
 
 /**
- * To the form for a silence of all that is shown, or of one group of it.
+ * Renders a link to the silence form for all displayed alerts or for one group.
  * @param {URLSearchParams} address
  * @param {string[]} more
  * @param {string} text
- * @returns {HTMLElement[]} nothing, if that would be everything
+ * @returns {HTMLElement[]} Empty if the silence would match every alert.
  */
 function quiet(address, more, text) {
   const all = [...new Set([...matchers.split(address.get("filter") || ""), ...more])];
@@ -195,7 +206,8 @@ function quiet(address, more, text) {
  */
 function card(narrow, address, g) {
   const name = g.labels.alertname || (g.alerts === 1 && g.shown[0]?.labels.alertname) || "", complete = g.alerts === g.shown.length;
-  const known = { ...(complete ? shared(g.shown.map(a => a.labels)) : {}), ...g.labels }; // is said once
+  // Labels that all the alerts share are shown once, on the group.
+  const known = { ...(complete ? shared(g.shown.map(a => a.labels)) : {}), ...g.labels };
   const { description = "" } = complete && g.shown.every(a => a.annotations.summary || a.annotations.message) ? shared(g.shown.map(a => a.annotations)) : {};
   return element("li", { class: "card", "data-key": JSON.stringify([g.labels, g.receiver]) },
     element("h2", {}, name || matchers.of(g.labels).join(", ") || "Ungrouped",
@@ -221,7 +233,8 @@ function choice(address) {
   form.addEventListener("submit", event => {
     event.preventDefault();
     const filter = matchers.split(input.value).join(", ");
-    for (const field of [input, by]) field.defaultValue = field.value; // what is typed from now on is not sent yet
+    // Mark the values as submitted, so that later typing counts as an unsent edit.
+    for (const field of [input, by]) field.defaultValue = field.value;
     const next = changed(here(), { filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
     if (next !== location.hash) ahead(path(read(next).asked));
     location.hash = next;
@@ -230,7 +243,7 @@ function choice(address) {
 }
 
 /**
- * How many groups fill the window.
+ * Estimates how many groups fill the window.
  * @param {Group[]} groups
  * @returns {number}
  */
@@ -244,7 +257,8 @@ function seen(groups) {
 }
 
 /**
- * Adds the other groups, in one go, once the first are seen; unless the list has been made anew meanwhile.
+ * Renders the remaining groups in the background once the first ones are visible, and appends them together. Stops if
+ * the list is replaced in the meantime.
  * @param {HTMLElement} list
  * @param {List} said
  * @param {(g: Group) => HTMLElement} make
@@ -264,13 +278,13 @@ function follow(list, said, make, from) {
 }
 
 /**
- * While the node counts, what nobody sees of the old list goes, so that the new one need not wait for that.
- * @returns {() => void} puts it back
+ * Removes the off-screen part of the old list while waiting for the node, so that showing the new list is faster.
+ * @returns {() => void} A function that restores the removed part.
  */
 function lighten() {
   const list = document.getElementById("alerts"), unseen = list && last.said && !scrollY ? [...list.children].slice(last.made + 2) : [];
   for (const one of unseen) one.remove();
-  if (unseen.length) last.said = undefined; // not all of it stands there
+  if (unseen.length) last.said = undefined; // The list is incomplete, so it must not be reused.
   return () => {
     if (!last.said) list?.append(...unseen);
   };
@@ -290,7 +304,8 @@ export async function alerts(address) {
     throw e;
   });
   const form = early || choice(address);
-  if (said instanceof Refused) return [form, element("p", { class: "wrong", role: "alert" }, said.message)]; // to be corrected there
+  // Show the form so that the user can correct the filter.
+  if (said instanceof Refused) return [form, element("p", { class: "wrong", role: "alert" }, said.message)];
   const same = unchanged(said, asked);
   if (same) return same;
   const all = places.get(location.hash) || (document.getElementById("alerts") && stands()), made = all ? said.groups.length : seen(said.groups);

@@ -1,4 +1,5 @@
-/* Shows what the address names, and again every few seconds while somebody looks. */
+/* Entry point of the web interface. It shows the view that the URL selects, and refreshes it every few seconds while
+ * the tab is visible. */
 import { alerts } from "./alerts.js";
 import { skew } from "./clock.js";
 import { frame, mark } from "./frame.js";
@@ -17,18 +18,20 @@ import { form, silence, silences } from "./silences.js";
 import { status } from "./status.js";
 import { edge } from "./tier.js";
 
-const PATIENCE_MS = 10000; // before a node that says nothing is asked whether it is there
+const PATIENCE_MS = 10000; // How long to wait for a response before checking whether the node is reachable.
 const main = /** @type {HTMLElement} */ (document.getElementById("main"));
 const who = element("span", { id: "who" });
 let acting = false;
-let locked = false; // nobody asks again by itself: the browser would show its login each time
-let greeted = false; // it is known who is logged in, and which nodes there are
+// True if a login is required. Refreshing stops, because each request would open the browser's login prompt.
+let locked = false;
+let greeted = false; // True once the current user and the other nodes have been requested.
 let timer = 0;
 /** @type {import("./incident.js").Outcome | undefined} */
-let last; // of what was done with the incident
+let last; // Result of the user's last action on the incident.
 
 /**
- * Of what could not be shown, until it can; of what could not be done, until something is.
+ * Shows an error banner, or removes it if `e` is omitted. The "unseen" banner reports a failed load until a load
+ * succeeds. The "undone" banner reports a failed action until an action succeeds.
  * @param {"unseen" | "undone"} id
  * @param {unknown} [e]
  * @param {...Node} more
@@ -39,7 +42,7 @@ function complain(id, e, ...more) {
 }
 
 /**
- * The same address without the key of a page's link, for which the browser asks for a login.
+ * Starts a login. If the URL contains a page link's key, removes the key so that the browser asks for credentials.
  * @param {unknown} e
  */
 function logIn(e) {
@@ -52,12 +55,13 @@ function logIn(e) {
 }
 
 /**
- * Why there is nothing to see, with a way to log in if that is what is missing.
+ * Shows why the view could not be loaded, with a login button if authentication is required.
  * @param {unknown} e
  */
 function refuse(e) {
   locked = e instanceof Refused && (e.status === 401 || (e.status === 403 && !!key()));
-  if (!locked && e instanceof Refused && e.status >= 400 && e.status < 500) { // it is there, and has no other answer
+  // A 4xx response shows that the node is reachable, so do not treat it as an outage.
+  if (!locked && e instanceof Refused && e.status >= 400 && e.status < 500) {
     if (!stands()) main.replaceChildren();
     complain("unseen", e);
     return;
@@ -82,18 +86,21 @@ function refuse(e) {
  */
 async function incident(id) {
   const said = await ask(`api/v1/incidents/${encodeURIComponent(id)}`);
-  const i = { ...said.incident, ...said }; // an edge has most of it one level deeper
+  const i = { ...said.incident, ...said }; // An edge nests most fields under `incident`.
   document.title = `${i.state === "triggered" ? "● " : ""}${i.title}`;
   return show(i, (name, body) => act(id, name, body), last);
 }
 
-/** A form is left alone until somebody has sent it, and the past as it is: nodes search for it. */
+/**
+ * Returns true if the view refreshes automatically. Forms do not, because they are being edited, and the history does
+ * not, because each refresh makes the node run a search.
+ */
 function renews() {
   return !/^#\/(history|silences\/(new|.*\/edit))/.test(location.hash);
 }
 
 /**
- * What an address shows; Alertmanager's addresses lead to the same.
+ * Renders the view for a URL fragment. Alertmanager's URLs work too.
  * @param {string} address
  * @returns {Promise<Node[]>}
  */
@@ -110,11 +117,14 @@ function view(address) {
   return id ? incident(id) : incidents(asked, carryOut);
 }
 
-/** Who is logged in, and where else the page is: after the first answer, so that no second login is asked for beside it. */
+/**
+ * Loads the current user and the list of other nodes. It runs after the first response, so that the browser does not
+ * show two login prompts.
+ */
 async function greet() {
   greeted = true;
   await login.show(who, () => refuse(new Refused(401, "You have logged out.")), e => complain("undone", e));
-  await presence.learn(edge).catch(() => undefined); // it is only there to help
+  await presence.learn(edge).catch(() => undefined); // The node list is optional, so ignore errors.
 }
 
 function answered() {
@@ -136,7 +146,8 @@ async function load() {
       abandon();
     }), PATIENCE_MS);
   });
-  document.querySelector("nav")?.toggleAttribute("hidden", !!key()); // all else wants a login
+  // A page link only gives access to one incident, and the other views require a login.
+  document.querySelector("nav")?.toggleAttribute("hidden", !!key());
   mark(asked);
   try {
     const parts = await Promise.race([view(asked), gone]);
@@ -152,7 +163,7 @@ async function load() {
   if (!greeted && !locked && !key()) greet();
 }
 
-/** What stands there, anew; of a form only whether it could be sent. */
+/** Refreshes the current view. For views that do not refresh, it only checks that the node is reachable. */
 async function renew() {
   if (!document.hidden && !acting && !locked) {
     main.classList.toggle("old", main.classList.contains("old") || presence.stale());
@@ -168,7 +179,7 @@ function later() {
 }
 
 /**
- * Does something that people have asked for; what they press meanwhile is not done as well.
+ * Performs a user action. Further actions are ignored until it completes.
  * @param {() => Promise<unknown>} work
  */
 async function carryOut(work) {
@@ -202,7 +213,7 @@ async function act(id, name, body) {
       last = outcome(name, e);
     }
   });
-  document.getElementById("outcome")?.focus(); // the button is gone, and with it the place of who uses the keyboard
+  document.getElementById("outcome")?.focus(); // The button has disappeared, so move the keyboard focus to the result.
 }
 
 frame(home);

@@ -1,18 +1,20 @@
-/* The node's clock: what is made here begins and ends by it, and so its ages are told by it, whatever the reader's clock says. */
+/* Tracks the node's clock. Silences start and end by that clock, so times and ages are computed from it even if the
+ * browser's clock is wrong. */
 
-const FEW_MS = 5000; // that is how long an answer may be under way
+const FEW_MS = 5000; // Smaller differences are ignored, because they may be network delay.
 
 let ahead = 0;
 
 /**
- * @returns {number} milliseconds since the epoch
+ * Returns the current time on the node's clock.
+ * @returns {number} Milliseconds since the epoch.
  */
 export function now() {
   return Date.now() - ahead;
 }
 
 /**
- * How far the reader's clock is ahead.
+ * Returns how many milliseconds the browser's clock is ahead of the node's.
  * @returns {number}
  */
 export function skew() {
@@ -20,7 +22,8 @@ export function skew() {
 }
 
 /**
- * @param {Response} answer its time is that of the node, or of a proxy in front of it
+ * Updates the clock offset from a response.
+ * @param {Response} answer Its Date header comes from the node or from a proxy in front of it.
  */
 export function compare(answer) {
   const off = Date.now() - Date.parse(answer.headers.get("Date") || "");

@@ -1,12 +1,13 @@
-/* What a line of matchers offers while somebody types: names of labels, then values, and how many alerts have them. */
+/* Autocompletion for matcher inputs. It suggests label names and then values, each with the number of matching
+ * alerts. */
 import * as matchers from "./matchers.js";
 import { ask, element } from "./page.js";
 
-const PAUSE_MS = 50; // of whoever types
+const PAUSE_MS = 50; // Debounce delay after the last keystroke.
 const VALUE = /^\s*("(?:[^"\\]|\\.)*"|[^=!~"\s{]+)\s*(!?=)\s*"?([^"]*)$/s;
 
 /**
- * Where the last matcher begins, which is being typed.
+ * Returns the index at which the last matcher, the one being typed, begins.
  * @param {string} text
  * @returns {number}
  */
@@ -21,10 +22,10 @@ function open(text) {
 }
 
 /**
- * The whole line with each possible end, since the browser's own list replaces all of it.
+ * Fetches the completions. Each one is the whole input line, because a datalist replaces the entire value.
  * @param {string} text
- * @param {boolean} values else only names are wanted, without matchers
- * @returns {Promise<[string, number][]>} and how many alerts have that
+ * @param {boolean} values True to complete matchers, false to complete only label names.
+ * @returns {Promise<[string, number][]>} Each completion with its number of alerts.
  */
 async function ends(text, values) {
   const from = open(text), head = text.slice(0, from) + (from ? " " : ""), typed = text.slice(from).trim();
@@ -42,7 +43,7 @@ async function ends(text, values) {
 }
 
 /**
- * The list for an input, which it keeps filled.
+ * Creates a datalist for an input and updates it as the user types.
  * @param {HTMLInputElement} input
  * @param {boolean} values
  * @returns {HTMLElement}
@@ -52,7 +53,8 @@ export function complete(input, values) {
   let timer = 0, latest = "";
   const offer = async () => {
     const text = latest = input.value;
-    const found = await ends(text, values).catch(() => []); // half a matcher; the form says what is wrong with a whole one
+    // Ignore errors, because the matcher may be incomplete. The form reports errors on submit.
+    const found = await ends(text, values).catch(() => []);
     if (text === latest) list.replaceChildren(...found.map(([value, n]) => element("option", { value }, `${n} alerts`)));
   };
   input.setAttribute("list", list.id);

@@ -1,2 +1,2 @@
-/* See tier.js. */
+/* Edges serve this file in place of tier.js. */
 export const edge = true;

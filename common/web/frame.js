@@ -1,16 +1,17 @@
-/* What stands around every view: the way to the others, keys, and a voice for those who don't see what changes. */
+/* The frame around every view: navigation, keyboard shortcuts and screen reader announcements. */
 import { element } from "./page.js";
 import { edge } from "./tier.js";
 
 const VIEWS = edge ? { alerts: "a", silences: "s", incidents: "i", history: "h", status: "t" }
   : { incidents: "i", alerts: "a", silences: "s", sites: "d", teams: "m", schedules: "c", history: "h", status: "t" };
-const LINES = "main a.name, main h2 > a, main .alert a:first-of-type:not(.chip)"; // what each line of a list leads to
-const QUIET_MS = 15000; // between two things that are told
+// Selects the main link of each list item.
+const LINES = "main a.name, main h2 > a, main .alert a:first-of-type:not(.chip)";
+const QUIET_MS = 15000; // Minimum interval between screen reader announcements.
 const voice = element("div", { class: "unseen", role: "status", id: "voice" });
 let told = 0, timer = 0;
 
 /**
- * Says it to screen readers; of much that changes at once only the last.
+ * Announces text to screen readers. If several announcements arrive in quick succession, only the last is read.
  * @param {string} text
  */
 export function tell(text) {
@@ -21,13 +22,13 @@ export function tell(text) {
   }, Math.max(0, told + QUIET_MS - Date.now()));
 }
 
-/** Whether single keys do anything: who dictates may not want that. */
+/** Returns true if single-key shortcuts are enabled. Users of speech input may want to disable them. */
 function keysWork() {
   return localStorage.getItem("keys") !== "off";
 }
 
 /**
- * From one line of a list to the next.
+ * Moves the focus to the next (1) or previous (-1) list item.
  * @param {number} by
  */
 function step(by) {
@@ -36,14 +37,14 @@ function step(by) {
   if (next instanceof HTMLElement) next.focus();
 }
 
-/** All that a key leads to: each says by itself which one; "/" leads to a filter, as everywhere. */
+/** Returns the visible elements that declare a keyboard shortcut. A filter input always gets the conventional "/". */
 function pressable() {
   document.getElementById("filter")?.setAttribute("aria-keyshortcuts", "/");
   return /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[aria-keyshortcuts]")]).filter(e => e.getClientRects().length);
 }
 
 /**
- * What it is called, for those who don't see it either.
+ * Returns an element's accessible name.
  * @param {HTMLElement} e
  * @returns {string}
  */
@@ -51,7 +52,7 @@ function nameOf(e) {
   return e.getAttribute("aria-label") || (e instanceof HTMLInputElement && e.labels?.[0]?.textContent) || e.textContent || "";
 }
 
-/** The keys of this view. */
+/** Shows a dialog that lists the keyboard shortcuts of the current view. */
 function help() {
   /** @type {(key: string, text: string) => HTMLElement[]} */
   const line = (key, text) => [element("dt", {}, element("kbd", {}, key)), element("dd", {}, text)];
@@ -67,13 +68,14 @@ function help() {
     element("form", { method: "dialog" }, element("button", { class: "first" }, "Close"))));
   box.addEventListener("close", () => box.remove());
   document.body.append(box);
-  box.showModal(); // keeps the keyboard within, and gives it back
+  box.showModal(); // A modal dialog traps the focus and restores it when it closes.
 }
 
 /** @param {KeyboardEvent} event */
 function press(event) {
   const typing = event.target instanceof Element && event.target.matches("input:not([type=checkbox]), textarea");
-  if (typing && event.key === "Escape" && event.target instanceof HTMLElement) event.target.blur(); // single keys work again, and Tab goes on from there
+  // Leaving the field enables the shortcuts again, and Tab continues from the same position.
+  if (typing && event.key === "Escape" && event.target instanceof HTMLElement) event.target.blur();
   if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open], main[inert]")) return;
   if (event.key !== "?" && !keysWork()) return;
   const target = pressable().find(e => e.getAttribute("aria-keyshortcuts") === event.key);
@@ -85,8 +87,8 @@ function press(event) {
 }
 
 /**
- * Once, when the page is opened.
- * @param {string} home before an address of this page
+ * Sets up the navigation and keyboard shortcuts. Called once, when the interface loads.
+ * @param {string} home Prefix for links to other views.
  */
 export function frame(home) {
   const keys = element("button", { type: "button", "aria-label": "Keys", "aria-haspopup": "dialog", "aria-keyshortcuts": "?" }, "?");
@@ -98,7 +100,7 @@ export function frame(home) {
 }
 
 /**
- * Which view it is.
+ * Highlights the current view in the navigation bar.
  * @param {string} address
  */
 export function mark(address) {

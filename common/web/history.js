@@ -1,4 +1,5 @@
-/* What happened to alerts, as this node remembers it: a search, and the answer to "Why?" beside an alert. */
+/* The history view, which searches the events that this node has recorded. It also answers the "Why?" link next to
+ * an alert. */
 import { complete } from "./complete.js";
 import * as matchers from "./matchers.js";
 import { shared } from "./members.js";
@@ -14,7 +15,7 @@ import { exact } from "./times.js";
  * @typedef {(Node | string)[]} Words
  */
 
-const NAMED = 3; // alerts of a notification
+const NAMED = 3; // Maximum number of alerts listed for one notification.
 
 /**
  * @param {Line} l
@@ -28,7 +29,7 @@ function time(l) {
 /**
  * @param {Said} said
  * @param {string} [fp]
- * @param {Record<string, string>} [known] labels that its neighbours have, too
+ * @param {Record<string, string>} [known] Labels to omit because the other listed alerts share them.
  * @returns {Words}
  */
 function alert(said, fp = "", known = {}) {
@@ -71,7 +72,10 @@ function how(l) {
   return ` (${l.cause})${(l.tries || 0) > 1 ? `, attempt ${l.tries}` : ""}${l.maybe_twice ? `, perhaps a second time: ${l.maybe_twice.replace(/_/g, " ")}` : ""}`;
 }
 
-/** @type {Record<string, string>} what becomes of a message of the global tier */
+/**
+ * Display text for the delivery results of a global node's messages.
+ * @type {Record<string, string>}
+ */
 const SENT = { paged: "paged", page_refused: "NOT paged", told: "told", not_told: "not told", not_delivered: "not reached" };
 
 /**
@@ -84,7 +88,7 @@ function message(l) {
 }
 
 /**
- * What people have done to an incident, and what has become of it.
+ * Describes a user action on an incident, or a change of its state.
  * @param {Line} l
  * @returns {Words}
  */
@@ -94,7 +98,10 @@ function deed(l) {
 
 const UNSAID = { ended: "it had ended before its group was due", known: "it knows, and has heard of no end since" };
 
-/** @type {Record<string, (said: Said, l: Line) => Words>} what else there is says itself */
+/**
+ * Renderers by event type. Other event types use a generic format.
+ * @type {Record<string, (said: Said, l: Line) => Words>}
+ */
 const SAYS = {
   fires: (said, l) => [...alert(said, l.fp), " fires"],
   ended: (said, l) => [...alert(said, l.fp), " has ended"],
@@ -129,7 +136,7 @@ function line(said, l) {
 }
 
 /**
- * Why somebody was notified of an alert when it fired last, or why nobody was.
+ * Explains why a notification was or was not sent the last time the alert fired.
  * @param {Said} said
  * @param {string} fp
  * @returns {Words}
@@ -160,9 +167,10 @@ function choice(address) {
   const form = element("form", { class: "acts" }, input, until, element("button", { type: "submit" }, "Show"), complete(input, true));
   form.addEventListener("submit", event => {
     event.preventDefault();
-    input.defaultValue = input.value; // what is typed from now on is not sent yet
+    input.defaultValue = input.value; // Mark the value as submitted, so that later typing counts as an unsent edit.
     const filter = matchers.split(input.value), next = `#/history?${filter.length ? matchers.filter(filter) : ""}${until.value ? `&until=${until.value}` : ""}`;
-    if (location.hash === next) dispatchEvent(new HashChangeEvent("hashchange")); // what has happened since
+    // The URL is unchanged, so force a reload to show new events.
+    if (location.hash === next) dispatchEvent(new HashChangeEvent("hashchange"));
     location.hash = next;
   });
   return form;

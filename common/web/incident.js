@@ -1,4 +1,4 @@
-/* One incident: what, where, since when, whose; what can be done; its alerts and its story. */
+/* The view of one incident: its summary, sites, age and team, the available actions, its alerts and its timeline. */
 import { members } from "./members.js";
 import { Refused, ask, element } from "./page.js";
 import { edge } from "./tier.js";
@@ -19,10 +19,13 @@ import { apart, exact, when } from "./times.js";
  * @typedef {{text: string, bad: boolean}} Outcome
  */
 
-/** Before an address of this page: leads outside of the folder without a login, in which an edge has what links in pages lead to. */
+/**
+ * Prefix for links to other views. On an edge, page links open the interface under /act/, which needs no login, so
+ * other links must leave that directory.
+ */
 export const home = edge && location.pathname.endsWith("/act/") ? "../" : "";
 
-/** What the global tier says of itself has no alert that would explain it. */
+/** Explanations for incidents about tocsin itself, which have no alert to describe them. */
 const OWN = /** @type {Record<string, string>} */ ({
   TocsinSiteSilent: "No edge of this site is heard, so nobody here learns what fires there. Its own edges page meanwhile, if they are configured to. Check its network.",
   TocsinNodeSilent: "This global node is down. The others page meanwhile. Start it again.",
@@ -34,7 +37,7 @@ const OWN = /** @type {Record<string, string>} */ ({
 });
 
 /**
- * What most alerts say of it, in words if there are any.
+ * Returns the incident's summary text, taken from the first alert that has a summary or description.
  * @param {Incident} i
  * @returns {string}
  */
@@ -45,7 +48,7 @@ function summary(i) {
 }
 
 /**
- * Where to look further.
+ * Renders links for investigating a site that has stopped reporting.
  * @param {Incident} i
  * @returns {HTMLElement[]}
  */
@@ -57,6 +60,7 @@ function elsewhere(i) {
 }
 
 /**
+ * Describes the incident's status and what happens next.
  * @param {Incident} i
  * @returns {string}
  */
@@ -75,7 +79,7 @@ function fate(i) {
 
 /**
  * @param {string} heading
- * @param {[string, ...(Node | string)[]][]} targets each a name such as "ann/sms", and the text that follows it
+ * @param {[string, ...(Node | string)[]][]} targets Each is a name such as "ann/sms" and the text after it.
  * @returns {HTMLElement[]}
  */
 function targetLine(heading, targets) {
@@ -87,7 +91,7 @@ function targetLine(heading, targets) {
 }
 
 /**
- * Who has been paged, who is about to be, and who could not be reached, as far as this node knows.
+ * Lists who has been paged, who is about to be paged and who could not be reached, as far as this node knows.
  * @param {Incident} i
  * @returns {HTMLElement[]}
  */
@@ -108,16 +112,17 @@ function paged(i) {
 }
 
 /**
- * An added responder is paged even if someone else has acknowledged the incident.
+ * Returns true if a page is for an added responder who has not responded. Such a responder is paged even if another
+ * user has acknowledged the incident.
  * @param {Incident} i
- * @param {string} reason of the page
+ * @param {string} reason The reason for the page.
  * @returns {boolean}
  */
 function awaited(i, reason) {
   return i.state !== "resolved" && reason.startsWith("responder") && !!i.responders?.some(r => r.waits);
 }
 
-/** What happens to somebody or something; all else is done by people. */
+/** Timeline events in which `who` is the target. In all other events, `who` is the user who acted. */
 const SUFFERED = ["paged", "page refused", "told", "not told", "site affected", "owner"];
 
 /**
@@ -131,7 +136,7 @@ function entry(e) {
 }
 
 /**
- * An edge keeps 200 bytes of what is said with an acknowledgement; this many letters always fit.
+ * Truncates an acknowledgement comment that exceeds an edge's limit of 200 bytes. 66 characters always fit.
  * @param {string} text
  * @returns {string}
  */
@@ -140,7 +145,7 @@ function fitting(text) {
 }
 
 /**
- * What can be done. A link in a page lets its reader do less than a login.
+ * Renders the action buttons. A user who arrived through a page link gets fewer actions than a logged-in user.
  * @param {Incident} i
  * @param {Act} act
  * @returns {HTMLElement}
@@ -182,7 +187,7 @@ function acts(i, act) {
 /**
  * @param {Incident} i
  * @param {Act} act
- * @param {Outcome | undefined} last of what the reader did
+ * @param {Outcome | undefined} last Result of the user's last action.
  * @returns {Node[]}
  */
 export function show(i, act, last) {
@@ -207,7 +212,10 @@ export function show(i, act, last) {
   return parts;
 }
 
-/** @type {Record<string, [string, string]>} what has happened; what has not, when the node that pages has not confirmed it */
+/**
+ * Two messages for each action: one for success, and one for when the paging node has not confirmed the action.
+ * @type {Record<string, [string, string]>}
+ */
 const DONE = {
   ack: ["Your acknowledgement holds.", "Your acknowledgement is stored, but does not hold yet: one more page may go out."],
   note: ["The note is added.", "The note is stored, and on its way to the other nodes."],
@@ -217,9 +225,9 @@ const DONE = {
 };
 
 /**
- * What has come of an act, in words.
+ * Converts the result of an action to a message for the user.
  * @param {string} name
- * @param {{effective?: boolean, node?: string} | unknown} answer or what was thrown
+ * @param {{effective?: boolean, node?: string} | unknown} answer The API response, or the error that was thrown.
  * @returns {Outcome}
  */
 export function outcome(name, answer) {
@@ -233,7 +241,7 @@ export function outcome(name, answer) {
 }
 
 /**
- * Asks once more before a firing incident is closed.
+ * Sends an action to the API. Asks for confirmation before resolving an incident whose alerts are still firing.
  * @param {string} id
  * @param {string} name
  * @param {object} body

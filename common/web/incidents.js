@@ -1,4 +1,4 @@
-/* The list of incidents: first those that nobody has yet, the worst of them first. */
+/* The incident list. Unacknowledged incidents come first, sorted by severity. */
 import { outcome } from "./incident.js";
 import { ask, element } from "./page.js";
 import { edge } from "./tier.js";
@@ -6,11 +6,11 @@ import { age, apart } from "./times.js";
 
 /** @typedef {import("./incident.js").Incident} Incident */
 
-const MOST = 200; // that a page asks for
-const RANKS = ["critical", "error", "warning", "info"]; // the rest comes last
+const MOST = 200; // Maximum number of incidents to request.
+const RANKS = ["critical", "error", "warning", "info"]; // Other severities sort last.
 
 /**
- * What becomes of it, and with whom.
+ * Returns a short status for the list, such as who acknowledged the incident or when the next page is due.
  * @param {Incident} i
  * @returns {string}
  */
@@ -28,7 +28,8 @@ function waits(i) {
 }
 
 /**
- * For the views of sites and teams: what is open there, whether somebody has it, and the way there.
+ * Fetches the open incidents for the sites and teams views. Returns a function that renders a link with the number of
+ * matching incidents and how many of them are unacknowledged.
  * @returns {Promise<(of: (i: Incident) => boolean, address: string) => HTMLElement[]>}
  */
 export async function open() {
@@ -77,7 +78,7 @@ function part(name, some, act) {
 }
 
 /**
- * @param {URLSearchParams} address team, site, state
+ * @param {URLSearchParams} address May contain team, site and state.
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {Promise<HTMLElement[]>}
  */

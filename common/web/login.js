@@ -1,4 +1,4 @@
-/* Who is logged in, and how to log out. */
+/* Shows the logged-in user and handles logout. */
 import { ask, element } from "./page.js";
 
 /** @typedef {{user: string, by: string, logout_url: string}} Login */
@@ -9,13 +9,14 @@ const ELSEWHERE = /** @type {Record<string, string>} */ ({
   proxy: "The proxy in front of this page has logged you in: log out there.",
 });
 
-const tabs = new BroadcastChannel(`tocsin ${location.pathname}`); // the others that show this page have the same login
+// Notifies other tabs of a logout, because they share the login.
+const tabs = new BroadcastChannel(`tocsin ${location.pathname}`);
 
 /** @type {Login} */
 let known = NOBODY;
 
 /**
- * The name that stands by what is done here; "": nobody has logged in.
+ * Returns the name of the logged-in user, or "" if there is none.
  * @returns {string}
  */
 export function me() {
@@ -23,14 +24,17 @@ export function me() {
 }
 
 /**
- * Whether a proxy in front has the login, and the form for it.
+ * Returns true if an authenticating proxy handles the login.
  * @returns {boolean}
  */
 export function byProxy() {
   return known.by === "proxy";
 }
 
-/** Makes the browser keep a name without rights in the place of the user's: of itself it forgets nothing until it is closed. */
+/**
+ * Replaces the browser's cached credentials with a user that has no permissions. Otherwise the browser would keep the
+ * password until it is closed.
+ */
 async function forget() {
   await new Promise(resolve => {
     const request = new XMLHttpRequest();
@@ -62,9 +66,9 @@ async function logOut(over, complain) {
 }
 
 /**
- * Shows who is logged in. A node of an older version does not say.
+ * Shows the logged-in user. Older nodes do not report one.
  * @param {HTMLElement} place
- * @param {() => void} over when the reader has logged out, here or in another tab
+ * @param {() => void} over Called when the user logs out, in this tab or another.
  * @param {(e: unknown) => void} complain
  */
 export async function show(place, over, complain) {

@@ -1,13 +1,14 @@
-/* Matchers as people type them, as links carry them, and as the API takes them: by Alertmanager's rules, as the node reads them, so that
- * a silence mutes what a filter of the same text shows. */
+/* Converts matchers between their typed form, their URL form and their API form. Parsing follows Alertmanager's
+ * rules, as the node does, so a silence mutes exactly the alerts that a filter with the same text shows. */
 
 /** @typedef {{name: string, value: string, isRegex: boolean, isEqual: boolean}} Matcher */
 
-const ONE = /(?:[^,"]|"(?:[^"\\]|\\.?)*(?:"|$))+/gs; // a quote that nobody has closed yet goes on to the end, where it is seen to be wrong
+// Matches one matcher. An unclosed quote extends to the end of the text, so that parsing reports the error.
+const ONE = /(?:[^,"]|"(?:[^"\\]|\\.?)*(?:"|$))+/gs;
 const PARTS = /^("(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*"|[^"]*)$/s;
 
 /**
- * `{a="b", c=~"d,e"}`, with or without braces, one by one.
+ * Splits a list such as `{a="b", c=~"d,e"}` into individual matchers. The braces are optional.
  * @param {string} text
  * @returns {string[]}
  */
@@ -17,7 +18,7 @@ export function split(text) {
 }
 
 /**
- * Only these are escapes: in "db\d+" the regular expression keeps its backslash.
+ * Removes the quotes and decodes only \n, \" and \\, so a regular expression such as "db\d+" keeps its backslash.
  * @param {string} text
  * @returns {string}
  */
@@ -55,7 +56,7 @@ export function write(m) {
 }
 
 /**
- * Of an alert's labels: the matchers that select it.
+ * Returns the matchers that select an alert with these labels.
  * @param {Record<string, string>} labels
  * @returns {string[]}
  */
@@ -64,7 +65,7 @@ export function of(labels) {
 }
 
 /**
- * For an address, which can't have half a character, although JSON can name one.
+ * Percent-encodes text for a URL. Lone surrogates are replaced, because JSON can contain them but a URL cannot.
  * @param {string} text
  * @returns {string}
  */
@@ -77,7 +78,7 @@ export function encode(text) {
 }
 
 /**
- * For a link.
+ * Returns the `filter` query parameter for a list of matchers.
  * @param {string[]} matchers
  * @returns {string}
  */

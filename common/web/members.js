@@ -1,15 +1,16 @@
-/* The alerts of an incident. What all of them say is said once, so that the eye finds what tells them apart. */
+/* Renders the alerts of an incident. Labels and annotations that all alerts share are shown once, so that the
+ * differences stand out. */
 import * as matchers from "./matchers.js";
 import { element, link } from "./page.js";
 import { age } from "./times.js";
 
 /** @typedef {import("./incident.js").Member} Member */
 
-const SHOWN = 50; // the rest is counted
-const FIRST = ["summary", "message", "description", "runbook_url"]; // in this order, before all other notes
+const SHOWN = 50; // Further alerts are only counted.
+const FIRST = ["summary", "message", "description", "runbook_url"]; // These annotations are shown first, in this order.
 
 /**
- * What all have, if there are several.
+ * Returns the entries that all the records share. The result is empty if there are fewer than two records.
  * @param {Record<string, string>[]} all
  * @returns {Record<string, string>}
  */
@@ -19,7 +20,7 @@ export function shared(all) {
 }
 
 /**
- * What happened to an alert, for the address of the history, which has no site among the labels.
+ * Returns the history filter for an alert. The site label is omitted because the history does not store it.
  * @param {Record<string, string>} labels
  * @returns {string}
  */
@@ -61,7 +62,7 @@ function list(labels) {
 
 /**
  * @param {Member} m
- * @param {Record<string, string>} labels which all have
+ * @param {Record<string, string>} labels Labels that all the alerts share.
  * @param {Record<string, string>} notes
  * @returns {HTMLElement}
  */
@@ -76,7 +77,7 @@ function row(m, labels, notes) {
 
 /**
  * @param {Member[]} all
- * @param {number} left that the node has left out
+ * @param {number} left Number of alerts that the node omitted.
  * @returns {HTMLElement[]}
  */
 export function members(all, left) {

@@ -1,4 +1,5 @@
-/* The global tier's organisation: sites and who pages for them, teams and who is on call. */
+/* The sites and teams views of the global tier. They show which node pages for each site and who is on call for each
+ * team. */
 import { now } from "./clock.js";
 import { open } from "./incidents.js";
 import { ask, element } from "./page.js";
@@ -25,7 +26,7 @@ function edge(s) {
 }
 
 /**
- * What is planned for the whole site.
+ * Renders planned maintenance that covers a whole site.
  * @param {Work} w
  * @returns {HTMLElement}
  */

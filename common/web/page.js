@@ -1,11 +1,13 @@
-/* What every view needs: elements whose text is only ever text, times, and the API. */
+/* Helpers shared by all views: creating elements without interpreting strings as HTML, formatting times, and calling
+ * the API. */
 import { compare } from "./clock.js";
 export { apart, when } from "./times.js";
 
-const LONGEST = 10000; // characters of one text, which no phone should lay out every few seconds by the million
+// Longer strings are truncated, so that a phone does not have to lay out huge texts at every refresh.
+const LONGEST = 10000;
 
 /**
- * An element with attributes and children. A string becomes a text node, whatever it says.
+ * Creates an element with attributes and children. Strings always become text nodes and are never parsed as HTML.
  * @param {string} name
  * @param {Record<string, string>} attributes
  * @param {...(Node | string)} children
@@ -14,7 +16,7 @@ const LONGEST = 10000; // characters of one text, which no phone should lay out 
 export function element(name, attributes, ...children) {
   const e = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) e.setAttribute(key, value);
-  const whole = name === "pre" || name === "textarea"; // to be copied, or changed
+  const whole = name === "pre" || name === "textarea"; // Text that the user copies or edits is never truncated.
   e.append(...children.map(one => typeof one === "string" && one.length > LONGEST && !whole
     ? `${one.slice(0, LONGEST)} … (${one.length - LONGEST} more characters)` : one));
   if (/^text\b/.test(attributes.class || "") && tall(e.textContent || "")) e.classList.add("tall");
@@ -22,7 +24,8 @@ export function element(name, attributes, ...children) {
 }
 
 /**
- * Whether a text may fill a phone's screen. Only then it scrolls by itself, which costs the browser more than the text.
+ * Returns true if the text could fill a phone's screen. Only such texts get a scroll box, because a scroll box is more
+ * expensive to render than the text.
  * @param {string} text
  * @returns {boolean}
  */
@@ -31,7 +34,7 @@ function tall(text) {
 }
 
 /**
- * A link, where the text is an address that a browser may open; else the text.
+ * Returns a link if `url` is an HTTP or HTTPS URL. Otherwise returns `url` as plain text.
  * @param {string} url
  * @param {string} text
  * @returns {Node | string}
@@ -40,7 +43,7 @@ export function link(url, text) {
   return /^https?:\/\//i.test(url) ? element("a", { href: url, rel: "noreferrer noopener" }, text) : url;
 }
 
-/** What the API has answered; `status` 0: nobody answers. */
+/** An error response from the API. A `status` of 0 means that the node did not respond. */
 export class Refused extends Error {
   /**
    * @param {number} status
@@ -53,7 +56,7 @@ export class Refused extends Error {
 }
 
 /**
- * Half a character, which JSON can name but no address can have, becomes the mark for what nobody can read.
+ * Parses JSON and replaces lone surrogates with U+FFFD, because they cannot be encoded in a URL.
  * @param {string} text
  * @returns {any}
  */
@@ -62,11 +65,12 @@ function read(text) {
   return JSON.parse(/\\ud/i.test(text) ? text.replace(halves, (found, second) => second || found === "\\\\" ? found : "\\ufffd") : text);
 }
 
-const PATIENCE_MS = 20000; // with a phone's network, but not with somebody who is typing a password
+// Request timeout. It is long enough for a mobile network, but not for requests that may wait at a password prompt.
+const PATIENCE_MS = 20000;
 
 /**
- * The key of a page's link; "": none. It stands behind the #, which no browser sends, and goes in a header, as addresses end up in
- * logs.
+ * Returns the key from a page link, or "" if there is none. The key is kept in the URL fragment, which browsers do not
+ * send, and is passed to the API in a header, because URLs end up in logs.
  * @returns {string}
  */
 export function key() {
@@ -75,9 +79,9 @@ export function key() {
 
 export const PROXY_LOGIN = "The proxy in front of this page wants you to log in again.";
 const SILENT = "This node does not answer. The others of its cluster have the same page.";
-let waiting = new AbortController(); // for answers that may take as long as they like
+let waiting = new AbortController(); // Aborts the requests that have no timeout.
 
-/** Waits no longer for any of them: nobody is there. */
+/** Aborts all pending requests that have no timeout. Called when the node is unreachable. */
 export function abandon() {
   waiting.abort();
   waiting = new AbortController();
@@ -94,14 +98,15 @@ function within(ms) {
 }
 
 /**
- * The node's answer, and not that of a proxy in its place.
- * @param {string} path below the page's folder
+ * Sends a request and returns the node's response. Throws if the node is unreachable, or if a proxy responds with a
+ * redirect or a gateway error.
+ * @param {string} path Relative to the interface's base URL.
  * @param {RequestInit} request
  * @param {AbortSignal} [patience]
  * @returns {Promise<Response>}
  */
 export async function send(path, request, patience = waiting.signal) {
-  // Without the credentials that the address may have, with which no request can be made.
+  // Build the URL without any credentials from the address bar, because fetch rejects URLs that contain them.
   const answer = await fetch(new URL(path, location.origin + location.pathname), { ...request, redirect: "manual", signal: patience })
     .catch(() => { throw new Refused(0, SILENT); });
   if (answer.type === "opaqueredirect") throw new Refused(401, PROXY_LOGIN);
@@ -111,9 +116,10 @@ export async function send(path, request, patience = waiting.signal) {
 }
 
 /**
- * @param {string} path below the page's folder
- * @param {object} [body] sent as a POST
- * @param {string} [method] without a body: another one than GET
+ * Calls the API and returns the parsed JSON. Throws if the response is an error.
+ * @param {string} path Relative to the interface's base URL.
+ * @param {object} [body] If given, it is sent in a POST.
+ * @param {string} [method] Method for a request without a body.
  * @returns {Promise<any>}
  */
 export async function ask(path, body, method = "GET") {

@@ -1,12 +1,15 @@
-// How far down the reader was when they left an address.
+// The scroll position of each URL at the time the user left it.
 
 /** @type {Map<string, number>} */
 export const places = new Map();
 
-/** @type {{shown?: string}} the address of what stands there */
+/**
+ * The URL fragment of the view that is displayed.
+ * @type {{shown?: string}}
+ */
 export const view = {};
 
-/** Whether that is what the address asks for. */
+/** Returns true if the displayed view matches the current URL. */
 export function stands() {
   return view.shown === location.hash;
 }

@@ -1,4 +1,5 @@
-/* Asks again for what is shown. As long as nothing has changed the node says only that, and the answer is the same object as before. */
+/* Polls the API with ETags. If nothing has changed, the node responds with 304 and the caller gets the same object
+ * as before. */
 import { Refused, send } from "./page.js";
 
 /** @type {{path: string, tag: string, said?: any}} */
@@ -7,17 +8,18 @@ let last = { path: "", tag: "" };
 let begun;
 
 /**
- * Asks at once for what the next view will ask for: the node works while the browser gets there.
+ * Starts the request for the next view early, so that the node can work while the browser navigates.
  * @param {string} path
  */
 export function ahead(path) {
   begun = { path, answer: send(path, {}) };
-  begun.answer.catch(() => {}); // is told to whoever waits for it
+  begun.answer.catch(() => {}); // The error is reported later, to the caller of poll().
 }
 
 /**
- * @param {string} path below the page's folder
- * @param {boolean} again whoever comes from another view may have changed something, and wants to see it
+ * @param {string} path Relative to the interface's base URL.
+ * @param {boolean} again True for a refresh. If false, the ETag is not sent, because the user may have changed data
+ *   in another view.
  * @returns {Promise<any>}
  */
 export async function poll(path, again) {

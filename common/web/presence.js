@@ -1,29 +1,31 @@
-/* A node may go, and come back: what it has said stays on the page, marked as old, and it is asked again, more and more seldom. */
+/* Tracks whether the node is reachable. During an outage, the last response stays on screen, marked as stale, and
+ * requests are retried with exponential backoff. */
 import { home } from "./incident.js";
 import { Refused, apart, ask, element, when } from "./page.js";
 
-/** @typedef {{name: string, url: string}} Place another node; without a url it is only known by name */
+/** @typedef {{name: string, url: string}} Place Another node. `url` is empty if only its name is known. */
 
 const EVERY_MS = 5000, SELDOM_MS = 60000;
 
-let heard = 0; // when it has last answered
-let misses = 0; // how often it has not since
+let heard = 0; // Time of the node's last response.
+let misses = 0; // Number of consecutive failed requests.
 /** @type {Place[]} */
 let others = [];
 
-/** It has answered. */
+/** Records that the node responded. */
 export function answered() {
   heard = Date.now();
   misses = 0;
 }
 
-/** It has not. */
+/** Records that a request to the node failed. */
 export function missed() {
   misses++;
 }
 
 /**
- * How long to wait before it is asked again: not the same for all pages, which would come back together.
+ * Returns the delay before the next refresh. Retries are jittered so that all browsers do not reconnect at the same
+ * time.
  * @returns {number}
  */
 export function pause() {
@@ -31,14 +33,17 @@ export function pause() {
 }
 
 /**
- * Whether what stands there is from some time ago: nobody has looked at the page, or the computer has slept.
+ * Returns true if the displayed data is old, for example because the tab was hidden or the computer was asleep.
  * @returns {boolean}
  */
 export function stale() {
   return heard > 0 && Date.now() - heard > 4 * EVERY_MS;
 }
 
-/** Throws if the node does not answer at all. This path asks for no password, so that nobody's typing is taken for its silence. */
+/**
+ * Throws if the node does not respond. The path requires no password, so a pending login prompt is not mistaken for an
+ * outage.
+ */
 export async function check() {
   try {
     await ask(`${home}api/tocsin/v1/logout?check`, {});
@@ -48,7 +53,7 @@ export async function check() {
 }
 
 /**
- * Where else the same page is: asked while the node can still say it.
+ * Fetches the list of other nodes in advance, so that it can be shown if this node goes down.
  * @param {boolean} edge
  */
 export async function learn(edge) {
@@ -64,7 +69,7 @@ export async function learn(edge) {
 }
 
 /**
- * Since when it is silent, and what can be done.
+ * Renders the outage notice, with the time of the last response, links to other nodes and a retry button.
  * @param {() => void} again
  * @returns {Node[]}
  */

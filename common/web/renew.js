@@ -1,11 +1,13 @@
-/* A view is renewed while somebody reads it, types in it, or waits for what they have pressed. */
+/* Updates the displayed view in place, so that a refresh does not disturb a user who is reading, typing or waiting
+ * for an action to complete. */
 import { tell } from "./frame.js";
 import { places, stands, view } from "./places.js";
 
-const REACHED = "a[href], button, input, textarea, summary, [tabindex]"; // by the keyboard
+// Selects the elements that can receive keyboard focus.
+const REACHED = "a[href], button, input, textarea, summary, [tabindex]";
 
 /**
- * Where the keyboard is within it, as a way to find the same place in what follows it.
+ * Remembers the focus position inside `old`. Returns a function that focuses the same position in its replacement.
  * @param {Element} old
  * @returns {(next: Element) => void}
  */
@@ -20,7 +22,7 @@ function place(old) {
 }
 
 /**
- * What has been typed goes into the form that follows.
+ * Copies the values that the user has typed into the replacement form.
  * @param {HTMLFormElement} old
  * @param {HTMLFormElement} next
  */
@@ -33,8 +35,9 @@ function keep(old, next) {
 }
 
 /**
- * Makes an element say what a newer one says, by as little as that takes: nobody loses what they have selected, or their place. Forms and
- * buttons know what they are for, so the newer ones take their places; only where somebody types, nothing changes.
+ * Updates `old` to match `next` with minimal DOM changes, so that the selection and scroll position are kept. Forms and
+ * buttons are replaced instead, because their handlers refer to the data they were created with. A form that the user
+ * is typing in is left unchanged.
  * @param {ChildNode} old
  * @param {ChildNode} next
  */
@@ -54,14 +57,15 @@ function patch(old, next) {
     if (next instanceof Element) back(next);
     return;
   }
-  const here = old === document.activeElement; // what has the keyboard keeps it, also a heading that has been led to
+  // A focused element keeps its tabindex, so that a heading focused after navigation does not lose the focus.
+  const here = old === document.activeElement;
   for (const name of old.getAttributeNames()) if (!next.hasAttribute(name) && !(here && name === "tabindex")) old.removeAttribute(name);
   for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   children(old, [...next.childNodes]);
 }
 
 /**
- * What it is, wherever it stands: nothing else takes its place. "": like its neighbours.
+ * Returns the key that identifies a node across refreshes, or "" if the node is matched by position.
  * @param {Node | null} n
  * @returns {string}
  */
@@ -80,7 +84,8 @@ function children(parent, next) {
   let at = parent.firstChild;
   for (const one of next) {
     const same = known.get(key(one));
-    for (let after = at; same && at && at !== same && !key(at) && !wanted.has(at); at = after) { // what is in the way goes: what moves loses the keyboard
+    // Remove the nodes before the match instead of moving the match, because a moved element loses the focus.
+    for (let after = at; same && at && at !== same && !key(at) && !wanted.has(at); at = after) {
       after = at.nextSibling;
       at.remove();
     }
@@ -97,7 +102,7 @@ function children(parent, next) {
 }
 
 /**
- * Shows the parts of a view. What has changed since it was shown last is told to those who don't see it.
+ * Displays a view. On a refresh, changes to the view's summary are announced to screen readers.
  * @param {HTMLElement} main
  * @param {Node[]} parts
  */
@@ -107,7 +112,8 @@ export function put(main, parts) {
   view.shown = location.hash;
   if (again) {
     children(main, /** @type {ChildNode[]} */ (parts));
-    if (at instanceof HTMLElement && at !== document.activeElement && at.isConnected) at.focus({ preventScroll: true }); // it was moved
+    // Restore the focus, which was lost when the element moved.
+    if (at instanceof HTMLElement && at !== document.activeElement && at.isConnected) at.focus({ preventScroll: true });
     if (news() !== known) tell(news());
     return;
   }
@@ -115,13 +121,14 @@ export function put(main, parts) {
   main.replaceChildren(...parts);
   if (before === undefined) return;
   arrive(main, at?.id || "", before);
-  const same = document.activeElement, name = (/** @type {string} */ address) => address.split("?")[0] || "#/alerts"; // an edge's first
+  // An empty fragment means the alerts view, which is an edge's default.
+  const same = document.activeElement, name = (/** @type {string} */ address) => address.split("?")[0] || "#/alerts";
   if (name(before) === name(view.shown) && at instanceof HTMLInputElement && same instanceof HTMLInputElement && same.id === at.id) resume(at, same);
   scrollTo(0, places.get(view.shown) || 0);
 }
 
 /**
- * Whoever has sent a field may be typing on.
+ * Preserves the text and selection of an input, because the user may keep typing after submitting it.
  * @param {HTMLInputElement} old
  * @param {HTMLInputElement} next
  */
@@ -131,7 +138,8 @@ function resume(old, next) {
 }
 
 /**
- * The keyboard goes on in the new view: in the same field, at the line that leads to where the reader was, or at the beginning.
+ * Sets the focus after navigation. It goes to the same field if there is one, otherwise to the list item for the
+ * previous view, otherwise to the heading.
  * @param {HTMLElement} main
  * @param {string} id
  * @param {string} before
@@ -145,7 +153,8 @@ function arrive(main, id, before) {
 }
 
 /**
- * Nothing can be pressed until what it returns is called; then the keyboard is where it was, or at the beginning if that is gone.
+ * Disables the view until the returned function is called. That function restores the focus, or moves it to the heading
+ * if the focused element is gone.
  * @param {HTMLElement} main
  * @returns {() => void}
  */

@@ -1,4 +1,4 @@
-/* Who is on call when: five weeks of shifts, and somebody who takes over. */
+/* The on-call schedule views, with a five-week calendar of shifts and a form for overrides. */
 import { me } from "./login.js";
 import { ask, element } from "./page.js";
 import { apart, when } from "./times.js";
@@ -29,7 +29,7 @@ export async function schedules() {
 }
 
 /**
- * By the schedule's clock, if this browser knows it.
+ * Returns the date in the schedule's time zone, or in UTC if the browser does not know that zone.
  * @param {Date} now
  * @param {string} timeZone
  * @returns {string}
@@ -43,7 +43,8 @@ function date(now, timeZone) {
 }
 
 /**
- * Of one day: who begins it, and who follows at which hour. All times are texts of the schedule's own clock.
+ * Renders one calendar day, with the user on call at its start and the time of each handoff. All times are strings in
+ * the schedule's time zone.
  * @param {string} day
  * @param {string} today
  * @param {Shift[]} shifts
@@ -61,9 +62,9 @@ function cell(day, today, shifts) {
 }
 
 /**
- * Mostly by whoever looks at it.
+ * Renders the override form. The user defaults to the logged-in user, because that is the most common case.
  * @param {string} name
- * @param {string[]} people who have shifts
+ * @param {string[]} people Users who have shifts in this schedule.
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {HTMLElement}
  */

@@ -1,4 +1,4 @@
-/* Silences: which there are, one of them, and the form in which they are made and changed. */
+/* The silence views: the list, a single silence, and the form for creating and editing silences. */
 import { now } from "./clock.js";
 import { me } from "./login.js";
 import * as matchers from "./matchers.js";
@@ -12,15 +12,15 @@ import { apart, when } from "./times.js";
  */
 
 const SHOWN = 200;
-const NAMED = 5; // alerts or incidents that the preview names
-const PAUSE_MS = 300; // of whoever types
+const NAMED = 5; // Maximum number of alerts or incidents named in the preview.
+const PAUSE_MS = 300; // Debounce delay after the last keystroke.
 const LENGTHS = ["30m", "2h", "8h", "1d", "1w"];
 const UNITS = /** @type {Record<string, number>} */ ({ m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3 });
 const WORDS = /** @type {Record<string, string>} */ ({ active: "silences now", expired: "over" });
-let doubt = { id: "", text: "" }; // what the node has said of the one that was made last
+let doubt = { id: "", text: "" }; // The node's warning about the most recently saved silence.
 
 /**
- * "1d12h" in milliseconds; 0: that is no length.
+ * Converts a duration such as "1d12h" to milliseconds. Returns 0 if the text is not a duration.
  * @param {string} text
  * @returns {number}
  */
@@ -30,7 +30,7 @@ function span(text) {
 }
 
 /**
- * As an input of dates and times has it, in the reader's zone.
+ * Formats a date for a datetime-local input, in the browser's time zone.
  * @param {Date} date
  * @returns {string}
  */
@@ -114,7 +114,7 @@ function card(s, act) {
 }
 
 /**
- * Whether all words stand in what it mutes, why, or who has made it.
+ * Returns true if every search word occurs in the silence's matchers, comment, author or ID.
  * @param {Silence} s
  * @param {string} words
  * @returns {boolean}
@@ -134,7 +134,7 @@ function search(address) {
   const form = element("form", { class: "acts" }, words, element("button", { type: "submit" }, "Search"));
   form.addEventListener("submit", event => {
     event.preventDefault();
-    words.defaultValue = words.value; // what is typed from now on is not sent yet
+    words.defaultValue = words.value; // Mark the value as submitted, so that later typing counts as an unsent edit.
     const next = new URLSearchParams(address);
     next.delete("q");
     if (words.value.trim()) next.set("q", words.value.trim());
@@ -186,9 +186,10 @@ function mutes(n, names) {
 }
 
 /**
- * A global silence covers only some teams, so the node has to work out what it would mute.
+ * Asks a global node which alerts a silence would mute. The node has to compute this, because a global silence covers
+ * only some teams.
  * @param {string[]} wanted
- * @param {string} id of the silence that is being edited, or ""
+ * @param {string} id ID of the silence being edited, or "".
  * @returns {Promise<string>}
  */
 async function globalPreview(wanted, id) {
@@ -206,9 +207,9 @@ async function globalPreview(wanted, id) {
 }
 
 /**
- * Which alerts it would mute at this moment: asked in the words in which it will be made.
+ * Describes the alerts that a silence would mute right now. The query uses the matchers exactly as they will be saved.
  * @param {string[]} wanted
- * @param {string} id of the silence that is being edited, or ""
+ * @param {string} id ID of the silence being edited, or "".
  * @returns {Promise<string>}
  */
 async function preview(wanted, id) {
@@ -222,9 +223,9 @@ async function preview(wanted, id) {
 }
 
 /**
- * Alertmanager's links give the matchers, and may give the comment.
+ * Renders the silence form. As in Alertmanager's links, the URL can prefill the matchers and the comment.
  * @param {URLSearchParams} address
- * @param {string} id "": a new one
+ * @param {string} id ID of the silence to edit, or "" for a new one.
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {Promise<Node[]>}
  */
@@ -266,7 +267,8 @@ export async function form(address, id, act) {
       const until = span(ends.value) ? new Date(from.getTime() + span(ends.value)) : new Date(ends.value.trim().replace(" ", "T"));
       if (Number.isNaN(until.getTime())) throw new Error(`"${ends.value}" is neither a length such as 2h or 1d12h nor a time such as ${local(new Date()).replace("T", " ")}`);
       localStorage.setItem("author", author.value);
-      // What nobody has touched stays exact: with another beginning it would become another silence.
+      // Keep the exact times of fields that were not edited, because changing the start time would create a new
+      // silence.
       const same = { ...(goes && begins.value === began ? { startsAt: old.startsAt } : {}), ...(goes && ends.value === ended ? { endsAt: old.endsAt } : {}) };
       const answer = await save({ id: goes ? id : "", matchers: lined().map(matchers.parse), startsAt: from.toISOString(),
         endsAt: until.toISOString(), createdBy: author.value, comment: comment.value, status: { state: "" } }, same);

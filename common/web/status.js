@@ -1,4 +1,4 @@
-/* What this node is, whom it works with, and by which configuration. */
+/* The status view, which shows this node's version, peers, global nodes and configuration. */
 import { ask, element, link } from "./page.js";
 import { apart, when } from "./times.js";
 

@@ -1,2 +1,2 @@
-/* Which tier serves this page: an edge has edge.js in the place of this file. */
+/* Identifies the tier that serves the interface. Edges serve edge.js in place of this file. */
 export const edge = false;

@@ -1,4 +1,5 @@
-/* Times as people read them: how long ago, by their own clock, and UTC beside it, which they share with colleagues elsewhere. */
+/* Formats times as ages or in the user's time zone. UTC is shown alongside, as a common reference with colleagues in
+ * other zones. */
 import * as clocks from "./clock.js";
 import { element } from "./page.js";
 
@@ -19,7 +20,7 @@ function clock(date, now) {
 }
 
 /**
- * "09:23 (08:23 UTC)".
+ * Formats a time like "09:23 (08:23 UTC)".
  * @param {string} time
  * @returns {HTMLElement}
  */
@@ -32,7 +33,7 @@ export function when(time) {
 }
 
 /**
- * How long ago, or how long until then: "12 min".
+ * Formats the distance between now and a past or future time, such as "12 min".
  * @param {string} time
  * @returns {string}
  */
@@ -46,7 +47,7 @@ export function apart(time) {
 }
 
 /**
- * The same with the exact time behind it, for lists.
+ * Renders a time's age for lists, with the exact time in a tooltip.
  * @param {string} time
  * @returns {HTMLElement}
  */
@@ -57,7 +58,7 @@ export function age(time) {
 }
 
 /**
- * To the second, by the reader's clock.
+ * Renders a time to the second, in the user's time zone.
  * @param {string} time
  * @returns {HTMLElement}
  */
