@@ -2,18 +2,18 @@
  * in the URL. The node counts the alerts and sends only the first few of each group, so the view stays small however
  * many alerts there are. */
 import { complete } from "./complete.js";
-import { read } from "./links.js";
+import { parseFragment } from "./links.js";
 import * as matchers from "./matchers.js";
-import { past, shared } from "./members.js";
-import { Refused, apart, element, link, when } from "./page.js";
-import { places, stands } from "./places.js";
-import { ahead, poll } from "./polls.js";
+import { historyFilter, shared } from "./members.js";
+import { ApiError, timeDistance, element, link, when } from "./page.js";
+import { scrollPositions, isCurrent } from "./places.js";
+import { prefetch, poll } from "./polls.js";
 import { age } from "./times.js";
 
 /**
- * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} By A silence that mutes an alert.
+ * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} SilenceRef A silence that mutes an alert.
  * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
- *   generator_url?: string, silenced_by: By[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
+ *   generator_url?: string, silenced_by: SilenceRef[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
  *   suppressed?: string}} Alert
  * @typedef {{labels: Record<string, string>, receiver?: string, muted_by?: string[], alerts: number, active: number, severity: string,
  *   shown: Alert[]}} Group
@@ -22,10 +22,10 @@ import { age } from "./times.js";
  */
 
 const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"]);
-const WORDS = { active: "fires", silenced: "silenced", inhibited: "inhibited", muted: "muted by time" };
+const STATE_LABELS = { active: "fires", silenced: "silenced", inhibited: "inhibited", muted: "muted by time" };
 // Only these severity label values may be used as CSS classes.
-const TONES = ["critical", "page", "error", "warning", "info"];
-const GROUPS = 50, MOST = 500; // Number of groups shown initially, and the most groups or alerts that a node returns.
+const SEVERITY_CLASSES = ["critical", "page", "error", "warning", "info"];
+const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups or alerts that a node returns.
 // Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
 const TOP_PX = 140, GROUP_PX = 80, ALERT_PX = 60, NOTE_PX = 21;
 const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.
@@ -33,7 +33,7 @@ const SLICE_MS = 8; // Longest time spent rendering before yielding to user inpu
 
 /**
  * The displayed response and its query, and the number of groups that fill the window.
- * @type {{said?: List, address: string, made: number}}
+ * @type {{response?: List, address: string, made: number}}
  */
 const last = { address: "", made: 0 };
 
@@ -43,11 +43,11 @@ const last = { address: "", made: 0 };
  * @returns {string}
  */
 export function query(address) {
-  const asked = new URLSearchParams({ groups: address.get("groups") || String(GROUPS) });
-  for (const name of [...STATES, "receiver", "fingerprint", "alerts"]) if (address.get(name)) asked.set(name, address.get(name) || "");
-  if (address.get("group")) asked.set("by", address.get("group") || "");
-  for (const one of matchers.split(address.get("filter") || "")) asked.append("filter", one);
-  return asked.toString();
+  const params = new URLSearchParams({ groups: address.get("groups") || String(GROUPS) });
+  for (const name of [...STATES, "receiver", "fingerprint", "alerts"]) if (address.get(name)) params.set(name, address.get(name) || "");
+  if (address.get("group")) params.set("by", address.get("group") || "");
+  for (const one of matchers.split(address.get("filter") || "")) params.append("filter", one);
+  return params.toString();
 }
 
 /**
@@ -61,7 +61,7 @@ function path(address) {
 /**
  * Returns the current URL parameters. They are read again because a form outlives its view while the user types in it.
  */
-function here() {
+function currentParams() {
   return new URLSearchParams(location.hash.split("?").slice(1).join("?"));
 }
 
@@ -71,7 +71,7 @@ function here() {
  * @param {Record<string, string>} change An empty value removes the parameter.
  * @returns {string}
  */
-function changed(address, change) {
+function urlWith(address, change) {
   const next = new URLSearchParams(address);
   for (const [name, value] of Object.entries(change)) if (value) next.set(name, value); else next.delete(name);
   return `#/alerts?${next}`;
@@ -83,8 +83,8 @@ function changed(address, change) {
  * @param {URLSearchParams} address
  * @returns {Narrow}
  */
-function narrowing(address) {
-  const rest = changed(address, { filter: "", alerts: "" }), own = matchers.split(address.get("filter") || "");
+function narrower(address) {
+  const rest = urlWith(address, { filter: "", alerts: "" }), own = matchers.split(address.get("filter") || "");
   const head = `${rest}${rest.endsWith("?") ? "" : "&"}filter=${matchers.encode(`{${own.join(", ")}`)}`;
   return more => {
     const next = more.filter(one => !own.includes(one));
@@ -107,7 +107,7 @@ function chips(narrow, texts) {
  * @param {Alert} a
  * @returns {(Node | string)[]}
  */
-function hushed(a) {
+function suppressionReasons(a) {
   // On a global node, this is the reason that the alert's edge reported.
   const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
@@ -124,15 +124,15 @@ function hushed(a) {
 /**
  * If the response and URL are unchanged, updates the displayed ages and returns the existing nodes. Otherwise returns
  * undefined.
- * @param {List} said
+ * @param {List} response
  * @param {string} address
  * @returns {Node[] | undefined}
  */
-function unchanged(said, address) {
+function reuseIfUnchanged(response, address) {
   const list = document.getElementById("alerts");
-  if (!list?.parentElement || said !== last.said || address !== last.address) return undefined;
+  if (!list?.parentElement || response !== last.response || address !== last.address) return undefined;
   for (const time of /** @type {NodeListOf<HTMLTimeElement>} */ (list.querySelectorAll("time.age"))) {
-    const text = apart(time.dateTime);
+    const text = timeDistance(time.dateTime);
     if (time.textContent !== text) time.textContent = text;
   }
   return [...list.parentElement.childNodes];
@@ -142,21 +142,21 @@ function unchanged(said, address) {
  * Renders one alert: its summary, labels, age and action links, followed by its other annotations.
  * @param {Narrow} narrow
  * @param {Alert} a
- * @param {Record<string, string>} known Labels that the group already shows.
- * @param {string} told Description that the group already shows.
+ * @param {Record<string, string>} groupLabels Labels that the group already shows.
+ * @param {string} shownDescription Description that the group already shows.
  * @returns {HTMLElement}
  */
-function row(narrow, a, known, told) {
+function row(narrow, a, groupLabels, shownDescription) {
   const { summary, description, message, runbook_url: runbook, ...more } = a.annotations, names = Object.keys(a.labels);
-  const says = summary || message || description || "", why = hushed(a), texts = matchers.of(a.labels), exactly = matchers.filter(texts);
+  const headline = summary || message || description || "", why = suppressionReasons(a), texts = matchers.of(a.labels), exactly = matchers.filter(texts);
   const line = element("div", { class: "ways" }, age(a.starts_at), ...why, " ", element("a", { href: `#/silences/new?${exactly}` }, "Silence"));
-  line.append(" ", element("a", { href: `#/history?${a.labels.site === undefined ? exactly : past(a.labels)}` }, "Why?"));
+  line.append(" ", element("a", { href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "Why?"));
   if (runbook) line.append(" ", link(runbook, "Runbook"));
   if (a.generator_url) line.append(" ", link(a.generator_url, "Source"));
-  const item = element("li", { class: why.length ? "alert soft" : `alert ${TONES.find(tone => tone === a.labels.severity) || ""}`, "data-key": a.fingerprint + (a.labels.site || "") });
-  if (says) item.append(element("div", { class: "text" }, says));
-  item.append(chips(narrow, texts.filter((_, n) => known[names[n] || ""] === undefined)), line);
-  if (description && description !== says && description !== told) item.append(element("div", { class: "text soft" }, description));
+  const item = element("li", { class: why.length ? "alert soft" : `alert ${SEVERITY_CLASSES.find(tone => tone === a.labels.severity) || ""}`, "data-key": a.fingerprint + (a.labels.site || "") });
+  if (headline) item.append(element("div", { class: "text" }, headline));
+  item.append(chips(narrow, texts.filter((_, n) => groupLabels[names[n] || ""] === undefined)), line);
+  if (description && description !== headline && description !== shownDescription) item.append(element("div", { class: "text soft" }, description));
   for (const [name, text] of Object.entries(more)) item.append(element("div", { class: "text soft" }, `${name}: `, link(text, text)));
   return item;
 }
@@ -167,7 +167,7 @@ function row(narrow, a, known, told) {
  * @param {Group} g
  * @returns {string[]}
  */
-function whole(address, g) {
+function groupMatchers(address, g) {
   const none = (address.get("group") || "").split(",").map(name => name.trim()).filter(name => name && g.labels[name] === undefined);
   return [...matchers.of(g.labels), ...none.map(name => matchers.write({ name, value: "", isRegex: false, isEqual: true }))];
 }
@@ -179,11 +179,11 @@ function whole(address, g) {
  * @param {Group} g
  * @returns {HTMLElement[]}
  */
-function rest(narrow, address, g) {
+function moreAlertsLink(narrow, address, g) {
   const left = g.alerts - g.shown.length;
   if (left <= 0) return [];
-  if (Number(address.get("alerts")) >= MOST) return [element("p", { class: "soft" }, `${left} more: choose a label to see fewer`)];
-  return [element("p", {}, element("a", { href: `${narrow(whole(address, g))}&alerts=${address.get("alerts") ? MOST : 100}` }, `${left} more`))];
+  if (Number(address.get("alerts")) >= MAX_RESULTS) return [element("p", { class: "soft" }, `${left} more: choose a label to see fewer`)];
+  return [element("p", {}, element("a", { href: `${narrow(groupMatchers(address, g))}&alerts=${address.get("alerts") ? MAX_RESULTS : 100}` }, `${left} more`))];
 }
 
 /**
@@ -193,7 +193,7 @@ function rest(narrow, address, g) {
  * @param {string} text
  * @returns {HTMLElement[]} Empty if the silence would match every alert.
  */
-function quiet(address, more, text) {
+function silenceLink(address, more, text) {
   const all = [...new Set([...matchers.split(address.get("filter") || ""), ...more])];
   return all.length ? [element("a", { href: `#/silences/new?${matchers.filter(all)}` }, text)] : [];
 }
@@ -207,24 +207,24 @@ function quiet(address, more, text) {
 function card(narrow, address, g) {
   const name = g.labels.alertname || (g.alerts === 1 && g.shown[0]?.labels.alertname) || "", complete = g.alerts === g.shown.length;
   // Labels that all the alerts share are shown once, on the group.
-  const known = { ...(complete ? shared(g.shown.map(a => a.labels)) : {}), ...g.labels };
+  const groupLabels = { ...(complete ? shared(g.shown.map(a => a.labels)) : {}), ...g.labels };
   const { description = "" } = complete && g.shown.every(a => a.annotations.summary || a.annotations.message) ? shared(g.shown.map(a => a.annotations)) : {};
   return element("li", { class: "card", "data-key": JSON.stringify([g.labels, g.receiver]) },
     element("h2", {}, name || matchers.of(g.labels).join(", ") || "Ungrouped",
       ...(g.severity ? [" ", element("span", { class: `badge ${g.severity}` }, g.severity)] : []),
       element("span", { class: "soft" }, ` ${g.alerts}${g.receiver ? ` · to ${g.receiver}` : ""}${g.muted_by?.length ? ` · muted: ${g.muted_by.join(", ")}` : ""}`,
-        ...(g.alerts > 1 ? quiet(address, whole(address, g), `Silence all ${g.alerts}`).flatMap(a => [" · ", a]) : []))),
-    chips(narrow, matchers.of(Object.fromEntries(Object.entries(known).filter(([label]) => label !== "alertname")))),
+        ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), `Silence all ${g.alerts}`).flatMap(a => [" · ", a]) : []))),
+    chips(narrow, matchers.of(Object.fromEntries(Object.entries(groupLabels).filter(([label]) => label !== "alertname")))),
     ...(description ? [element("div", { class: "text soft" }, description)] : []),
-    element("ul", { class: "plain" }, ...g.shown.map(a => row(narrow, a, known, description))),
-    ...rest(narrow, address, g));
+    element("ul", { class: "plain" }, ...g.shown.map(a => row(narrow, a, groupLabels, description))),
+    ...moreAlertsLink(narrow, address, g));
 }
 
 /**
  * @param {URLSearchParams} address
  * @returns {HTMLElement}
  */
-function choice(address) {
+function filterForm(address) {
   const input = /** @type {HTMLInputElement} */ (element("input", { id: "filter", "aria-label": "Filter", spellcheck: "false",
     autocomplete: "off", autocapitalize: "off", placeholder: 'alertname="DiskFull", instance=~"db.*"', value: matchers.split(address.get("filter") || "").join(", ") }));
   const by = /** @type {HTMLInputElement} */ (element("input", { id: "group", "aria-label": "Group by", class: "short", spellcheck: "false",
@@ -235,8 +235,8 @@ function choice(address) {
     const filter = matchers.split(input.value).join(", ");
     // Mark the values as submitted, so that later typing counts as an unsent edit.
     for (const field of [input, by]) field.defaultValue = field.value;
-    const next = changed(here(), { filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
-    if (next !== location.hash) ahead(path(read(next).asked));
+    const next = urlWith(currentParams(), { filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
+    if (next !== location.hash) prefetch(path(parseFragment(next).asked));
     location.hash = next;
   });
   return form;
@@ -247,7 +247,7 @@ function choice(address) {
  * @param {Group[]} groups
  * @returns {number}
  */
-function seen(groups) {
+function visibleGroupCount(groups) {
   let n = 0;
   for (let px = innerHeight - TOP_PX; px > 0 && n < groups.length; n++) {
     px -= GROUP_PX;
@@ -260,15 +260,15 @@ function seen(groups) {
  * Renders the remaining groups in the background once the first ones are visible, and appends them together. Stops if
  * the list is replaced in the meantime.
  * @param {HTMLElement} list
- * @param {List} said
+ * @param {List} response
  * @param {(g: Group) => HTMLElement} make
  * @param {number} from
  */
-function follow(list, said, make, from) {
+function renderRemaining(list, response, make, from) {
   /** @type {HTMLElement[]} */
-  const made = [], left = said.groups.slice(from);
+  const made = [], left = response.groups.slice(from);
   const some = () => {
-    if (said !== last.said || !list.isConnected) return;
+    if (response !== last.response || !list.isConnected) return;
     const end = performance.now() + SLICE_MS;
     do made.push(...left.splice(0, 1).map(make)); while (left.length && performance.now() < end);
     if (left.length) setTimeout(some);
@@ -281,12 +281,12 @@ function follow(list, said, make, from) {
  * Removes the off-screen part of the old list while waiting for the node, so that showing the new list is faster.
  * @returns {() => void} A function that restores the removed part.
  */
-function lighten() {
-  const list = document.getElementById("alerts"), unseen = list && last.said && !scrollY ? [...list.children].slice(last.made + 2) : [];
+function trimOffscreen() {
+  const list = document.getElementById("alerts"), unseen = list && last.response && !scrollY ? [...list.children].slice(last.made + 2) : [];
   for (const one of unseen) one.remove();
-  if (unseen.length) last.said = undefined; // The list is incomplete, so it must not be reused.
+  if (unseen.length) last.response = undefined; // The list is incomplete, so it must not be reused.
   return () => {
-    if (!last.said) list?.append(...unseen);
+    if (!last.response) list?.append(...unseen);
   };
 }
 
@@ -295,38 +295,38 @@ function lighten() {
  * @returns {Promise<Node[]>}
  */
 export async function alerts(address) {
-  const asked = address.toString(), there = !!document.getElementById("alerts"), answer = poll(path(address), there);
-  const other = !there || asked !== last.address, restore = other ? lighten() : undefined, early = other ? choice(address) : undefined;
-  /** @type {List | Refused} */
-  const said = await answer.catch(e => {
-    if (e instanceof Refused && e.status === 400) return e;
+  const params = address.toString(), isShown = !!document.getElementById("alerts"), answer = poll(path(address), isShown);
+  const other = !isShown || params !== last.address, restore = other ? trimOffscreen() : undefined, early = other ? filterForm(address) : undefined;
+  /** @type {List | ApiError} */
+  const response = await answer.catch(e => {
+    if (e instanceof ApiError && e.status === 400) return e;
     restore?.();
     throw e;
   });
-  const form = early || choice(address);
+  const form = early || filterForm(address);
   // Show the form so that the user can correct the filter.
-  if (said instanceof Refused) return [form, element("p", { class: "wrong", role: "alert" }, said.message)];
-  const same = unchanged(said, asked);
+  if (response instanceof ApiError) return [form, element("p", { class: "wrong", role: "alert" }, response.message)];
+  const same = reuseIfUnchanged(response, params);
   if (same) return same;
-  const all = places.get(location.hash) || (document.getElementById("alerts") && stands()), made = all ? said.groups.length : seen(said.groups);
-  Object.assign(last, { said, address: asked, made: seen(said.groups) });
+  const all = scrollPositions.get(location.hash) || (document.getElementById("alerts") && isCurrent()), made = all ? response.groups.length : visibleGroupCount(response.groups);
+  Object.assign(last, { response, address: params, made: visibleGroupCount(response.groups) });
   const states = STATES.flatMap(state => {
     const on = address.get(state) !== "false";
-    return [" ", element("a", { class: "chip", role: "switch", "aria-checked": String(on), href: changed(address, { [state]: on ? "false" : "" }) }, WORDS[state])];
+    return [" ", element("a", { class: "chip", role: "switch", "aria-checked": String(on), href: urlWith(address, { [state]: on ? "false" : "" }) }, STATE_LABELS[state])];
   });
-  const narrow = narrowing(address), left = said.matching_groups - said.groups.length;
-  const more = said.groups.length >= MOST ? `${left} more groups: filter to see them`
-    : element("a", { href: changed(address, { groups: String(Math.min(MOST, said.groups.length + GROUPS)) }) }, `${left} more groups`);
+  const narrow = narrower(address), left = response.matching_groups - response.groups.length;
+  const more = response.groups.length >= MAX_RESULTS ? `${left} more groups: filter to see them`
+    : element("a", { href: urlWith(address, { groups: String(Math.min(MAX_RESULTS, response.groups.length + GROUPS)) }) }, `${left} more groups`);
   /** @type {(g: Group) => HTMLElement} */
-  const make = g => card(narrow, address, g), list = element("ul", { class: "plain", id: "alerts" }, ...said.groups.slice(0, made).map(make));
-  follow(list, said, make, made);
-  document.title = `${said.active ? `● ${said.active} ` : ""}Alerts`;
-  const sum = said.alerts ? `${said.active} of ${said.alerts} alerts notify somebody.` : "No alerts.";
-  const some = ["filter", "receiver", "fingerprint", ...STATES].some(name => address.get(name)), none = said.alerts || !some ? []
+  const make = g => card(narrow, address, g), list = element("ul", { class: "plain", id: "alerts" }, ...response.groups.slice(0, made).map(make));
+  renderRemaining(list, response, make, made);
+  document.title = `${response.active ? `● ${response.active} ` : ""}Alerts`;
+  const sum = response.alerts ? `${response.active} of ${response.alerts} alerts notify somebody.` : "No alerts.";
+  const some = ["filter", "receiver", "fingerprint", ...STATES].some(name => address.get(name)), none = response.alerts || !some ? []
     : [element("p", { class: "card empty" }, "Nothing that fires is like that. ", element("a", { href: "#/alerts" }, "Show all"))];
   return [
     form,
-    element("p", {}, element("span", { "data-news": sum }, sum), ...(said.alerts ? quiet(address, [], "Silence these").flatMap(a => [" ", a]) : []),
+    element("p", {}, element("span", { "data-news": sum }, sum), ...(response.alerts ? silenceLink(address, [], "Silence these").flatMap(a => [" ", a]) : []),
       " Shown:", ...states),
     ...none,
     list,

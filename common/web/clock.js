@@ -1,16 +1,16 @@
 /* Tracks the node's clock. Silences start and end by that clock, so times and ages are computed from it even if the
  * browser's clock is wrong. */
 
-const FEW_MS = 5000; // Smaller differences are ignored, because they may be network delay.
+const TOLERANCE_MS = 5000; // Smaller differences are ignored, because they may be network delay.
 
-let ahead = 0;
+let skewMs = 0;
 
 /**
  * Returns the current time on the node's clock.
  * @returns {number} Milliseconds since the epoch.
  */
 export function now() {
-  return Date.now() - ahead;
+  return Date.now() - skewMs;
 }
 
 /**
@@ -18,14 +18,14 @@ export function now() {
  * @returns {number}
  */
 export function skew() {
-  return ahead;
+  return skewMs;
 }
 
 /**
  * Updates the clock offset from a response.
- * @param {Response} answer Its Date header comes from the node or from a proxy in front of it.
+ * @param {Response} response Its Date header comes from the node or from a proxy in front of it.
  */
-export function compare(answer) {
-  const off = Date.now() - Date.parse(answer.headers.get("Date") || "");
-  ahead = Math.abs(off) > FEW_MS ? off : 0;
+export function updateSkew(response) {
+  const off = Date.now() - Date.parse(response.headers.get("Date") || "");
+  skewMs = Math.abs(off) > TOLERANCE_MS ? off : 0;
 }

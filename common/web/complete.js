@@ -1,9 +1,9 @@
 /* Autocompletion for matcher inputs. It suggests label names and then values, each with the number of matching
  * alerts. */
 import * as matchers from "./matchers.js";
-import { ask, element } from "./page.js";
+import { callApi, element } from "./page.js";
 
-const PAUSE_MS = 50; // Debounce delay after the last keystroke.
+const DEBOUNCE_MS = 50; // Debounce delay after the last keystroke.
 const VALUE = /^\s*("(?:[^"\\]|\\.)*"|[^=!~"\s{]+)\s*(!?=)\s*"?([^"]*)$/s;
 
 /**
@@ -11,7 +11,7 @@ const VALUE = /^\s*("(?:[^"\\]|\\.)*"|[^=!~"\s{]+)\s*(!?=)\s*"?([^"]*)$/s;
  * @param {string} text
  * @returns {number}
  */
-function open(text) {
+function lastMatcherStart(text) {
   let quoted = false, from = 0;
   for (let i = 0; i < text.length; i++) {
     if (quoted && text[i] === "\\") i++;
@@ -27,13 +27,13 @@ function open(text) {
  * @param {boolean} values True to complete matchers, false to complete only label names.
  * @returns {Promise<[string, number][]>} Each completion with its number of alerts.
  */
-async function ends(text, values) {
-  const from = open(text), head = text.slice(0, from) + (from ? " " : ""), typed = text.slice(from).trim();
+async function completions(text, values) {
+  const from = lastMatcherStart(text), head = text.slice(0, from) + (from ? " " : ""), typed = text.slice(from).trim();
   const value = values ? VALUE.exec(typed) : null, name = value ? matchers.parse(`${value[1]}=""`).name : "";
-  const asked = new URLSearchParams({ name, like: value ? value[3] || "" : typed });
-  if (values) for (const one of matchers.split(text.slice(0, from))) asked.append("filter", one);
+  const params = new URLSearchParams({ name, like: value ? value[3] || "" : typed });
+  if (values) for (const one of matchers.split(text.slice(0, from))) params.append("filter", one);
   /** @type {{names?: {text: string, alerts: number}[], values?: {text: string, alerts: number}[]}} */
-  const found = await ask(`api/tocsin/v1/labels?${asked}`);
+  const found = await callApi(`api/tocsin/v1/labels?${params}`);
   /** @type {(name: string, value: string) => string} */
   const write = (n, v) => matchers.write({ name: n, value: v, isRegex: false, isEqual: value?.[2] !== "!=" });
   return [
@@ -51,16 +51,16 @@ async function ends(text, values) {
 export function complete(input, values) {
   const list = element("datalist", { id: `${input.id}-ends` });
   let timer = 0, latest = "";
-  const offer = async () => {
+  const updateList = async () => {
     const text = latest = input.value;
     // Ignore errors, because the matcher may be incomplete. The form reports errors on submit.
-    const found = await ends(text, values).catch(() => []);
+    const found = await completions(text, values).catch(() => []);
     if (text === latest) list.replaceChildren(...found.map(([value, n]) => element("option", { value }, `${n} alerts`)));
   };
   input.setAttribute("list", list.id);
   for (const event of ["focus", "input"]) input.addEventListener(event, () => {
     clearTimeout(timer);
-    timer = setTimeout(offer, PAUSE_MS);
+    timer = setTimeout(updateList, DEBOUNCE_MS);
   });
   return list;
 }

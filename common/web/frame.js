@@ -6,24 +6,24 @@ const VIEWS = edge ? { alerts: "a", silences: "s", incidents: "i", history: "h",
   : { incidents: "i", alerts: "a", silences: "s", sites: "d", teams: "m", schedules: "c", history: "h", status: "t" };
 // Selects the main link of each list item.
 const LINES = "main a.name, main h2 > a, main .alert a:first-of-type:not(.chip)";
-const QUIET_MS = 15000; // Minimum interval between screen reader announcements.
-const voice = element("div", { class: "unseen", role: "status", id: "voice" });
-let told = 0, timer = 0;
+const ANNOUNCE_INTERVAL_MS = 15000; // Minimum interval between screen reader announcements.
+const liveRegion = element("div", { class: "unseen", role: "status", id: "voice" });
+let announcedAt = 0, timer = 0;
 
 /**
  * Announces text to screen readers. If several announcements arrive in quick succession, only the last is read.
  * @param {string} text
  */
-export function tell(text) {
+export function announce(text) {
   clearTimeout(timer);
   timer = setTimeout(() => {
-    told = Date.now();
-    voice.replaceChildren(text);
-  }, Math.max(0, told + QUIET_MS - Date.now()));
+    announcedAt = Date.now();
+    liveRegion.replaceChildren(text);
+  }, Math.max(0, announcedAt + ANNOUNCE_INTERVAL_MS - Date.now()));
 }
 
 /** Returns true if single-key shortcuts are enabled. Users of speech input may want to disable them. */
-function keysWork() {
+function shortcutsEnabled() {
   return localStorage.getItem("keys") !== "off";
 }
 
@@ -31,14 +31,14 @@ function keysWork() {
  * Moves the focus to the next (1) or previous (-1) list item.
  * @param {number} by
  */
-function step(by) {
+function moveFocus(by) {
   const names = [...document.querySelectorAll(LINES)], at = names.findIndex(a => a.closest("li")?.contains(document.activeElement));
   const next = names[at < 0 ? (by > 0 ? 0 : names.length - 1) : at + by];
   if (next instanceof HTMLElement) next.focus();
 }
 
 /** Returns the visible elements that declare a keyboard shortcut. A filter input always gets the conventional "/". */
-function pressable() {
+function shortcutTargets() {
   document.getElementById("filter")?.setAttribute("aria-keyshortcuts", "/");
   return /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[aria-keyshortcuts]")]).filter(e => e.getClientRects().length);
 }
@@ -48,21 +48,21 @@ function pressable() {
  * @param {HTMLElement} e
  * @returns {string}
  */
-function nameOf(e) {
+function accessibleName(e) {
   return e.getAttribute("aria-label") || (e instanceof HTMLInputElement && e.labels?.[0]?.textContent) || e.textContent || "";
 }
 
 /** Shows a dialog that lists the keyboard shortcuts of the current view. */
-function help() {
+function showShortcutHelp() {
   /** @type {(key: string, text: string) => HTMLElement[]} */
   const line = (key, text) => [element("dt", {}, element("kbd", {}, key)), element("dd", {}, text)];
   const works = /** @type {HTMLInputElement} */ (element("input", { type: "checkbox", id: "keys-work" }));
-  works.checked = keysWork();
+  works.checked = shortcutsEnabled();
   works.addEventListener("change", () => localStorage.setItem("keys", works.checked ? "on" : "off"));
   const lines = document.querySelector(LINES) ? [...line("j", "Next in the list"), ...line("k", "The one before"), ...line("Enter", "Open it")] : [];
   const box = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-labelledby": "keys-title" },
     element("h1", { id: "keys-title" }, "Keys"),
-    element("dl", { class: "keys" }, ...pressable().flatMap(e => line(e.getAttribute("aria-keyshortcuts") || "", nameOf(e))),
+    element("dl", { class: "keys" }, ...shortcutTargets().flatMap(e => line(e.getAttribute("aria-keyshortcuts") || "", accessibleName(e))),
       ...lines, ...line("Esc", "Leave a field, or close this")),
     element("p", {}, element("label", {}, works, " Single keys work")),
     element("form", { method: "dialog" }, element("button", { class: "first" }, "Close"))));
@@ -72,14 +72,14 @@ function help() {
 }
 
 /** @param {KeyboardEvent} event */
-function press(event) {
+function onKeyDown(event) {
   const typing = event.target instanceof Element && event.target.matches("input:not([type=checkbox]), textarea");
   // Leaving the field enables the shortcuts again, and Tab continues from the same position.
   if (typing && event.key === "Escape" && event.target instanceof HTMLElement) event.target.blur();
   if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open], main[inert]")) return;
-  if (event.key !== "?" && !keysWork()) return;
-  const target = pressable().find(e => e.getAttribute("aria-keyshortcuts") === event.key);
-  if (event.key === "j" || event.key === "k") step(event.key === "j" ? 1 : -1);
+  if (event.key !== "?" && !shortcutsEnabled()) return;
+  const target = shortcutTargets().find(e => e.getAttribute("aria-keyshortcuts") === event.key);
+  if (event.key === "j" || event.key === "k") moveFocus(event.key === "j" ? 1 : -1);
   else if (target?.matches("input, textarea")) target.focus();
   else if (target) target.click();
   else return;
@@ -92,18 +92,18 @@ function press(event) {
  */
 export function frame(home) {
   const keys = element("button", { type: "button", "aria-label": "Keys", "aria-haspopup": "dialog", "aria-keyshortcuts": "?" }, "?");
-  keys.addEventListener("click", help);
+  keys.addEventListener("click", showShortcutHelp);
   document.querySelector("nav")?.append(...Object.entries(VIEWS).map(([name, key]) =>
     element("a", { href: `${home}#/${name}`, "aria-keyshortcuts": key, title: `Key: ${key}` }, name.charAt(0).toUpperCase() + name.slice(1))), keys);
-  document.body.append(voice);
-  addEventListener("keydown", press);
+  document.body.append(liveRegion);
+  addEventListener("keydown", onKeyDown);
 }
 
 /**
  * Highlights the current view in the navigation bar.
  * @param {string} address
  */
-export function mark(address) {
+export function highlightNav(address) {
   for (const a of document.querySelectorAll("nav a")) {
     const here = address ? address.startsWith(a.getAttribute("href") || "") : a === a.parentElement?.firstChild;
     if (!here) a.removeAttribute("aria-current");

@@ -1,8 +1,8 @@
 /* The view of one incident: its summary, sites, age and team, the available actions, its alerts and its timeline. */
 import { members } from "./members.js";
-import { Refused, ask, element } from "./page.js";
+import { ApiError, callApi, element } from "./page.js";
 import { edge } from "./tier.js";
-import { apart, exact, when } from "./times.js";
+import { timeDistance, exact, when } from "./times.js";
 
 /**
  * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean,
@@ -26,7 +26,7 @@ import { apart, exact, when } from "./times.js";
 export const home = edge && location.pathname.endsWith("/act/") ? "../" : "";
 
 /** Explanations for incidents about tocsin itself, which have no alert to describe them. */
-const OWN = /** @type {Record<string, string>} */ ({
+const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
   TocsinSiteSilent: "No edge of this site is heard, so nobody here learns what fires there. Its own edges page meanwhile, if they are configured to. Check its network.",
   TocsinNodeSilent: "This global node is down. The others page meanwhile. Start it again.",
   TocsinNobodyOnCall: "For an hour of that day the team's policy finds nobody. Have somebody take over.",
@@ -42,9 +42,9 @@ const OWN = /** @type {Record<string, string>} */ ({
  * @returns {string}
  */
 function summary(i) {
-  const said = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
-  if (!i.members.length && Object.hasOwn(OWN, name)) return OWN[name] || "";
-  return said ? said.annotations.summary || said.annotations.description || "" : "";
+  const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
+  if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
+  return described ? described.annotations.summary || described.annotations.description || "" : "";
 }
 
 /**
@@ -52,7 +52,7 @@ function summary(i) {
  * @param {Incident} i
  * @returns {HTMLElement[]}
  */
-function elsewhere(i) {
+function siteLinks(i) {
   const site = !i.members.length && i.title.startsWith("TocsinSiteSilent ") ? i.affected_sites[0] : undefined;
   if (!site) return [];
   return [element("p", {}, element("a", { href: "#/sites" }, "Sites"), " · ",
@@ -64,17 +64,17 @@ function elsewhere(i) {
  * @param {Incident} i
  * @returns {string}
  */
-function fate(i) {
-  if (i.state === "resolved") return i.resolved_at ? `Over for ${apart(i.resolved_at)}.` : "Over.";
+function statusText(i) {
+  if (i.state === "resolved") return i.resolved_at ? `Over for ${timeDistance(i.resolved_at)}.` : "Over.";
   if (i.suppressed) return `Nobody is paged: it is ${i.suppressed}.`;
   const next = (i.next || []).join(", ") || "the next step";
   if (i.called) return "Somebody has called you: you are paged until you acknowledge.";
   const called = (i.responders || []).filter(r => r.waits).map(r => r.name).join(", ");
-  const timeout = i.ack_ends_at ? `The acknowledgement times out in ${apart(i.ack_ends_at)}.` : "Nobody else is paged.";
+  const timeout = i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "Nobody else is paged.";
   if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Called, and has not answered: ${called}.` : timeout}`;
   const again = i.new_alerts ? `${i.new_alerts} new alerts since the acknowledgement. ` : "";
   if (!i.next_step_at) return again + (i.terminal ? `Nobody else is paged: ${i.terminal}.` : "");
-  return `${again}Pages ${next} in ${apart(i.next_step_at)} unless somebody acknowledges.`;
+  return `${again}Pages ${next} in ${timeDistance(i.next_step_at)} unless somebody acknowledges.`;
 }
 
 /**
@@ -102,7 +102,7 @@ function paged(i) {
   const escalates = !i.suppressed && (i.state === "triggered" || (i.state === "acknowledged" && !!i.new_alerts));
   for (const [name, accepted] of Object.entries(i.notified || {})) {
     const last = newestFirst.find(e => e.who === name && ["paged", "page refused", "not delivered"].includes(e.what));
-    const owed = i.pages?.find(p => p.target === name && !p.accepted && !p.refused && (escalates || awaited(i, p.reason)));
+    const owed = i.pages?.find(p => p.target === name && !p.accepted && !p.refused && (escalates || awaitsResponder(i, p.reason)));
     if (last?.what === "paged") lists.sent.push([name, " at ", when(last.at)]);
     else if (last) lists.failed.push([name, " at ", when(last.at)]);
     else if (accepted) lists.sent.push([name]);
@@ -118,21 +118,21 @@ function paged(i) {
  * @param {string} reason The reason for the page.
  * @returns {boolean}
  */
-function awaited(i, reason) {
+function awaitsResponder(i, reason) {
   return i.state !== "resolved" && reason.startsWith("responder") && !!i.responders?.some(r => r.waits);
 }
 
 /** Timeline events in which `who` is the target. In all other events, `who` is the user who acted. */
-const SUFFERED = ["paged", "page refused", "told", "not told", "site affected", "owner"];
+const PASSIVE_EVENTS = ["paged", "page refused", "told", "not told", "site affected", "owner"];
 
 /**
  * @param {Entry} e
  * @returns {HTMLElement}
  */
 function entry(e) {
-  const who = e.who && (SUFFERED.includes(e.what) ? e.who.replace("/", " by ") : e.who);
+  const who = e.who && (PASSIVE_EVENTS.includes(e.what) ? e.who.replace("/", " by ") : e.who);
   return element("li", { "data-key": `${e.at} ${e.what} ${who}` }, exact(e.at), element("span", { class: "text" }, e.what,
-    ...(who ? [SUFFERED.includes(e.what) ? " " : " by ", element("bdi", {}, who)] : []), ...(e.text && e.text !== "step" ? [": ", element("bdi", {}, e.text)] : [])));
+    ...(who ? [PASSIVE_EVENTS.includes(e.what) ? " " : " by ", element("bdi", {}, who)] : []), ...(e.text && e.text !== "step" ? [": ", element("bdi", {}, e.text)] : [])));
 }
 
 /**
@@ -140,7 +140,7 @@ function entry(e) {
  * @param {string} text
  * @returns {string}
  */
-function fitting(text) {
+function truncateComment(text) {
   return new TextEncoder().encode(text).length > 200 ? text.slice(0, 66) : text;
 }
 
@@ -150,7 +150,7 @@ function fitting(text) {
  * @param {Act} act
  * @returns {HTMLElement}
  */
-function acts(i, act) {
+function actionForm(i, act) {
   const next = (i.next || []).join(", ") || "those of the next step";
   const note = /** @type {HTMLInputElement} */ (element("input", {
     "aria-label": "Note", "aria-keyshortcuts": "n", placeholder: "Note (optional)", maxlength: "250", id: "note", autocomplete: "off" }));
@@ -160,7 +160,7 @@ function acts(i, act) {
   const perform = name => {
     note.setCustomValidity(name === "note" && !note.value.trim() ? "Write the note here first." : "");
     if (!note.reportValidity() || (name === "escalate" && !confirm(`Page ${next} now?`))) return;
-    act(name, { comment: edge && name === "ack" ? fitting(note.value) : note.value });
+    act(name, { comment: edge && name === "ack" ? truncateComment(note.value) : note.value });
   };
   /** @type {(name: string, text: string, key?: string) => void} */
   const button = (name, text, key) => {
@@ -191,19 +191,19 @@ function acts(i, act) {
  * @returns {Node[]}
  */
 export function show(i, act, last) {
-  const says = summary(i), state = i.state === "resolved" ? i.state : `${i.severity} · ${i.state}`;
+  const summaryText = summary(i), state = i.state === "resolved" ? i.state : `${i.severity} · ${i.state}`;
   const parts = [
     element("p", { class: "above", "data-news": `${i.title}: ${state}${i.acked_by ? ` by ${i.acked_by}` : ""}` }, element("span", { class: `state ${i.state}` }, state)),
     element("h1", {}, i.title || "(no title)"),
-    ...(says ? [element("p", { class: "text lead" }, says)] : []),
+    ...(summaryText ? [element("p", { class: "text lead" }, summaryText)] : []),
     element("p", {}, element("strong", {}, i.affected_sites.join(", ") || "no site"), ` · ${i.team} · since `,
-      when(i.opened_at), ` (${apart(i.opened_at)})`),
-    element("p", {}, fate(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "Why?")])),
+      when(i.opened_at), ` (${timeDistance(i.opened_at)})`),
+    element("p", {}, statusText(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "Why?")])),
   ];
   if (last) parts.push(element("p", { id: "outcome", tabindex: "-1", role: last.bad ? "alert" : "status", class: last.bad ? "wrong" : "right" }, last.text));
-  parts.push(acts(i, act));
+  parts.push(actionForm(i, act));
   parts.push(...paged(i));
-  if (!i.by_link) parts.push(...elsewhere(i));
+  if (!i.by_link) parts.push(...siteLinks(i));
   if (i.by_link)
     parts.push(element("p", { class: "soft" }, `You act as ${i.you}, by the link in your page. `, element("a", { href: `${home}#/incidents` }, "Log in"), " for more."));
   else if (i.you) parts.push(element("p", { class: "soft" }, `You act as ${i.you}.`));
@@ -216,7 +216,7 @@ export function show(i, act, last) {
  * Two messages for each action: one for success, and one for when the paging node has not confirmed the action.
  * @type {Record<string, [string, string]>}
  */
-const DONE = {
+const RESULT_MESSAGES = {
   ack: ["Your acknowledgement holds.", "Your acknowledgement is stored, but does not hold yet: one more page may go out."],
   note: ["The note is added.", "The note is stored, and on its way to the other nodes."],
   escalate: ["The next step is due now.", "Stored, and on its way to the node that pages. If nobody is paged within a minute, try again."],
@@ -227,15 +227,15 @@ const DONE = {
 /**
  * Converts the result of an action to a message for the user.
  * @param {string} name
- * @param {{effective?: boolean, node?: string} | unknown} answer The API response, or the error that was thrown.
+ * @param {{effective?: boolean, node?: string} | unknown} response The API response, or the error that was thrown.
  * @returns {Outcome}
  */
-export function outcome(name, answer) {
-  if (answer instanceof Refused && answer.status === 0)
+export function outcome(name, response) {
+  if (response instanceof ApiError && response.status === 0)
     return { text: "No answer came. It may have been taken all the same: try again, that does no harm.", bad: true };
-  if (answer instanceof Error) return { text: `Not done: ${answer.message}`, bad: true };
-  const { effective, node } = /** @type {{effective?: boolean, node?: string}} */ (answer);
-  const [done, late] = DONE[name] || ["Done.", ""];
+  if (response instanceof Error) return { text: `Not done: ${response.message}`, bad: true };
+  const { effective, node } = /** @type {{effective?: boolean, node?: string}} */ (response);
+  const [done, late] = RESULT_MESSAGES[name] || ["Done.", ""];
   if (effective !== false) return { text: done, bad: false };
   return { text: `${late || done}${node ? ` ${node} pages for it, and has not confirmed it.` : ""}`, bad: true };
 }
@@ -249,10 +249,10 @@ export function outcome(name, answer) {
 export async function perform(id, name, body) {
   const path = `api/v1/incidents/${encodeURIComponent(id)}/${name}`;
   try {
-    return await ask(path, body);
+    return await callApi(path, body);
   } catch (e) {
     const fires = name === "resolve" && e instanceof Error && /still fires/.test(e.message);
     if (!fires || !confirm(`${e.message}. Close it all the same?`)) throw e;
-    return ask(path, { ...body, force: true });
+    return callApi(path, { ...body, force: true });
   }
 }

@@ -1,29 +1,29 @@
 /* The incident list. Unacknowledged incidents come first, sorted by severity. */
 import { outcome } from "./incident.js";
-import { ask, element } from "./page.js";
+import { callApi, element } from "./page.js";
 import { edge } from "./tier.js";
-import { age, apart } from "./times.js";
+import { age, timeDistance } from "./times.js";
 
 /** @typedef {import("./incident.js").Incident} Incident */
 
-const MOST = 200; // Maximum number of incidents to request.
-const RANKS = ["critical", "error", "warning", "info"]; // Other severities sort last.
+const MAX_INCIDENTS = 200; // Maximum number of incidents to request.
+const SEVERITY_ORDER = ["critical", "error", "warning", "info"]; // Other severities sort last.
 
 /**
  * Returns a short status for the list, such as who acknowledged the incident or when the next page is due.
  * @param {Incident} i
  * @returns {string}
  */
-function fate(i) {
-  if (i.state === "resolved") return i.resolved_at ? `over for ${apart(i.resolved_at)}` : "over";
+function statusText(i) {
+  if (i.state === "resolved") return i.resolved_at ? `over for ${timeDistance(i.resolved_at)}` : "over";
   if (i.suppressed) return `${i.suppressed}: nobody is paged`;
-  const next = i.next_step_at ? `next page in ${apart(i.next_step_at)}` : i.terminal || "";
+  const next = i.next_step_at ? `next page in ${timeDistance(i.next_step_at)}` : i.terminal || "";
   if (i.acked_by) return `${i.acked_by} has it${i.new_alerts ? ` · ${i.new_alerts} new alerts${next && ` · ${next}`}` : ""}`;
   return next || "nobody has it yet";
 }
 
 /** @param {Incident} i */
-function waits(i) {
+function needsAck(i) {
   return !i.suppressed && (i.state === "triggered" || (i.state === "acknowledged" && !!i.new_alerts));
 }
 
@@ -32,11 +32,11 @@ function waits(i) {
  * matching incidents and how many of them are unacknowledged.
  * @returns {Promise<(of: (i: Incident) => boolean, address: string) => HTMLElement[]>}
  */
-export async function open() {
+export async function loadOpenCounts() {
   /** @type {{incidents: Incident[], matching: number}} */
-  const { incidents: all, matching } = await ask(`api/v1/incidents?state=open&limit=${MOST}`);
+  const { incidents: all, matching } = await callApi(`api/v1/incidents?state=open&limit=${MAX_INCIDENTS}`);
   return (of, address) => {
-    const own = all.filter(of), left = own.filter(waits).length, more = matching > all.length;
+    const own = all.filter(of), left = own.filter(needsAck).length, more = matching > all.length;
     if (!own.length && !more) return [];
     const count = own.length ? `${own.length}${more ? " or more" : ""} open ${own.length === 1 ? "incident" : "incidents"}` : "Its incidents";
     const has = left ? `: nobody has ${left < own.length ? `${left} of them` : left === 1 ? "it" : "them"}` : "";
@@ -53,12 +53,12 @@ function row(i, act) {
   const item = element("li", { class: `item ${i.state === "resolved" ? "" : i.severity}`, "data-key": i.id },
     element("div", {}, element("a", { class: "name", href: `#/incidents/${i.id}` }, i.title || "(no title)"), " ", element("span", { class: "badge" }, i.severity)),
     element("div", { class: "who" }, element("strong", {}, i.affected_sites.join(", ")), ` · ${i.team}`),
-    element("div", { class: waits(i) ? "who" : "who soft" }, fate(i)),
+    element("div", { class: needsAck(i) ? "who" : "who soft" }, statusText(i)),
     age(i.opened_at));
-  if (!waits(i)) return item;
+  if (!needsAck(i)) return item;
   const button = element("button", { type: "button", "aria-label": `Acknowledge ${i.title}` }, "Acknowledge");
   button.addEventListener("click", () => act(async () => {
-    const { text, bad } = outcome("ack", await ask(`api/v1/incidents/${encodeURIComponent(i.id)}/ack`, { comment: "" }));
+    const { text, bad } = outcome("ack", await callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/ack`, { comment: "" }));
     if (bad) throw new Error(text);
   }));
   item.append(button);
@@ -71,7 +71,7 @@ function row(i, act) {
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {HTMLElement[]}
  */
-function part(name, some, act) {
+function section(name, some, act) {
   if (!some.length) return [];
   return [element("h2", { "data-key": `${name} head` }, `${name}: ${some.length}`),
     element("ul", { class: "plain list incidents", "data-key": name }, ...some.map(i => row(i, act)))];
@@ -83,27 +83,27 @@ function part(name, some, act) {
  * @returns {Promise<HTMLElement[]>}
  */
 export async function incidents(address, act) {
-  const asked = new URLSearchParams({ state: "open", limit: String(MOST), ...Object.fromEntries(address) });
+  const params = new URLSearchParams({ state: "open", limit: String(MAX_INCIDENTS), ...Object.fromEntries(address) });
   /** @type {{incidents: Incident[], matching: number, standby?: boolean, idle?: string}} */
-  const found = await ask(`api/v1/incidents?${asked}`);
+  const found = await callApi(`api/v1/incidents?${params}`);
   document.title = "Incidents";
   if (edge && !found.standby) return [element("h1", {}, "Incidents"),
     element("p", { class: "card empty" }, "Incidents appear here only while this site is on standby, which it is not."),
     element("p", { class: "soft" }, `Reason: ${found.idle}.`)];
-  const whose = [...address].filter(([name]) => name !== "state").map(([name, value]) => ` · ${name} ${value}`).join("");
-  const state = asked.get("state") || "open", some = found.incidents.map((i, n) => ({ i, n, rank: (RANKS.indexOf(i.severity) + 5) % 5 }))
+  const filterText = [...address].filter(([name]) => name !== "state").map(([name, value]) => ` · ${name} ${value}`).join("");
+  const state = params.get("state") || "open", some = found.incidents.map((i, n) => ({ i, n, rank: (SEVERITY_ORDER.indexOf(i.severity) + 5) % 5 }))
     .sort((a, b) => a.rank - b.rank || a.n - b.n).map(({ i }) => i);
-  const open = some.filter(waits), quiet = some.filter(i => !waits(i) && i.suppressed), taken = some.filter(i => !waits(i) && !i.suppressed);
-  const head = `${found.matching || "No"} ${state} ${found.matching === 1 ? "incident" : "incidents"}${whose}`;
-  const over = new URLSearchParams({ ...Object.fromEntries(address), state: "resolved" }), left = found.matching - some.length;
+  const open = some.filter(needsAck), silenced = some.filter(i => !needsAck(i) && i.suppressed), acknowledged = some.filter(i => !needsAck(i) && !i.suppressed);
+  const head = `${found.matching || "No"} ${state} ${found.matching === 1 ? "incident" : "incidents"}${filterText}`;
+  const resolvedParams = new URLSearchParams({ ...Object.fromEntries(address), state: "resolved" }), left = found.matching - some.length;
   document.title = `${open.length ? `● ${open.length} · ` : ""}Incidents`;
   return [
     element("h1", { "data-news": `${head}. ${open.length} wait for somebody.` }, head),
     ...(found.standby ? [element("p", { id: "standby", class: "wrong", role: "status" },
       "This site is on standby. It cannot reach a global node, so its edges are paging on their own. Only this site's incidents are listed.")] : []),
     ...(some.length ? [] : [element("p", { class: "card empty" }, state === "open" ? "Nothing is wrong that anybody would be paged for." : "There are none.")]),
-    ...part("Nobody has it yet", open, act), ...part(state === "resolved" ? "Over" : "Somebody has it", taken, act), ...part("Silenced", quiet, act),
+    ...section("Nobody has it yet", open, act), ...section(state === "resolved" ? "Over" : "Somebody has it", acknowledged, act), ...section("Silenced", silenced, act),
     element("p", {}, ...(left > 0 ? [`${left} more: choose a team or a site to see them. `] : []),
-      ...(state === "open" && !edge ? [element("a", { href: `#/incidents?${over}` }, "Those that are over")] : [])),
+      ...(state === "open" && !edge ? [element("a", { href: `#/incidents?${resolvedParams}` }, "Those that are over")] : [])),
   ];
 }

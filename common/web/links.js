@@ -7,7 +7,7 @@
  * Maps alternative view names to the names used here.
  * @type {Record<string, string>}
  */
-const SAME = { settings: "status", config: "status" };
+const VIEW_ALIASES = { settings: "status", config: "status" };
 
 /**
  * Decodes a URL component leniently. A stray % is kept as it is. A + means a space unless the text also contains %20,
@@ -30,7 +30,7 @@ function decode(text) {
  * @param {string} text
  * @returns {boolean}
  */
-function open(text) {
+function endsInsideQuotes(text) {
   return text.replace(/\\./gs, "").split('"').length % 2 === 0;
 }
 
@@ -42,7 +42,7 @@ function open(text) {
 export function parameters(query) {
   const found = new URLSearchParams(), parts = query.split("&");
   for (let part = parts.shift(); part !== undefined; part = parts.shift()) {
-    while (parts.length && part.startsWith("filter=") && open(decode(part))) part += `&${parts.shift()}`;
+    while (parts.length && part.startsWith("filter=") && endsInsideQuotes(decode(part))) part += `&${parts.shift()}`;
     const [name = "", ...value] = part.split("=");
     if (name) found.append(decode(name), decode(value.join("=")));
   }
@@ -54,8 +54,8 @@ export function parameters(query) {
  * @param {string} hash For example, "#/silences/new?filter=…".
  * @returns {Address}
  */
-export function read(hash) {
+export function parseFragment(hash) {
   const [path = "", ...query] = hash.replace(/^#.*#(?=\/(?:alerts|silences|status)\b)/s, "").split("?");
   const [name = "", id = "", more = ""] = path.replace(/^#?\/*/, "").split("/").map(decode);
-  return { name: SAME[name] || name, id, more, asked: parameters(query.join("?")) };
+  return { name: VIEW_ALIASES[name] || name, id, more, asked: parameters(query.join("?")) };
 }

@@ -1,10 +1,10 @@
 /* Shows the logged-in user and handles logout. */
-import { ask, element } from "./page.js";
+import { callApi, element } from "./page.js";
 
 /** @typedef {{user: string, by: string, logout_url: string}} Login */
 
-const NOBODY = { user: "", by: "", logout_url: "" };
-const ELSEWHERE = /** @type {Record<string, string>} */ ({
+const ANONYMOUS = { user: "", by: "", logout_url: "" };
+const LOGOUT_HINTS = /** @type {Record<string, string>} */ ({
   certificate: "Your browser's certificate says who you are. To log out, close all windows of the browser: it asks for a certificate again when you come back.",
   proxy: "The proxy in front of this page has logged you in: log out there.",
 });
@@ -13,14 +13,14 @@ const ELSEWHERE = /** @type {Record<string, string>} */ ({
 const tabs = new BroadcastChannel(`tocsin ${location.pathname}`);
 
 /** @type {Login} */
-let known = NOBODY;
+let current = ANONYMOUS;
 
 /**
  * Returns the name of the logged-in user, or "" if there is none.
  * @returns {string}
  */
-export function me() {
-  return known.user;
+export function currentUser() {
+  return current.user;
 }
 
 /**
@@ -28,40 +28,40 @@ export function me() {
  * @returns {boolean}
  */
 export function byProxy() {
-  return known.by === "proxy";
+  return current.by === "proxy";
 }
 
 /**
  * Replaces the browser's cached credentials with a user that has no permissions. Otherwise the browser would keep the
  * password until it is closed.
  */
-async function forget() {
+async function dropCredentials() {
   await new Promise(resolve => {
     const request = new XMLHttpRequest();
     request.open("POST", new URL("api/tocsin/v1/logout", location.origin + location.pathname), true, "logged-out", "logged-out");
     request.addEventListener("loadend", resolve);
     request.send();
   });
-  const { over } = await ask("api/tocsin/v1/logout?check", {});
+  const { over } = await callApi("api/tocsin/v1/logout?check", {});
   if (!over) throw new Error("Your browser keeps the password. To log out, close all of its windows.");
 }
 
 /**
  * @param {() => void} over
- * @param {(e: unknown) => void} complain
+ * @param {(e: unknown) => void} onError
  */
-async function logOut(over, complain) {
+async function logOut(over, onError) {
   try {
-    if (known.by === "proxy" && known.logout_url) {
-      location.assign(known.logout_url);
+    if (current.by === "proxy" && current.logout_url) {
+      location.assign(current.logout_url);
     } else {
-      if (known.by !== "password") throw new Error(ELSEWHERE[known.by]);
-      await forget();
+      if (current.by !== "password") throw new Error(LOGOUT_HINTS[current.by]);
+      await dropCredentials();
       tabs.postMessage("over");
       over();
     }
   } catch (e) {
-    complain(e);
+    onError(e);
   }
 }
 
@@ -69,12 +69,12 @@ async function logOut(over, complain) {
  * Shows the logged-in user. Older nodes do not report one.
  * @param {HTMLElement} place
  * @param {() => void} over Called when the user logs out, in this tab or another.
- * @param {(e: unknown) => void} complain
+ * @param {(e: unknown) => void} onError
  */
-export async function show(place, over, complain) {
-  known = { ...NOBODY, ...await ask("api/tocsin/v1/login").catch(() => NOBODY) };
+export async function show(place, over, onError) {
+  current = { ...ANONYMOUS, ...await callApi("api/tocsin/v1/login").catch(() => ANONYMOUS) };
   tabs.onmessage = over;
   const button = element("button", { type: "button", id: "logout" }, "Log out");
-  button.addEventListener("click", () => logOut(over, complain));
-  place.replaceChildren(...(known.user ? [element("span", {}, known.user), button] : []));
+  button.addEventListener("click", () => logOut(over, onError));
+  place.replaceChildren(...(current.user ? [element("span", {}, current.user), button] : []));
 }

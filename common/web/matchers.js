@@ -4,7 +4,7 @@
 /** @typedef {{name: string, value: string, isRegex: boolean, isEqual: boolean}} Matcher */
 
 // Matches one matcher. An unclosed quote extends to the end of the text, so that parsing reports the error.
-const ONE = /(?:[^,"]|"(?:[^"\\]|\\.?)*(?:"|$))+/gs;
+const MATCHER_PATTERN = /(?:[^,"]|"(?:[^"\\]|\\.?)*(?:"|$))+/gs;
 const PARTS = /^("(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*"|[^"]*)$/s;
 
 /**
@@ -14,7 +14,7 @@ const PARTS = /^("(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)
  */
 export function split(text) {
   const bare = text.trim().replace(/^\{(.*)\}$/s, "$1");
-  return (bare.match(ONE) || []).map(one => one.trim()).filter(one => one !== "");
+  return (bare.match(MATCHER_PATTERN) || []).map(one => one.trim()).filter(one => one !== "");
 }
 
 /**

@@ -6,8 +6,8 @@ import { age } from "./times.js";
 
 /** @typedef {import("./incident.js").Member} Member */
 
-const SHOWN = 50; // Further alerts are only counted.
-const FIRST = ["summary", "message", "description", "runbook_url"]; // These annotations are shown first, in this order.
+const MAX_SHOWN = 50; // Further alerts are only counted.
+const LEADING_ANNOTATIONS = ["summary", "message", "description", "runbook_url"]; // These annotations are shown first, in this order.
 
 /**
  * Returns the entries that all the records share. The result is empty if there are fewer than two records.
@@ -24,7 +24,7 @@ export function shared(all) {
  * @param {Record<string, string>} labels
  * @returns {string}
  */
-export function past(labels) {
+export function historyFilter(labels) {
   const { site: _, ...rest } = labels;
   return matchers.filter(matchers.of(rest));
 }
@@ -34,9 +34,9 @@ export function past(labels) {
  * @param {Record<string, string>} known
  * @returns {[string, string][]}
  */
-function own(texts, known) {
+function unsharedEntries(texts, known) {
   /** @type {(name: string) => number} */
-  const place = name => (FIRST.indexOf(name) + 1 || FIRST.length + 1);
+  const place = name => (LEADING_ANNOTATIONS.indexOf(name) + 1 || LEADING_ANNOTATIONS.length + 1);
   return Object.entries(texts).filter(([name]) => known[name] === undefined).sort(([a], [b]) => place(a) - place(b));
 }
 
@@ -44,9 +44,9 @@ function own(texts, known) {
  * @param {[string, string][]} notes
  * @returns {HTMLElement[]}
  */
-function says(notes) {
+function annotationLines(notes) {
   return notes.filter(([, text]) => text).map(([name, text]) => {
-    if (FIRST.indexOf(name) >= 0 && name !== "runbook_url") return element("div", { class: name === "description" ? "text soft" : "text" }, text);
+    if (LEADING_ANNOTATIONS.indexOf(name) >= 0 && name !== "runbook_url") return element("div", { class: name === "description" ? "text soft" : "text" }, text);
     const what = name === "runbook_url" ? "Runbook" : "", to = link(text, what || text);
     return element("div", { class: "text" }, ...(what && to instanceof Node ? [to] : [`${what || name}: `, to]));
   });
@@ -67,11 +67,11 @@ function list(labels) {
  * @returns {HTMLElement}
  */
 function row(m, labels, notes) {
-  const { instance = "", site: _, ...more } = Object.fromEntries(own(m.labels, labels)), fires = m.state === "firing" && !m.suppressed;
+  const { instance = "", site: _, ...more } = Object.fromEntries(unsharedEntries(m.labels, labels)), fires = m.state === "firing" && !m.suppressed;
   const state = fires ? [] : [element("span", { class: "badge" }, m.suppressed || m.state)];
   return element("li", { class: `item ${fires ? m.labels.severity || "" : ""}`, "data-key": `${m.site} ${m.node} ${list(Object.entries(m.labels))}` },
     element("div", { class: "line" }, element("strong", { class: "who" }, m.site), ...(instance ? [element("span", { class: "who" }, instance)] : []), ...state, age(m.starts_at)),
-    ...says(own(m.annotations, notes)),
+    ...annotationLines(unsharedEntries(m.annotations, notes)),
     ...(Object.keys(more).length ? [element("div", { class: "labels" }, list(Object.entries(more)))] : []));
 }
 
@@ -81,12 +81,12 @@ function row(m, labels, notes) {
  * @returns {HTMLElement[]}
  */
 export function members(all, left) {
-  const fires = all.filter(m => m.state !== "resolved"), some = (fires.length ? fires : all).slice(0, SHOWN);
+  const fires = all.filter(m => m.state !== "resolved"), some = (fires.length ? fires : all).slice(0, MAX_SHOWN);
   const labels = shared(some.map(m => m.labels)), notes = shared(some.map(m => m.annotations)), rest = all.length + left - some.length;
   if (!some.length && rest <= 0) return [];
   return [
     element("h2", {}, fires.length ? `Fires: ${fires.length}` : "Alerts"),
-    ...says(own(notes, {})),
+    ...annotationLines(unsharedEntries(notes, {})),
     ...(Object.keys(labels).length ? [element("p", { class: "labels" }, list(Object.entries(labels)))] : []),
     ...(some.length ? [element("ul", { class: "plain list" }, ...some.map(m => row(m, labels, notes)))] : []),
     ...(rest > 0 ? [element("p", { class: "soft" }, `${rest} more alerts`)] : []),

@@ -1,10 +1,10 @@
 /* The sites and teams views of the global tier. They show which node pages for each site and who is on call for each
  * team. */
 import { now } from "./clock.js";
-import { open } from "./incidents.js";
-import { ask, element } from "./page.js";
+import { loadOpenCounts } from "./incidents.js";
+import { callApi, element } from "./page.js";
 import { scope } from "./silences.js";
-import { apart, when } from "./times.js";
+import { timeDistance, when } from "./times.js";
 
 /**
  * @typedef {{node: string, live: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number}} Stream
@@ -19,10 +19,10 @@ import { apart, when } from "./times.js";
  * @returns {HTMLElement}
  */
 function edge(s) {
-  const heard = s.last_seen_ms_ago < 0 ? "not heard yet" : `heard ${apart(new Date(now() - s.last_seen_ms_ago).toISOString())} ago`;
+  const lastSeen = s.last_seen_ms_ago < 0 ? "not heard yet" : `heard ${timeDistance(new Date(now() - s.last_seen_ms_ago).toISOString())} ago`;
   const waits = s.high > s.cursor ? ` · ${s.high - s.cursor} changes on their way` : "";
   const fires = s.firing ? ` · ${s.firing} ${s.firing === 1 ? "alert fires" : "alerts fire"}` : s.live ? " · nothing fires" : "";
-  return element("span", { class: s.live ? "" : "triggered" }, element("strong", {}, s.node), ` ${heard}${fires}${waits}`);
+  return element("span", { class: s.live ? "" : "triggered" }, element("strong", {}, s.node), ` ${lastSeen}${fires}${waits}`);
 }
 
 /**
@@ -31,7 +31,7 @@ function edge(s) {
  * @returns {HTMLElement}
  */
 function planned(w) {
-  return element("div", {}, element("span", { class: "badge acknowledged" }, "planned work"), w.state === "pending" ? ` in ${apart(w.starts_at)}, from ` : " since ",
+  return element("div", {}, element("span", { class: "badge acknowledged" }, "planned work"), w.state === "pending" ? ` in ${timeDistance(w.starts_at)}, from ` : " since ",
     when(w.starts_at), " to ", when(w.ends_at), ` · ${w.comment}${w.teams ? ` · ${scope(w.teams)}` : ""}`);
 }
 
@@ -54,8 +54,8 @@ function site(s, work, incidents) {
 
 /** @returns {Promise<Node[]>} */
 export async function sites() {
-  /** @type {[{sites: Site[]}, {silences: Work[]}, Awaited<ReturnType<typeof open>>]} */
-  const [{ sites: all }, { silences: work }, incidents] = await Promise.all([ask("api/v1/sites"), ask("api/v1/silences"), open()]);
+  /** @type {[{sites: Site[]}, {silences: Work[]}, Awaited<ReturnType<typeof loadOpenCounts>>]} */
+  const [{ sites: all }, { silences: work }, incidents] = await Promise.all([callApi("api/v1/sites"), callApi("api/v1/silences"), loadOpenCounts()]);
   const silent = all.filter(s => s.state !== "live"), live = all.filter(s => s.state === "live");
   const head = silent.length ? `${silent.length} of ${all.length} sites ${silent.length === 1 ? "is" : "are"} silent` : `${all.length} sites`;
   document.title = `${silent.length ? `● ${silent.length} silent · ` : ""}Sites`;
@@ -82,8 +82,8 @@ function duty(d) {
 
 /** @returns {Promise<Node[]>} */
 export async function teams() {
-  /** @type {[{teams: Team[]}, {oncall: Duty[]}, Awaited<ReturnType<typeof open>>]} */
-  const [{ teams: all }, { oncall }, incidents] = await Promise.all([ask("api/v1/teams"), ask("api/v1/oncall"), open()]);
+  /** @type {[{teams: Team[]}, {oncall: Duty[]}, Awaited<ReturnType<typeof loadOpenCounts>>]} */
+  const [{ teams: all }, { oncall }, incidents] = await Promise.all([callApi("api/v1/teams"), callApi("api/v1/oncall"), loadOpenCounts()]);
   /** @type {(parent: string) => HTMLElement[]} */
   const below = parent => all.filter(t => (t.parent || "") === parent).map(t => {
     const own = oncall.filter(d => d.team === t.name), under = below(t.name);

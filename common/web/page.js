@@ -1,10 +1,10 @@
 /* Helpers shared by all views: creating elements without interpreting strings as HTML, formatting times, and calling
  * the API. */
-import { compare } from "./clock.js";
-export { apart, when } from "./times.js";
+import { updateSkew } from "./clock.js";
+export { timeDistance, when } from "./times.js";
 
 // Longer strings are truncated, so that a phone does not have to lay out huge texts at every refresh.
-const LONGEST = 10000;
+const MAX_TEXT_LENGTH = 10000;
 
 /**
  * Creates an element with attributes and children. Strings always become text nodes and are never parsed as HTML.
@@ -17,9 +17,9 @@ export function element(name, attributes, ...children) {
   const e = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) e.setAttribute(key, value);
   const whole = name === "pre" || name === "textarea"; // Text that the user copies or edits is never truncated.
-  e.append(...children.map(one => typeof one === "string" && one.length > LONGEST && !whole
-    ? `${one.slice(0, LONGEST)} … (${one.length - LONGEST} more characters)` : one));
-  if (/^text\b/.test(attributes.class || "") && tall(e.textContent || "")) e.classList.add("tall");
+  e.append(...children.map(one => typeof one === "string" && one.length > MAX_TEXT_LENGTH && !whole
+    ? `${one.slice(0, MAX_TEXT_LENGTH)} … (${one.length - MAX_TEXT_LENGTH} more characters)` : one));
+  if (/^text\b/.test(attributes.class || "") && isTall(e.textContent || "")) e.classList.add("tall");
   return e;
 }
 
@@ -29,7 +29,7 @@ export function element(name, attributes, ...children) {
  * @param {string} text
  * @returns {boolean}
  */
-function tall(text) {
+function isTall(text) {
   return text.length > 300 || text.split("\n").length > 8;
 }
 
@@ -44,7 +44,7 @@ export function link(url, text) {
 }
 
 /** An error response from the API. A `status` of 0 means that the node did not respond. */
-export class Refused extends Error {
+export class ApiError extends Error {
   /**
    * @param {number} status
    * @param {string} message
@@ -60,29 +60,29 @@ export class Refused extends Error {
  * @param {string} text
  * @returns {any}
  */
-function read(text) {
-  const halves = /\\\\|\\ud[89ab]..(\\ud[c-f]..)?|\\ud[c-f]../gi;
-  return JSON.parse(/\\ud/i.test(text) ? text.replace(halves, (found, second) => second || found === "\\\\" ? found : "\\ufffd") : text);
+function parseJson(text) {
+  const surrogates = /\\\\|\\ud[89ab]..(\\ud[c-f]..)?|\\ud[c-f]../gi;
+  return JSON.parse(/\\ud/i.test(text) ? text.replace(surrogates, (found, second) => second || found === "\\\\" ? found : "\\ufffd") : text);
 }
 
 // Request timeout. It is long enough for a mobile network, but not for requests that may wait at a password prompt.
-const PATIENCE_MS = 20000;
+const TIMEOUT_MS = 20000;
 
 /**
  * Returns the key from a page link, or "" if there is none. The key is kept in the URL fragment, which browsers do not
  * send, and is passed to the API in a header, because URLs end up in logs.
  * @returns {string}
  */
-export function key() {
+export function linkKey() {
   return (location.hash.startsWith("#/incidents/") && new URLSearchParams(location.hash.split("?")[1] || "").get("key")) || "";
 }
 
 export const PROXY_LOGIN = "The proxy in front of this page wants you to log in again.";
-const SILENT = "This node does not answer. The others of its cluster have the same page.";
+const NO_RESPONSE = "This node does not answer. The others of its cluster have the same page.";
 let waiting = new AbortController(); // Aborts the requests that have no timeout.
 
 /** Aborts all pending requests that have no timeout. Called when the node is unreachable. */
-export function abandon() {
+export function abortPending() {
   waiting.abort();
   waiting = new AbortController();
 }
@@ -91,7 +91,7 @@ export function abandon() {
  * @param {number} ms
  * @returns {AbortSignal}
  */
-function within(ms) {
+function timeoutSignal(ms) {
   const patience = new AbortController();
   setTimeout(() => patience.abort(), ms);
   return patience.signal;
@@ -107,12 +107,12 @@ function within(ms) {
  */
 export async function send(path, request, patience = waiting.signal) {
   // Build the URL without any credentials from the address bar, because fetch rejects URLs that contain them.
-  const answer = await fetch(new URL(path, location.origin + location.pathname), { ...request, redirect: "manual", signal: patience })
-    .catch(() => { throw new Refused(0, SILENT); });
-  if (answer.type === "opaqueredirect") throw new Refused(401, PROXY_LOGIN);
-  if (answer.status === 502 || answer.status === 504) throw new Refused(0, SILENT);
-  compare(answer);
-  return answer;
+  const response = await fetch(new URL(path, location.origin + location.pathname), { ...request, redirect: "manual", signal: patience })
+    .catch(() => { throw new ApiError(0, NO_RESPONSE); });
+  if (response.type === "opaqueredirect") throw new ApiError(401, PROXY_LOGIN);
+  if (response.status === 502 || response.status === 504) throw new ApiError(0, NO_RESPONSE);
+  updateSkew(response);
+  return response;
 }
 
 /**
@@ -122,14 +122,14 @@ export async function send(path, request, patience = waiting.signal) {
  * @param {string} [method] Method for a request without a body.
  * @returns {Promise<any>}
  */
-export async function ask(path, body, method = "GET") {
+export async function callApi(path, body, method = "GET") {
   /** @type {Record<string, string>} */
-  const headers = key() ? { "Tocsin-Key": key() } : {};
+  const headers = linkKey() ? { "Tocsin-Key": linkKey() } : {};
   if (body !== undefined) headers["Content-Type"] = "application/json";
-  const answer = await send(path, { method: body === undefined ? method : "POST", headers, ...(body ? { body: JSON.stringify(body) } : {}) },
-    body !== undefined || key() ? within(PATIENCE_MS) : undefined);
-  const said = await answer.text().then(read).catch(() => ({}));
-  if (answer.status === 401 && !said.error) throw new Refused(401, "Authentication failed. Log in with a valid user name and password.");
-  if (!answer.ok) throw new Refused(answer.status, said.error || said.message || (typeof said === "string" && said) || `HTTP ${answer.status}`);
-  return said;
+  const response = await send(path, { method: body === undefined ? method : "POST", headers, ...(body ? { body: JSON.stringify(body) } : {}) },
+    body !== undefined || linkKey() ? timeoutSignal(TIMEOUT_MS) : undefined);
+  const result = await response.text().then(parseJson).catch(() => ({}));
+  if (response.status === 401 && !result.error) throw new ApiError(401, "Authentication failed. Log in with a valid user name and password.");
+  if (!response.ok) throw new ApiError(response.status, result.error || result.message || (typeof result === "string" && result) || `HTTP ${response.status}`);
+  return result;
 }

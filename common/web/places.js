@@ -1,7 +1,7 @@
 // The scroll position of each URL at the time the user left it.
 
 /** @type {Map<string, number>} */
-export const places = new Map();
+export const scrollPositions = new Map();
 
 /**
  * The URL fragment of the view that is displayed.
@@ -10,6 +10,6 @@ export const places = new Map();
 export const view = {};
 
 /** Returns true if the displayed view matches the current URL. */
-export function stands() {
+export function isCurrent() {
   return view.shown === location.hash;
 }

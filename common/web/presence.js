@@ -1,26 +1,26 @@
 /* Tracks whether the node is reachable. During an outage, the last response stays on screen, marked as stale, and
  * requests are retried with exponential backoff. */
 import { home } from "./incident.js";
-import { Refused, apart, ask, element, when } from "./page.js";
+import { ApiError, timeDistance, callApi, element, when } from "./page.js";
 
 /** @typedef {{name: string, url: string}} Place Another node. `url` is empty if only its name is known. */
 
-const EVERY_MS = 5000, SELDOM_MS = 60000;
+const REFRESH_MS = 5000, MAX_BACKOFF_MS = 60000;
 
-let heard = 0; // Time of the node's last response.
-let misses = 0; // Number of consecutive failed requests.
+let lastResponseAt = 0; // Time of the node's last response.
+let failures = 0; // Number of consecutive failed requests.
 /** @type {Place[]} */
 let others = [];
 
 /** Records that the node responded. */
-export function answered() {
-  heard = Date.now();
-  misses = 0;
+export function recordSuccess() {
+  lastResponseAt = Date.now();
+  failures = 0;
 }
 
 /** Records that a request to the node failed. */
-export function missed() {
-  misses++;
+export function recordFailure() {
+  failures++;
 }
 
 /**
@@ -28,8 +28,8 @@ export function missed() {
  * time.
  * @returns {number}
  */
-export function pause() {
-  return misses ? Math.min(EVERY_MS * 2 ** misses, SELDOM_MS) * (0.8 + 0.4 * Math.random()) : EVERY_MS;
+export function refreshDelay() {
+  return failures ? Math.min(REFRESH_MS * 2 ** failures, MAX_BACKOFF_MS) * (0.8 + 0.4 * Math.random()) : REFRESH_MS;
 }
 
 /**
@@ -37,7 +37,7 @@ export function pause() {
  * @returns {boolean}
  */
 export function stale() {
-  return heard > 0 && Date.now() - heard > 4 * EVERY_MS;
+  return lastResponseAt > 0 && Date.now() - lastResponseAt > 4 * REFRESH_MS;
 }
 
 /**
@@ -46,9 +46,9 @@ export function stale() {
  */
 export async function check() {
   try {
-    await ask(`${home}api/tocsin/v1/logout?check`, {});
+    await callApi(`${home}api/tocsin/v1/logout?check`, {});
   } catch (e) {
-    if (e instanceof Refused && e.status === 0) throw e;
+    if (e instanceof ApiError && e.status === 0) throw e;
   }
 }
 
@@ -56,30 +56,30 @@ export async function check() {
  * Fetches the list of other nodes in advance, so that it can be shown if this node goes down.
  * @param {boolean} edge
  */
-export async function learn(edge) {
+export async function loadOtherNodes(edge) {
   if (edge) {
     /** @type {{cluster?: {name?: string, peers?: {name: string}[]}}} */
-    const { cluster = {} } = await ask("api/v2/status");
+    const { cluster = {} } = await callApi("api/v2/status");
     others = (cluster.peers || []).filter(p => p.name !== cluster.name).map(({ name }) => ({ name, url: "" }));
   } else {
     /** @type {{node: string, globals: Place[]}} */
-    const { node, globals } = await ask("api/v1/incidents?state=resolved&limit=1");
+    const { node, globals } = await callApi("api/v1/incidents?state=resolved&limit=1");
     others = globals.filter(g => g.name !== node);
   }
 }
 
 /**
  * Renders the outage notice, with the time of the last response, links to other nodes and a retry button.
- * @param {() => void} again
+ * @param {() => void} retry
  * @returns {Node[]}
  */
-export function advice(again) {
+export function outageNotice(retry) {
   const button = element("button", { type: "button", id: "again" }, "Try now");
-  button.addEventListener("click", again);
-  const at = new Date(heard).toISOString();
+  button.addEventListener("click", retry);
+  const at = new Date(lastResponseAt).toISOString();
   const links = others.flatMap(({ name, url }) => [" ", url ? element("a", { href: `${url.replace(/\/$/, "")}/${location.hash}` }, name) : name]);
   return [
-    ...(heard ? [element("p", {}, "What you see is from ", when(at), ` (${apart(at)} ago). It is renewed as soon as the node answers again.`)] : []),
+    ...(lastResponseAt ? [element("p", {}, "What you see is from ", when(at), ` (${timeDistance(at)} ago). It is renewed as soon as the node answers again.`)] : []),
     ...(links.length ? [element("p", {}, "The same page is at:", ...links)] : []),
     element("div", { class: "acts" }, button),
   ];

@@ -1,22 +1,22 @@
 /* Updates the displayed view in place, so that a refresh does not disturb a user who is reading, typing or waiting
  * for an action to complete. */
-import { tell } from "./frame.js";
-import { places, stands, view } from "./places.js";
+import { announce } from "./frame.js";
+import { scrollPositions, isCurrent, view } from "./places.js";
 
 // Selects the elements that can receive keyboard focus.
-const REACHED = "a[href], button, input, textarea, summary, [tabindex]";
+const FOCUSABLE = "a[href], button, input, textarea, summary, [tabindex]";
 
 /**
  * Remembers the focus position inside `old`. Returns a function that focuses the same position in its replacement.
  * @param {Element} old
  * @returns {(next: Element) => void}
  */
-function place(old) {
+function saveFocus(old) {
   const at = document.activeElement;
   if (!at || !old.contains(at)) return () => {};
-  const nth = [...old.querySelectorAll(REACHED)].indexOf(at);
+  const nth = [...old.querySelectorAll(FOCUSABLE)].indexOf(at);
   return next => {
-    const same = (at.id && document.getElementById(at.id)) || (nth < 0 ? next : next.querySelectorAll(REACHED)[nth]);
+    const same = (at.id && document.getElementById(at.id)) || (nth < 0 ? next : next.querySelectorAll(FOCUSABLE)[nth]);
     if (same instanceof HTMLElement) same.focus({ preventScroll: true });
   };
 }
@@ -26,7 +26,7 @@ function place(old) {
  * @param {HTMLFormElement} old
  * @param {HTMLFormElement} next
  */
-function keep(old, next) {
+function copyTypedValues(old, next) {
   for (const field of old.elements) {
     const same = field.id && next.querySelector(`#${CSS.escape(field.id)}`);
     const typed = (field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement) && field.value !== field.defaultValue;
@@ -49,10 +49,10 @@ function patch(old, next) {
   }
   if (old instanceof HTMLFormElement && next instanceof HTMLFormElement) {
     if (old.isEqualNode(next) || document.activeElement?.matches("input, textarea") && old.contains(document.activeElement)) return;
-    keep(old, next);
+    copyTypedValues(old, next);
   }
   if (!(old instanceof HTMLElement && next instanceof HTMLElement) || old.tagName !== next.tagName || next.matches("form, button")) {
-    const back = old instanceof Element ? place(old) : () => {};
+    const back = old instanceof Element ? saveFocus(old) : () => {};
     old.replaceWith(next);
     if (next instanceof Element) back(next);
     return;
@@ -61,7 +61,7 @@ function patch(old, next) {
   const here = old === document.activeElement;
   for (const name of old.getAttributeNames()) if (!next.hasAttribute(name) && !(here && name === "tabindex")) old.removeAttribute(name);
   for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
-  children(old, [...next.childNodes]);
+  patchChildren(old, [...next.childNodes]);
 }
 
 /**
@@ -78,7 +78,7 @@ function key(n) {
  * @param {HTMLElement} parent
  * @param {ChildNode[]} next
  */
-function children(parent, next) {
+function patchChildren(parent, next) {
   const known = new Map([...parent.children].map(e => [key(e), e])), wanted = new Set(next);
   known.delete("");
   let at = parent.firstChild;
@@ -106,25 +106,25 @@ function children(parent, next) {
  * @param {HTMLElement} main
  * @param {Node[]} parts
  */
-export function put(main, parts) {
-  const at = document.activeElement, before = view.shown, again = stands(), news = () => main.querySelector("[data-news]")?.getAttribute("data-news") || "";
+export function display(main, parts) {
+  const at = document.activeElement, before = view.shown, again = isCurrent(), news = () => main.querySelector("[data-news]")?.getAttribute("data-news") || "";
   const known = news();
   view.shown = location.hash;
   if (again) {
-    children(main, /** @type {ChildNode[]} */ (parts));
+    patchChildren(main, /** @type {ChildNode[]} */ (parts));
     // Restore the focus, which was lost when the element moved.
     if (at instanceof HTMLElement && at !== document.activeElement && at.isConnected) at.focus({ preventScroll: true });
-    if (news() !== known) tell(news());
+    if (news() !== known) announce(news());
     return;
   }
-  if (before !== undefined) places.set(before, scrollY);
+  if (before !== undefined) scrollPositions.set(before, scrollY);
   main.replaceChildren(...parts);
   if (before === undefined) return;
-  arrive(main, at?.id || "", before);
+  focusAfterNavigation(main, at?.id || "", before);
   // An empty fragment means the alerts view, which is an edge's default.
   const same = document.activeElement, name = (/** @type {string} */ address) => address.split("?")[0] || "#/alerts";
-  if (name(before) === name(view.shown) && at instanceof HTMLInputElement && same instanceof HTMLInputElement && same.id === at.id) resume(at, same);
-  scrollTo(0, places.get(view.shown) || 0);
+  if (name(before) === name(view.shown) && at instanceof HTMLInputElement && same instanceof HTMLInputElement && same.id === at.id) restoreInput(at, same);
+  scrollTo(0, scrollPositions.get(view.shown) || 0);
 }
 
 /**
@@ -132,7 +132,7 @@ export function put(main, parts) {
  * @param {HTMLInputElement} old
  * @param {HTMLInputElement} next
  */
-function resume(old, next) {
+function restoreInput(old, next) {
   if (old.value !== old.defaultValue) next.value = old.value;
   if (old.selectionStart !== null) next.setSelectionRange(old.selectionStart, old.selectionEnd);
 }
@@ -144,11 +144,11 @@ function resume(old, next) {
  * @param {string} id
  * @param {string} before
  */
-function arrive(main, id, before) {
+function focusAfterNavigation(main, id, before) {
   const same = id ? document.getElementById(id) : null, line = [...main.querySelectorAll("a.name")].find(a => a.getAttribute("href") === before);
   const target = same && main.contains(same) ? same : line || main.querySelector("h1") || main;
   if (!(target instanceof HTMLElement)) return;
-  if (!target.matches(REACHED)) target.tabIndex = -1;
+  if (!target.matches(FOCUSABLE)) target.tabIndex = -1;
   target.focus({ preventScroll: true });
 }
 
@@ -158,14 +158,14 @@ function arrive(main, id, before) {
  * @param {HTMLElement} main
  * @returns {() => void}
  */
-export function pause(main) {
-  const at = document.activeElement, inside = !!at && main.contains(at), back = inside ? place(main) : () => {}, here = location.hash;
+export function disableView(main) {
+  const at = document.activeElement, inside = !!at && main.contains(at), back = inside ? saveFocus(main) : () => {}, here = location.hash;
   main.toggleAttribute("inert", true);
   return () => {
     main.toggleAttribute("inert", false);
     if (!inside || document.activeElement !== document.body) return;
     if (at instanceof HTMLElement && at.isConnected) at.focus({ preventScroll: true });
     else if (location.hash === here) back(main);
-    if (document.activeElement === document.body) arrive(main, "", "");
+    if (document.activeElement === document.body) focusAfterNavigation(main, "", "");
   };
 }

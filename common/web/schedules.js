@@ -1,7 +1,7 @@
 /* The on-call schedule views, with a five-week calendar of shifts and a form for overrides. */
-import { me } from "./login.js";
-import { ask, element } from "./page.js";
-import { apart, when } from "./times.js";
+import { currentUser } from "./login.js";
+import { callApi, element } from "./page.js";
+import { timeDistance, when } from "./times.js";
 
 /**
  * @typedef {{from: string, until: string, user: string, planned?: string}} Shift
@@ -15,7 +15,7 @@ const LENGTHS = ["2h", "8h", "1d", "1w"];
 /** @returns {Promise<Node[]>} */
 export async function schedules() {
   /** @type {{schedules: {name: string, time_zone?: string, user?: string, until?: string}[]}} */
-  const { schedules: all } = await ask("api/v1/schedules");
+  const { schedules: all } = await callApi("api/v1/schedules");
   document.title = "Schedules";
   return [
     element("h1", {}, all.length ? "Schedules" : "No schedules"),
@@ -68,10 +68,10 @@ function cell(day, today, shifts) {
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {HTMLElement}
  */
-function takeOver(name, people, act) {
+function overrideForm(name, people, act) {
   /** @type {(id: string, hint: string, more?: Record<string, string>) => HTMLInputElement} */
   const input = (id, hint, more = {}) => /** @type {HTMLInputElement} */ (element("input", { id, placeholder: hint, autocomplete: "off", autocapitalize: "off", ...more }));
-  const user = input("user", "a user's name", { value: me(), list: "people", "aria-keyshortcuts": "n" }), instead = input("instead", "everybody", { list: "people" });
+  const user = input("user", "a user's name", { value: currentUser(), list: "people", "aria-keyshortcuts": "n" }), instead = input("instead", "everybody", { list: "people" });
   const from = input("from", "now, or 2026-12-24 09:00"), until = input("until", "8h, or 2026-12-27 09:00", { list: "lengths" });
   /** @type {(label: string, field: HTMLElement) => HTMLElement} */
   const labelled = (label, field) => element("div", { class: "field" }, element("label", { for: field.id }, label), field);
@@ -81,7 +81,7 @@ function takeOver(name, people, act) {
   made.addEventListener("submit", event => {
     event.preventDefault();
     const length = /^\d+\s*[a-z]/.test(until.value.trim());
-    act(() => ask(`api/v1/schedules/${encodeURIComponent(name)}/overrides`, {
+    act(() => callApi(`api/v1/schedules/${encodeURIComponent(name)}/overrides`, {
       user: user.value.trim(), ...(instead.value.trim() ? { instead_of: instead.value.trim() } : {}),
       ...(from.value.trim() ? { from: from.value.trim() } : {}), [length ? "for" : "until"]: until.value.trim(),
     }).then(() => { for (const field of [user, instead, from, until]) field.value = field.defaultValue; }));
@@ -94,9 +94,9 @@ function takeOver(name, people, act) {
  * @param {(work: () => Promise<unknown>) => void} act
  * @returns {HTMLElement}
  */
-function change(o, act) {
+function overrideRow(o, act) {
   const back = element("button", { type: "button", class: "cancel" }, "Take it back");
-  back.addEventListener("click", () => act(() => ask(`api/v1/overrides/${encodeURIComponent(o.id)}`, undefined, "DELETE")));
+  back.addEventListener("click", () => act(() => callApi(`api/v1/overrides/${encodeURIComponent(o.id)}`, undefined, "DELETE")));
   return element("li", { class: "item warning", "data-key": o.id }, element("div", { class: "line" },
     element("span", { class: "who" }, element("strong", {}, o.user), ` ${o.swap ? "swaps with" : "instead of"} ${o.instead_of || "everybody"}`),
     element("span", {}, `${o.from.slice(0, 16).replace("T", " ")} to ${o.until.slice(0, 16).replace("T", " ")}`),
@@ -112,7 +112,7 @@ export async function schedule(name, act) {
   const path = `api/v1/schedules/${encodeURIComponent(name)}`, monday = new Date(Date.now() - (new Date().getDay() + 6) % 7 * DAY_MS).toISOString().slice(0, 10);
   const days = Array.from({ length: DAYS }, (_, n) => new Date(Date.parse(`${monday}T00:00:00Z`) + n * DAY_MS).toISOString().slice(0, 10));
   /** @type {{time_zone: string, shifts: Shift[], overrides: Override[]}} */
-  const s = await ask(`${path}?from=${monday}&until=${encodeURIComponent(new Date(Date.parse(`${monday}T00:00:00Z`) + DAYS * DAY_MS).toISOString())}`);
+  const s = await callApi(`${path}?from=${monday}&until=${encodeURIComponent(new Date(Date.parse(`${monday}T00:00:00Z`) + DAYS * DAY_MS).toISOString())}`);
   const changes = s.overrides.filter(o => !o.cancelled && Date.parse(o.until) > Date.now()), now = new Date();
   const present = s.shifts.findIndex(one => Date.parse(one.from) <= now.getTime() && (!one.until || Date.parse(one.until) > now.getTime()));
   const on = s.shifts[present], next = s.shifts[present + 1], today = date(now, s.time_zone);
@@ -120,11 +120,11 @@ export async function schedule(name, act) {
   return [
     element("h1", {}, name),
     element("p", { "data-news": `Now: ${on?.user || "nobody"}` }, "Now: ", element("strong", { class: on?.user ? "" : "triggered" }, on?.user || "nobody"),
-      ...(on?.until && next ? [" until ", when(on.until), ` (${apart(on.until)}), then `, element("strong", {}, next.user || "nobody")] : [])),
+      ...(on?.until && next ? [" until ", when(on.until), ` (${timeDistance(on.until)}), then `, element("strong", {}, next.user || "nobody")] : [])),
     element("ul", { class: "plain month" }, ...days.slice(0, 7).map(day => element("li", { class: "weekday" },
       new Date(`${day}T12:00:00`).toLocaleDateString(undefined, { weekday: "short" }))), ...days.map(day => cell(day, today, s.shifts))),
     element("p", { class: "soft" }, `Times by the clock of ${s.time_zone || "UTC"}.`),
-    ...(changes.length ? [element("h2", {}, "Changes"), element("ul", { class: "plain list" }, ...changes.map(o => change(o, act)))] : []),
-    element("h2", {}, "Somebody else takes over"), takeOver(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
+    ...(changes.length ? [element("h2", {}, "Changes"), element("ul", { class: "plain list" }, ...changes.map(o => overrideRow(o, act)))] : []),
+    element("h2", {}, "Somebody else takes over"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
   ];
 }

@@ -1,30 +1,30 @@
 /* The silence views: the list, a single silence, and the form for creating and editing silences. */
 import { now } from "./clock.js";
-import { me } from "./login.js";
+import { currentUser } from "./login.js";
 import * as matchers from "./matchers.js";
-import { Refused, ask, element } from "./page.js";
+import { ApiError, callApi, element } from "./page.js";
 import { edge } from "./tier.js";
-import { apart, when } from "./times.js";
+import { timeDistance, when } from "./times.js";
 
 /**
  * @typedef {{id: string, matchers: import("./matchers.js").Matcher[], startsAt: string, endsAt: string, createdBy: string, comment: string,
  *   status: {state: string}, annotations?: Record<string, string>, teams?: string[] | undefined}} Silence
  */
 
-const SHOWN = 200;
-const NAMED = 5; // Maximum number of alerts or incidents named in the preview.
-const PAUSE_MS = 300; // Debounce delay after the last keystroke.
+const MAX_SHOWN = 200;
+const MAX_NAMED = 5; // Maximum number of alerts or incidents named in the preview.
+const DEBOUNCE_MS = 300; // Debounce delay after the last keystroke.
 const LENGTHS = ["30m", "2h", "8h", "1d", "1w"];
 const UNITS = /** @type {Record<string, number>} */ ({ m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3 });
-const WORDS = /** @type {Record<string, string>} */ ({ active: "silences now", expired: "over" });
-let doubt = { id: "", text: "" }; // The node's warning about the most recently saved silence.
+const STATE_LABELS = /** @type {Record<string, string>} */ ({ active: "silences now", expired: "over" });
+let lastWarning = { id: "", text: "" }; // The node's warning about the most recently saved silence.
 
 /**
  * Converts a duration such as "1d12h" to milliseconds. Returns 0 if the text is not a duration.
  * @param {string} text
  * @returns {number}
  */
-function span(text) {
+function parseDuration(text) {
   if (!/^(\d+[mhdw]\s*)+$/.test(text.trim())) return 0;
   return [...text.matchAll(/(\d+)([mhdw])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * (UNITS[unit || ""] || 0), 0);
 }
@@ -34,7 +34,7 @@ function span(text) {
  * @param {Date} date
  * @returns {string}
  */
-function local(date) {
+function localDateTime(date) {
   return new Date(date.getTime() - date.getTimezoneOffset() * 60e3).toISOString().slice(0, 16);
 }
 
@@ -42,9 +42,9 @@ function local(date) {
  * @param {string} id
  * @returns {Promise<Silence>}
  */
-function one(id) {
-  return ask(`api/v2/silence/${encodeURIComponent(id)}`).catch(e => {
-    throw e instanceof Refused && e.status === 404 ? new Refused(404, "This silence is not here. Those that are over for long are deleted.") : e;
+function fetchSilence(id) {
+  return callApi(`api/v2/silence/${encodeURIComponent(id)}`).catch(e => {
+    throw e instanceof ApiError && e.status === 404 ? new ApiError(404, "This silence is not here. Those that are over for long are deleted.") : e;
   });
 }
 
@@ -56,7 +56,7 @@ function one(id) {
 async function withTeams(some) {
   if (edge || !some.length) return some;
   /** @type {{silences: {id: string, teams?: string[]}[]}} */
-  const scopes = await ask("api/v1/silences");
+  const scopes = await callApi("api/v1/silences");
   const teams = new Map(scopes.silences.map(s => [s.id, s.teams]));
   return some.map(s => ({ ...s, teams: teams.get(s.id) }));
 }
@@ -77,9 +77,9 @@ export function scope(teams) {
  */
 async function save(s, change) {
   const { id, matchers: m, startsAt, endsAt, createdBy, comment } = s;
-  const answer = await ask("api/v2/silences", { ...(id ? { id } : {}), matchers: m, startsAt, endsAt, createdBy, comment, ...change });
-  doubt = { id: answer.silenceID, text: answer.warning || "" };
-  return answer;
+  const response = await callApi("api/v2/silences", { ...(id ? { id } : {}), matchers: m, startsAt, endsAt, createdBy, comment, ...change });
+  lastWarning = { id: response.silenceID, text: response.warning || "" };
+  return response;
 }
 
 /**
@@ -88,7 +88,7 @@ async function save(s, change) {
  * @returns {HTMLElement}
  */
 function card(s, act) {
-  const texts = s.matchers.map(matchers.write), over = s.status.state === "expired", every = s.annotations?.repeat_every;
+  const texts = s.matchers.map(matchers.write), isExpired = s.status.state === "expired", every = s.annotations?.repeat_every;
   const buttons = element("div", { class: "acts" });
   /** @type {(name: string, work: () => Promise<unknown>) => void} */
   const button = (name, work) => {
@@ -96,20 +96,20 @@ function card(s, act) {
     b.addEventListener("click", () => act(work));
     buttons.append(b);
   };
-  if (!over) button("Extend by 1 h", () => save(s, { endsAt: new Date(Date.parse(s.endsAt) + 3600e3).toISOString() }));
-  buttons.append(element("a", { class: "button", href: `#/silences/${s.id}/edit` }, over ? "Make it again" : "Change"));
-  if (!over) button(every ? "End now, for good" : "End now", () => ask(`api/v2/silence/${encodeURIComponent(s.id)}`, undefined, "DELETE"));
+  if (!isExpired) button("Extend by 1 h", () => save(s, { endsAt: new Date(Date.parse(s.endsAt) + 3600e3).toISOString() }));
+  buttons.append(element("a", { class: "button", href: `#/silences/${s.id}/edit` }, isExpired ? "Make it again" : "Change"));
+  if (!isExpired) button(every ? "End now, for good" : "End now", () => callApi(`api/v2/silence/${encodeURIComponent(s.id)}`, undefined, "DELETE"));
   buttons.append(element("a", { class: "button", href: `#/alerts?${matchers.filter(texts)}` }, "Its alerts"));
   if (edge) buttons.append(element("a", { class: "button", href: `#/history?silence=${encodeURIComponent(s.id)}` }, "What it did"));
-  const begins = s.status.state === "pending" ? [`begins in ${apart(s.startsAt)}, `, when(s.startsAt)] : [];
-  return element("li", { class: `item ${over ? "soft" : begins.length ? "info" : "warning"}`, "data-key": s.id },
+  const begins = s.status.state === "pending" ? [`begins in ${timeDistance(s.startsAt)}, `, when(s.startsAt)] : [];
+  return element("li", { class: `item ${isExpired ? "soft" : begins.length ? "info" : "warning"}`, "data-key": s.id },
     element("div", { class: "line" },
       element("a", { class: "name", href: `#/silences/${s.id}` }, ...texts.flatMap(text => [element("span", { class: "chip" }, text), " "]))),
     element("div", { class: "text" }, s.comment),
-    element("div", { class: "soft" }, ...(begins.length ? begins : [WORDS[s.status.state] || s.status.state]), over ? " · ended " : " · until ", when(s.endsAt),
-      ` (${over ? `${apart(s.endsAt)} ago` : `in ${apart(s.endsAt)}`})${every ? ` · comes back every ${every}` : ""}`, ...(s.createdBy ? [" · by ", element("span", { class: "who" }, s.createdBy)] : [])),
-    ...(s.teams && !over ? [element("div", { class: "text" }, scope(s.teams))] : []),
-    ...(doubt.text && doubt.id === s.id ? [element("div", { class: "wrong", role: "status" }, doubt.text)] : []),
+    element("div", { class: "soft" }, ...(begins.length ? begins : [STATE_LABELS[s.status.state] || s.status.state]), isExpired ? " · ended " : " · until ", when(s.endsAt),
+      ` (${isExpired ? `${timeDistance(s.endsAt)} ago` : `in ${timeDistance(s.endsAt)}`})${every ? ` · comes back every ${every}` : ""}`, ...(s.createdBy ? [" · by ", element("span", { class: "who" }, s.createdBy)] : [])),
+    ...(s.teams && !isExpired ? [element("div", { class: "text" }, scope(s.teams))] : []),
+    ...(lastWarning.text && lastWarning.id === s.id ? [element("div", { class: "wrong", role: "status" }, lastWarning.text)] : []),
     buttons);
 }
 
@@ -119,7 +119,7 @@ function card(s, act) {
  * @param {string} words
  * @returns {boolean}
  */
-function says(s, words) {
+function matchesSearch(s, words) {
   const text = [...s.matchers.map(matchers.write), s.comment, s.createdBy, s.id].join("\n").toLowerCase();
   return words.toLowerCase().split(/\s+/).every(word => text.includes(word));
 }
@@ -149,19 +149,19 @@ function search(address) {
  * @returns {Promise<Node[]>}
  */
 export async function silences(address, act) {
-  const asked = new URLSearchParams(matchers.split(address.get("filter") || "").map(one => ["filter", one]));
+  const requested = new URLSearchParams(matchers.split(address.get("filter") || "").map(one => ["filter", one]));
   /** @type {Silence[]} */
-  const all = await withTeams(await ask(`api/v2/silences?${asked}`));
-  const words = address.get("q")?.trim() || "", found = words ? all.filter(s => says(s, words)) : all;
+  const all = await withTeams(await callApi(`api/v2/silences?${requested}`));
+  const words = address.get("q")?.trim() || "", found = words ? all.filter(s => matchesSearch(s, words)) : all;
   const open = found.filter(s => s.status.state !== "expired"), shown = address.get("expired") ? found : open;
   document.title = `${open.length} silences`;
   return [
     element("div", { class: "line" }, element("h1", { "data-news": `${open.length} silences` }, open.length === 1 ? "1 silence" : `${open.length || "No"} silences`),
       element("a", { class: "button age", href: "#/silences/new", "aria-keyshortcuts": "n", title: "Key: n" }, "New silence")),
     ...(all.length > 1 || words ? [search(address)] : []),
-    ...(shown.length ? [element("ul", { class: "plain list" }, ...shown.slice(0, SHOWN).map(s => card(s, act)))]
+    ...(shown.length ? [element("ul", { class: "plain list" }, ...shown.slice(0, MAX_SHOWN).map(s => card(s, act)))]
       : [element("p", { class: "card empty" }, words || address.get("filter") ? "None of them is like that." : "Whatever fires notifies somebody.")]),
-    element("p", { class: "soft" }, shown.length > SHOWN ? `${shown.length - SHOWN} more` : ""),
+    element("p", { class: "soft" }, shown.length > MAX_SHOWN ? `${shown.length - MAX_SHOWN} more` : ""),
     address.get("expired") ? element("p", {}) : element("p", {}, element("a", { href: `#/silences?${new URLSearchParams({ ...Object.fromEntries(address), expired: "true" })}` }, "Also those that are over")),
   ];
 }
@@ -173,7 +173,7 @@ export async function silences(address, act) {
  */
 export async function silence(id, act) {
   document.title = "Silence";
-  return [element("h1", {}, "Silence"), element("ul", { class: "plain list" }, ...(await withTeams([await one(id)])).map(s => card(s, act)))];
+  return [element("h1", {}, "Silence"), element("ul", { class: "plain list" }, ...(await withTeams([await fetchSilence(id)])).map(s => card(s, act)))];
 }
 
 /**
@@ -181,7 +181,7 @@ export async function silence(id, act) {
  * @param {string} names
  * @returns {string}
  */
-function mutes(n, names) {
+function previewSentence(n, names) {
   return n ? `It mutes ${n} ${n === 1 ? "alert" : "alerts"} now${names && `: ${names}`}.` : "It mutes no alert now.";
 }
 
@@ -194,12 +194,12 @@ function mutes(n, names) {
  */
 async function globalPreview(wanted, id) {
   /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[]}} */
-  const found = await ask("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
+  const found = await callApi("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
     startsAt: new Date(now()).toISOString(), endsAt: new Date(now() + 3600e3).toISOString() });
   const titles = [...new Set(found.incidents.map(i => i.title))], others = found.of_other_teams;
-  const names = titles.slice(0, NAMED).join(", ") + (titles.length > NAMED ? " …" : "");
+  const names = titles.slice(0, MAX_NAMED).join(", ") + (titles.length > MAX_NAMED ? " …" : "");
   return [
-    !found.alerts && names ? `It mutes these incidents now: ${names}.` : mutes(found.alerts, names),
+    !found.alerts && names ? `It mutes these incidents now: ${names}.` : previewSentence(found.alerts, names),
     ...(found.teams ? [scope(found.teams)] : []),
     ...(others ? [others === 1 ? "1 matching alert belongs to another team and is not silenced."
       : `${others} matching alerts belong to other teams and are not silenced.`] : []),
@@ -215,11 +215,11 @@ async function globalPreview(wanted, id) {
 async function preview(wanted, id) {
   if (!wanted.length) return "Without a matcher it can't be made.";
   if (!edge) return globalPreview(wanted, id);
-  const asked = new URLSearchParams([["by", "alertname"], ["groups", String(NAMED)], ["alerts", "0"], ...wanted.map(one => ["filter", matchers.write(matchers.parse(one))])]);
+  const requested = new URLSearchParams([["by", "alertname"], ["groups", String(MAX_NAMED)], ["alerts", "0"], ...wanted.map(one => ["filter", matchers.write(matchers.parse(one))])]);
   /** @type {import("./alerts.js").List} */
-  const found = await ask(`api/tocsin/v1/alerts?${asked}`);
+  const found = await callApi(`api/tocsin/v1/alerts?${requested}`);
   const some = found.groups.map(g => g.labels.alertname || "(no name)").join(", ") + (found.matching_groups > found.groups.length ? " …" : "");
-  return mutes(found.alerts, some);
+  return previewSentence(found.alerts, some);
 }
 
 /**
@@ -231,11 +231,11 @@ async function preview(wanted, id) {
  */
 export async function form(address, id, act) {
   /** @type {Silence | null} */
-  const old = id ? await one(id) : null;
-  const over = old?.status.state === "expired", goes = old && !over;
-  const began = goes ? local(new Date(old.startsAt)) : "", ended = goes ? local(new Date(old.endsAt)).replace("T", " ") : "2h";
+  const old = id ? await fetchSilence(id) : null;
+  const isExpired = old?.status.state === "expired", isEditable = old && !isExpired;
+  const began = isEditable ? localDateTime(new Date(old.startsAt)) : "", ended = isEditable ? localDateTime(new Date(old.endsAt)).replace("T", " ") : "2h";
   const lines = old ? old.matchers.map(matchers.write) : matchers.split(address.get("filter") || "");
-  const who = old?.createdBy || me() || localStorage.getItem("author") || "";
+  const who = old?.createdBy || currentUser() || localStorage.getItem("author") || "";
   /** @type {(name: string, label: string, input: HTMLElement) => HTMLElement} */
   const field = (name, label, input) => element("div", { class: "field" }, element("label", { for: name }, label), input);
   const wanted = /** @type {HTMLTextAreaElement} */ (element("textarea", { id: "matchers", rows: String(Math.max(3, lines.length)), spellcheck: "false",
@@ -244,38 +244,38 @@ export async function form(address, id, act) {
   const ends = /** @type {HTMLInputElement} */ (element("input", { id: "ends", value: ended, list: "lengths" }));
   const author = /** @type {HTMLInputElement} */ (element("input", { id: "author", value: who, autocomplete: "username" }));
   const comment = /** @type {HTMLInputElement} */ (element("input", { id: "comment", value: old?.comment || address.get("comment") || "" }));
-  const tells = element("p", { id: "preview", role: "status" });
-  const lined = () => matchers.split(wanted.value.replace(/\n+/g, ","));
-  const look = async () => {
-    const asked = wanted.value, text = await preview(lined(), goes ? id : "").catch(e => String(e.message));
-    if (asked === wanted.value) tells.replaceChildren(text);
+  const previewText = element("p", { id: "preview", role: "status" });
+  const matcherTexts = () => matchers.split(wanted.value.replace(/\n+/g, ","));
+  const updatePreview = async () => {
+    const requested = wanted.value, text = await preview(matcherTexts(), isEditable ? id : "").catch(e => String(e.message));
+    if (requested === wanted.value) previewText.replaceChildren(text);
   };
-  const made = element("form", {}, field("matchers", "What it mutes: all of these must hold", wanted), tells,
+  const made = element("form", {}, field("matchers", "What it mutes: all of these must hold", wanted), previewText,
     field("ends", "How long, or until when", ends), field("author", "Your name", author), field("comment", "Why", comment),
     field("begins", "From (empty: now)", begins),
     element("datalist", { id: "lengths" }, ...LENGTHS.map(value => element("option", { value }))),
-    element("div", { class: "acts" }, element("button", { type: "submit", class: "first" }, goes ? "Save" : "Silence")));
+    element("div", { class: "acts" }, element("button", { type: "submit", class: "first" }, isEditable ? "Save" : "Silence")));
   let timer = 0;
   wanted.addEventListener("input", () => {
     clearTimeout(timer);
-    timer = setTimeout(look, PAUSE_MS);
+    timer = setTimeout(updatePreview, DEBOUNCE_MS);
   });
   made.addEventListener("submit", event => {
     event.preventDefault();
     act(async () => {
       const from = begins.value ? new Date(begins.value) : new Date(now());
-      const until = span(ends.value) ? new Date(from.getTime() + span(ends.value)) : new Date(ends.value.trim().replace(" ", "T"));
-      if (Number.isNaN(until.getTime())) throw new Error(`"${ends.value}" is neither a length such as 2h or 1d12h nor a time such as ${local(new Date()).replace("T", " ")}`);
+      const until = parseDuration(ends.value) ? new Date(from.getTime() + parseDuration(ends.value)) : new Date(ends.value.trim().replace(" ", "T"));
+      if (Number.isNaN(until.getTime())) throw new Error(`"${ends.value}" is neither a length such as 2h or 1d12h nor a time such as ${localDateTime(new Date()).replace("T", " ")}`);
       localStorage.setItem("author", author.value);
       // Keep the exact times of fields that were not edited, because changing the start time would create a new
       // silence.
-      const same = { ...(goes && begins.value === began ? { startsAt: old.startsAt } : {}), ...(goes && ends.value === ended ? { endsAt: old.endsAt } : {}) };
-      const answer = await save({ id: goes ? id : "", matchers: lined().map(matchers.parse), startsAt: from.toISOString(),
+      const same = { ...(isEditable && begins.value === began ? { startsAt: old.startsAt } : {}), ...(isEditable && ends.value === ended ? { endsAt: old.endsAt } : {}) };
+      const response = await save({ id: isEditable ? id : "", matchers: matcherTexts().map(matchers.parse), startsAt: from.toISOString(),
         endsAt: until.toISOString(), createdBy: author.value, comment: comment.value, status: { state: "" } }, same);
-      location.hash = `#/silences/${answer.silenceID}`;
+      location.hash = `#/silences/${response.silenceID}`;
     });
   });
-  document.title = goes ? "Change a silence" : "New silence";
-  look();
+  document.title = isEditable ? "Change a silence" : "New silence";
+  updatePreview();
   return [element("h1", {}, document.title), made];
 }

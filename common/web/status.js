@@ -1,10 +1,10 @@
 /* The status view, which shows this node's version, peers, global nodes and configuration. */
-import { ask, element, link } from "./page.js";
-import { apart, when } from "./times.js";
+import { callApi, element, link } from "./page.js";
+import { timeDistance, when } from "./times.js";
 
 /** @returns {Promise<Node[]>} */
 export async function status() {
-  const s = await ask("api/v2/status");
+  const s = await callApi("api/v2/status");
   document.title = "Status";
   const peers = /** @type {{name: string, address: string, url?: string}[]} */ (s.cluster?.peers || []), missing = s.cluster?.peersMissing || 0;
   const tier = /** @type {{name: string, url: string, answers: boolean, error: string}[]} */ (s.cluster?.globalNodes || []), silent = tier.filter(g => !g.answers);
@@ -17,7 +17,7 @@ export async function status() {
       ? `${silent.length} of ${tier.length} global nodes do not answer: the others page for this site.` : "No global node answers: critical alerts wait here until one does.")] : []),
     element("dl", { class: "card facts" },
       ...(s.cluster?.name ? [element("dt", {}, "Node"), element("dd", {}, s.cluster.name)] : []),
-      element("dt", {}, "Up"), element("dd", {}, `${apart(s.uptime)}, since `, when(s.uptime)),
+      element("dt", {}, "Up"), element("dd", {}, `${timeDistance(s.uptime)}, since `, when(s.uptime)),
       ...(s.versionInfo?.version ? [element("dt", {}, "Version"), element("dd", {}, s.versionInfo.version)] : []),
       element("dt", {}, "Cluster"), element("dd", {}, s.cluster?.status || "none"),
       ...several("Peers", ...peers.filter(p => p.name !== s.cluster.name).map(p => element("li", {}, p.url ? link(`${p.url.replace(/\/$/, "")}/#/status`, p.name) : p.name, ` · ${p.address}`))),

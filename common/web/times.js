@@ -37,7 +37,7 @@ export function when(time) {
  * @param {string} time
  * @returns {string}
  */
-export function apart(time) {
+export function timeDistance(time) {
   const seconds = Math.round(Math.abs(clocks.now() - Date.parse(time)) / 1000);
   if (seconds < 60) return `${seconds} s`;
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
@@ -54,7 +54,7 @@ export function apart(time) {
 export function age(time) {
   const date = new Date(time);
   const title = Number.isNaN(date.getTime()) ? "" : `${date.toLocaleString()} · ${date.toISOString().replace("T", " ").slice(0, 19)} UTC`;
-  return element("time", { class: "age", datetime: time, title }, apart(time));
+  return element("time", { class: "age", datetime: time, title }, timeDistance(time));
 }
 
 /**
