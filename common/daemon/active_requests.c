@@ -39,10 +39,10 @@ static const char *const method_names[] = {"get", "post",  "delete",  "head",
                                            "put", "patch", "options", "other"};
 
 /* Alertmanager's histogram buckets, in microseconds and bytes. */
-static const uint64_t duration_le[EXCHANGE_DURATION_BUCKETS] = {
+static const uint64_t duration_le[REQUEST_DURATION_BUCKETS] = {
     5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000};
-static const uint64_t size_le[EXCHANGE_SIZE_BUCKETS] = {100,     1000,     10000,    100000,
-                                                        1000000, 10000000, 100000000};
+static const uint64_t size_le[REQUEST_SIZE_BUCKETS] = {100,     1000,     10000,    100000,
+                                                       1000000, 10000000, 100000000};
 
 void exchanges_init(struct exchanges *x, int64_t reads_max)
 {
@@ -127,8 +127,8 @@ void exchange_answered(struct exchange *e, int status)
     e->status = status;
 }
 
-static struct exchange_series *find_or_add_series(struct exchange_vec *v, const struct exchange *e,
-                                                  int status)
+static struct request_series *find_or_add_series(struct request_series_vec *v,
+                                                 const struct exchange *e, int status)
 {
     for (size_t i = 0; i < v->n; i++) {
         if (v->v[i].handler == e->handler && v->v[i].method == e->method &&
@@ -136,11 +136,11 @@ static struct exchange_series *find_or_add_series(struct exchange_vec *v, const 
             return &v->v[i];
     }
     *VEC_PUSH(v) =
-        (struct exchange_series){.handler = e->handler, .method = e->method, .status = status};
+        (struct request_series){.handler = e->handler, .method = e->method, .status = status};
     return &v->v[v->n - 1];
 }
 
-static void observe(struct exchange_series *s, const uint64_t *le, size_t n, uint64_t value)
+static void observe(struct request_series *s, const uint64_t *le, size_t n, uint64_t value)
 {
     size_t i = 0;
 
@@ -191,7 +191,7 @@ const char *exchange_page_meant(struct str path)
 /* ---- Metrics ---- */
 
 static void add_labels(struct buf *b, const char *name, const char *suffix,
-                       const struct exchange_series *s)
+                       const struct request_series *s)
 {
     buf_add_fmt(b, "%s%s{handler=\"%s\",method=\"%s\"", name, suffix, handlers[s->handler].name,
                 method_names[s->method]);
@@ -200,11 +200,12 @@ static void add_labels(struct buf *b, const char *name, const char *suffix,
 }
 
 static void add_histogram(struct buf *b, const char *name, const char *help,
-                          const struct exchange_vec *v, const uint64_t *le, size_t n, double unit)
+                          const struct request_series_vec *v, const uint64_t *le, size_t n,
+                          double unit)
 {
     buf_add_fmt(b, "# HELP %s %s\n# TYPE %s histogram\n", name, help, name);
     for (size_t i = 0; i < v->n; i++) {
-        const struct exchange_series *s = &v->v[i];
+        const struct request_series *s = &v->v[i];
         uint64_t sum = 0;
 
         for (size_t k = 0; k < n; k++) {

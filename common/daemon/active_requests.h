@@ -7,8 +7,8 @@
 #include "common/base/buf.h"
 #include "common/base/map.h"
 
-#define EXCHANGE_DURATION_BUCKETS 11
-#define EXCHANGE_SIZE_BUCKETS 7
+#define REQUEST_DURATION_BUCKETS 11
+#define REQUEST_SIZE_BUCKETS 7
 
 struct exchange {
     UT_hash_handle hh; /* Keyed by id. Iterates in order of arrival. */
@@ -22,15 +22,15 @@ struct exchange {
     int64_t started_us, started_ms;
 };
 
-struct exchange_series {
+struct request_series {
     unsigned handler, method;
     int status;
     uint64_t n, sum; /* Count and sum of observations, in microseconds or bytes. */
-    uint64_t buckets[EXCHANGE_DURATION_BUCKETS];
+    uint64_t buckets[REQUEST_DURATION_BUCKETS];
 };
 
-struct exchange_vec {
-    struct exchange_series *v;
+struct request_series_vec {
+    struct request_series *v;
     size_t n, cap;
 };
 
@@ -38,7 +38,7 @@ struct exchanges {
     struct exchange *by_id;
     unsigned reads, reads_max; /* Current and maximum number of concurrent GET requests. */
     uint64_t reads_refused, timed_out, cross_origin;
-    struct exchange_vec durations, sizes;
+    struct request_series_vec durations, sizes;
 };
 
 /* Initializes the table. If reads_max is 0 or negative, the GET limit is the number of processors,

@@ -10,7 +10,7 @@
 
 static struct pending_input *queue_input(struct daemon *d, enum engine_input_kind kind)
 {
-    struct pending_input *p = daemon_later(d);
+    struct pending_input *p = daemon_queue_input(d);
 
     p->input.kind = kind;
     return p;
@@ -99,7 +99,7 @@ static void put_rows(struct daemon *d, const struct engine_output *o)
 /* Applies one engine output. Sends start before replies and before delayable rows are queued,
  * because responding to an alert's POST or waking the store's thread takes about as long as sending
  * the notification. */
-void carry_out(struct daemon *d, const struct engine_output *o)
+void daemon_apply_output(struct daemon *d, const struct engine_output *o)
 {
     d->stays = o->stays;
     if (o->rows_wait_ms == 0)
@@ -120,10 +120,10 @@ void carry_out(struct daemon *d, const struct engine_output *o)
     if (d->events != NULL && o->events_n > 0)
         recorder_add(d->events, o->events, o->events_n);
     if (d->history != NULL && d->program->history_lines != NULL)
-        d->program->history_lines(history_notes_file(d->history), o, loop_now(d->loop),
+        d->program->history_lines(history_feed_history(d->history), o, loop_now(d->loop),
                                   d->program->arg);
     else if (d->history != NULL)
-        history_notes_take(d->history, o, loop_now(d->loop));
+        history_feed_record(d->history, o, loop_now(d->loop));
     loop_timer_set(&d->wake, o->wake_mono_ms);
 }
 

@@ -34,7 +34,7 @@ static int load_tls(struct daemon *d, const char *file, struct transport_tls **r
         return 0;
     mistakes_init(&m);
     r = transport_tls_new(d->loop, file, ret, &m, err);
-    daemon_log_mistakes(file, &m);
+    daemon_log_errors(file, &m);
     mistakes_clear(&m);
     if (r < 0)
         return err_wrap(err, "--cluster.tls-config");

@@ -36,7 +36,7 @@ static void log_each(enum log_level level, const char *text, const char *file,
         LOG_OUT(level, text, KV("at", file), KV("more", m->left_out));
 }
 
-void daemon_log_mistakes(const char *file, const struct mistakes *m)
+void daemon_log_errors(const char *file, const struct mistakes *m)
 {
     log_each(LOG_ERROR, "configuration mistake", file, m);
 }

@@ -1,7 +1,7 @@
 #include "common/daemon/config_watch.h"
 
 /* Updates the recorded state of each file, and returns true if any file has changed. */
-static bool poll_files(struct config_follow *f)
+static bool poll_files(struct config_watch *f)
 {
     bool changed = false;
 
@@ -19,28 +19,28 @@ static bool poll_files(struct config_follow *f)
 
 static void on_timer(void *arg)
 {
-    struct config_follow *f = arg;
+    struct config_watch *f = arg;
 
-    loop_timer_set(&f->timer, loop_now(f->loop).mono_ms + CONFIG_FOLLOW_MS);
+    loop_timer_set(&f->timer, loop_now(f->loop).mono_ms + CONFIG_WATCH_MS);
     if (poll_files(f))
         f->on_change(f->arg);
 }
 
-void config_follow_start(struct config_follow *f, struct loop *loop, loop_fn on_change, void *arg)
+void config_watch_start(struct config_watch *f, struct loop *loop, loop_fn on_change, void *arg)
 {
     f->loop = loop;
     f->on_change = on_change;
     f->arg = arg;
     loop_timer_init(&f->timer, loop, on_timer, f);
-    loop_timer_set(&f->timer, loop_now(loop).mono_ms + CONFIG_FOLLOW_MS);
+    loop_timer_set(&f->timer, loop_now(loop).mono_ms + CONFIG_WATCH_MS);
 }
 
-void config_follow_mark(struct config_follow *f)
+void config_watch_snapshot(struct config_watch *f)
 {
     (void)poll_files(f);
 }
 
-void config_follow_stop(struct config_follow *f)
+void config_watch_stop(struct config_watch *f)
 {
     if (f->loop != NULL)
         loop_timer_cancel(&f->timer);

@@ -6,10 +6,10 @@
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/loop.h"
 
-#define CONFIG_FOLLOW_MS (5 * MS_PER_S)
+#define CONFIG_WATCH_MS (5 * MS_PER_S)
 #define CONFIG_FILES_MAX 3
 
-struct config_follow {
+struct config_watch {
     struct loop *loop;
     struct loop_timer timer;
     loop_fn on_change;
@@ -18,10 +18,11 @@ struct config_follow {
     struct file_mark marks[CONFIG_FILES_MAX];
 };
 
-/* Starts polling. *f must be zeroed except for `paths`. on_change must call config_follow_mark. */
-void config_follow_start(struct config_follow *f, struct loop *loop, loop_fn on_change, void *arg);
+/* Starts polling. *f must be zeroed except for `paths`. on_change must call config_watch_snapshot.
+ */
+void config_watch_start(struct config_watch *f, struct loop *loop, loop_fn on_change, void *arg);
 /* Records the current state of the files. Call it just before reading them, so that any later
  * change is detected. */
-void config_follow_mark(struct config_follow *f);
+void config_watch_snapshot(struct config_watch *f);
 /* Stops polling. Does nothing if polling was never started. */
-void config_follow_stop(struct config_follow *f);
+void config_watch_stop(struct config_watch *f);

@@ -38,7 +38,7 @@ void daemon_pending_free(struct pending_input *p)
     free(p);
 }
 
-struct pending_input *daemon_later(struct daemon *d)
+struct pending_input *daemon_queue_input(struct daemon *d)
 {
     struct pending_input *p = xcalloc(1, sizeof(*p));
 
@@ -79,7 +79,7 @@ void daemon_step(struct daemon *d, struct engine_input *in)
         return;
     if (d->stepping) {
         if (in->kind != ENGINE_GONE || !drop_queued_request(d, in->request_id))
-            daemon_later(d)->input = *in;
+            daemon_queue_input(d)->input = *in;
         return;
     }
     d->stepping = true;
@@ -89,7 +89,7 @@ void daemon_step(struct daemon *d, struct engine_input *in)
         d->steps++;
         in->now = loop_now(d->loop);
         o = engine_step(d->engine, in, d->arena);
-        carry_out(d, &o);
+        daemon_apply_output(d, &o);
         arena_reset(d->arena);
         /* Forget the request only after the step, which may still reply to it. */
         if (in->kind == ENGINE_GONE)
@@ -224,7 +224,7 @@ int daemon_reload(struct daemon *d, struct err *err)
     int r;
 
     service_notify_reloading();
-    config_follow_mark(&d->follow);
+    config_watch_snapshot(&d->follow);
     r = reload_files(d, err);
     service_notify("READY=1");
     return r;
@@ -256,7 +256,7 @@ static void stamp_config_files(struct daemon *d)
 
     for (size_t i = 0; i < CONFIG_FILES_MAX && files[i] != NULL; i++)
         d->follow.paths[i] = *files[i];
-    config_follow_mark(&d->follow);
+    config_watch_snapshot(&d->follow);
 }
 
 static void restore_row(uint32_t kind, struct str key, struct str value, void *arg)
@@ -441,7 +441,7 @@ static int load_web_config(struct daemon *d, struct err *err)
 
     mistakes_init(&mistakes);
     r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &mistakes, err);
-    daemon_log_mistakes(d->settings->web_config_file, &mistakes);
+    daemon_log_errors(d->settings->web_config_file, &mistakes);
     mistakes_clear(&mistakes);
     if (r < 0)
         return err_wrap(err, "--web.config.file");
@@ -497,7 +497,7 @@ static void open_history(struct daemon *d)
                                             .retention_ms = d->settings->history_retention_ms,
                                             .bytes_max = d->settings->history_bytes_max};
 
-    d->history = history_notes_new(d->loop, &options);
+    d->history = history_feed_new(d->loop, &options);
 }
 
 static int start(struct daemon *d, struct err *err)
@@ -571,14 +571,14 @@ static void on_terminate(int signo, void *arg)
 
 static void tear_down(struct daemon *d)
 {
-    struct history_notes *history;
+    struct history_feed *history;
 
     if (d->store != NULL && d->engine != NULL && store_wait(d->store, DAEMON_STOP_MS) < 0)
         log_error("the last rows did not reach the disk in time");
     /* Set this before canceling the timers, because a result from the store would otherwise run a
      * step that sets the wake-up timer again. */
     d->tearing_down = true;
-    config_follow_stop(&d->follow);
+    config_watch_stop(&d->follow);
     loop_timer_cancel(&d->wake);
     loop_timer_cancel(&d->health);
     loop_timer_cancel(&d->stop_deadline);
@@ -590,7 +590,7 @@ static void tear_down(struct daemon *d)
     /* Clear the pointer first, because the event loop may still deliver history requests. */
     d->history = NULL;
     /* Pending history queries must complete before the HTTP server is freed. */
-    history_notes_free(history);
+    history_feed_free(history);
     http_server_free(d->http);
     client_free(d->client);
     recorder_free(d->events);
@@ -693,7 +693,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
         service_notify("READY=1");
         on_watchdog(&d);
         if (settings->auto_reload)
-            config_follow_start(&d.follow, d.loop, on_config_change, &d);
+            config_watch_start(&d.follow, d.loop, on_config_change, &d);
         (void)loop_run(d.loop);
     }
     tear_down(&d);

@@ -169,7 +169,7 @@ MUST_CHECK int daemon_open_cluster(struct daemon *d, const struct cluster_settin
 void daemon_give(struct daemon *d, struct engine_input *in);
 /* Sets the TLS client for the uplink and takes ownership of it. */
 void daemon_set_uplink_tls(struct daemon *d, struct tls_client *tls, const char *trust_domain);
-void daemon_log_mistakes(const char *file, const struct mistakes *m);
+void daemon_log_errors(const char *file, const struct mistakes *m);
 /* Reads a configuration file into the arena. Returns a negative errno on failure. */
 MUST_CHECK int daemon_read_file(const char *path, struct arena *a, struct str *ret,
                                 struct err *err);

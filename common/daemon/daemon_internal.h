@@ -47,10 +47,10 @@ struct daemon {
     char trust_domain[256];
     struct client *client;
     struct secret_watch *secrets;
-    struct config_follow follow;
+    struct config_watch follow;
     struct store *store;
-    struct history_notes *history; /* NULL if the history is disabled. */
-    struct recorder *events;       /* NULL if no event output is configured. */
+    struct history_feed *history; /* NULL if the history is disabled. */
+    struct recorder *events;      /* NULL if no event output is configured. */
     struct store_opening opening;
     struct engine *engine;
     struct arena *arena; /* Holds the output of the current step. */
@@ -84,16 +84,17 @@ struct daemon {
     int64_t start_wall_ms;
 };
 
-/* Sets in->now and passes the input to the engine. If called from within carry_out, it queues the
- * input until carry_out returns. In that case only a request may contain borrowed strings. */
+/* Sets in->now and passes the input to the engine. If called from within daemon_apply_output, it
+ * queues the input until daemon_apply_output returns. In that case only a request may contain
+ * borrowed strings. */
 void daemon_step(struct daemon *d, struct engine_input *in);
 /* Queues a zeroed input and returns it for the caller to fill in. */
-struct pending_input *daemon_later(struct daemon *d);
+struct pending_input *daemon_queue_input(struct daemon *d);
 void daemon_pending_free(struct pending_input *p);
 int daemon_reload(struct daemon *d, struct err *err);
 
 /* ---- apply_output.c ---- */
-void carry_out(struct daemon *d, const struct engine_output *o);
+void daemon_apply_output(struct daemon *d, const struct engine_output *o);
 void daemon_on_delivered(const struct client_result *r, void *arg);
 void daemon_on_stored(const struct store_report *report, void *arg);
 void sending_clear(struct daemon *d);
@@ -115,7 +116,7 @@ void daemon_on_web_timeout(void *arg);
 void daemon_guard_init(struct daemon *d);
 void daemon_reply(struct daemon *d, const struct engine_reply *reply);
 /* Sends a complete response without involving the engine. */
-void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply *reply);
+void daemon_reply_direct(struct daemon *d, struct exchange *e, const struct http_reply *reply);
 
 /* ---- web_health.c ---- */
 void web_health_init(struct daemon *d);

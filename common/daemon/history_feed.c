@@ -23,16 +23,16 @@ struct recorded {
     UT_hash_handle hh;
 };
 
-struct history_notes {
+struct history_feed {
     struct history *history;
     struct recorded *recorded;
     char config[17]; /* Hash of the active configuration. */
     int64_t config_wall_ms;
 };
 
-struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o)
+struct history_feed *history_feed_new(struct loop *loop, const struct history_options *o)
 {
-    struct history_notes *n;
+    struct history_feed *n;
 
     if (o->retention_ms <= 0 || o->bytes_max == 0)
         return NULL;
@@ -45,7 +45,7 @@ struct history_notes *history_notes_new(struct loop *loop, const struct history_
     return n;
 }
 
-static void clear_recorded(struct history_notes *n)
+static void clear_recorded(struct history_feed *n)
 {
     struct recorded *m, *next;
 
@@ -55,7 +55,7 @@ static void clear_recorded(struct history_notes *n)
     }
 }
 
-void history_notes_free(struct history_notes *n)
+void history_feed_free(struct history_feed *n)
 {
     if (n == NULL)
         return;
@@ -69,7 +69,7 @@ static uint64_t hash_of(struct str text)
     return fnv1a_64(FNV1A_64_BASIS, text.p, text.n);
 }
 
-static bool already_recorded(struct history_notes *n, uint64_t key, uint64_t reason_hash)
+static bool already_recorded(struct history_feed *n, uint64_t key, uint64_t reason_hash)
 {
     struct recorded *m;
     bool recorded;
@@ -104,7 +104,7 @@ static void put_wall_time(struct json_writer *w, const char *key, int64_t mono_m
     json_put_i64(w, key, now.wall_ms - (now.mono_ms - mono_ms));
 }
 
-static struct json_writer *begin_alert(struct history_notes *n, const char *what, uint64_t fp,
+static struct json_writer *begin_alert(struct history_feed *n, const char *what, uint64_t fp,
                                        struct now now)
 {
     struct json_writer *w = history_begin(n->history, what, now);
@@ -114,7 +114,7 @@ static struct json_writer *begin_alert(struct history_notes *n, const char *what
     return w;
 }
 
-static void record_notification(struct history_notes *n, const char *what,
+static void record_notification(struct history_feed *n, const char *what,
                                 const struct ledger_row *r, struct now now)
 {
     struct json_writer *w = history_begin(n->history, what, now);
@@ -132,7 +132,7 @@ static void record_notification(struct history_notes *n, const char *what,
     history_end(n->history);
 }
 
-static void record_muted(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_muted(struct history_feed *n, const struct ledger_row *r, struct now now)
 {
     struct json_writer *w;
 
@@ -143,7 +143,7 @@ static void record_muted(struct history_notes *n, const struct ledger_row *r, st
     history_end(n->history);
 }
 
-static void record_forwarded(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_forwarded(struct history_feed *n, const struct ledger_row *r, struct now now)
 {
     struct json_writer *w;
 
@@ -156,8 +156,7 @@ static void record_forwarded(struct history_notes *n, const struct ledger_row *r
     history_end(n->history);
 }
 
-static void record_not_forwarded(struct history_notes *n, const struct ledger_row *r,
-                                 struct now now)
+static void record_not_forwarded(struct history_feed *n, const struct ledger_row *r, struct now now)
 {
     struct json_writer *w = history_begin(n->history, "not_forwarded", now);
 
@@ -167,7 +166,7 @@ static void record_not_forwarded(struct history_notes *n, const struct ledger_ro
 }
 
 /* Records a rejected alert, or a rejected request whose alerts are unknown. */
-static void record_rejected(struct history_notes *n, const struct ledger_row *r, struct now now)
+static void record_rejected(struct history_feed *n, const struct ledger_row *r, struct now now)
 {
     struct str cause = str_sub(r->cause, 0, CAUSE_BYTES_MAX);
     uint64_t key = hash_mix(r->fp, hash_of(r->target)), reason_hash = hash_of(cause);
@@ -188,7 +187,7 @@ static void record_rejected(struct history_notes *n, const struct ledger_row *r,
 /* Records a silence change, including the full silence from the database row written in the same
  * step. A step may change thousands of silences. Their rows are in the same order as their
  * verdicts, so each search starts after the previous match (*next_row). */
-static void record_silence(struct history_notes *n, const struct ledger_row *r,
+static void record_silence(struct history_feed *n, const struct ledger_row *r,
                            const struct engine_output *o, size_t *next_row, struct now now)
 {
     struct json_writer *w = history_begin(n->history, "silence", now);
@@ -206,7 +205,7 @@ static void record_silence(struct history_notes *n, const struct ledger_row *r,
     history_end(n->history);
 }
 
-static void record_config(struct history_notes *n, const char *cause, struct now now)
+static void record_config(struct history_feed *n, const char *cause, struct now now)
 {
     struct json_writer *w = history_begin(n->history, "configuration", now);
 
@@ -215,7 +214,7 @@ static void record_config(struct history_notes *n, const char *cause, struct now
     history_end(n->history);
 }
 
-static void record_verdict(struct history_notes *n, const struct ledger_row *r,
+static void record_verdict(struct history_feed *n, const struct ledger_row *r,
                            const struct engine_output *o, size_t *next_row, struct now now)
 {
     struct json_writer *w;
@@ -266,7 +265,7 @@ static void record_verdict(struct history_notes *n, const struct ledger_row *r,
     }
 }
 
-void history_notes_take(struct history_notes *n, const struct engine_output *o, struct now now)
+void history_feed_record(struct history_feed *n, const struct engine_output *o, struct now now)
 {
     size_t next_row = 0;
 
@@ -276,12 +275,12 @@ void history_notes_take(struct history_notes *n, const struct engine_output *o, 
         record_config(n, "same", now);
 }
 
-struct history *history_notes_file(struct history_notes *n)
+struct history *history_feed_history(struct history_feed *n)
 {
     return n->history;
 }
 
-void history_notes_metrics(const struct history_notes *n, struct buf *b)
+void history_feed_metrics(const struct history_feed *n, struct buf *b)
 {
     history_metrics(n->history, b);
 }
@@ -309,7 +308,7 @@ static void on_query_result(struct str json, const struct err *err, void *arg)
         reply.body = json_end(&w);
     }
     if (e != NULL) /* e is NULL if the client has disconnected. */
-        daemon_answer(q->daemon, e, &reply);
+        daemon_reply_direct(q->daemon, e, &reply);
     buf_clear(&b);
     free(q);
 }
@@ -385,14 +384,14 @@ static void reply_error(struct daemon *d, struct exchange *e, int status, const 
 
     json_begin(&w, &b);
     json_put_str(&w, "error", str_from(message));
-    daemon_answer(d, e,
-                  &(struct http_reply){.status = status,
-                                       .content_type = STR("application/json"),
-                                       .body = json_end(&w)});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = status,
+                                             .content_type = STR("application/json"),
+                                             .body = json_end(&w)});
     buf_clear(&b);
 }
 
-void history_notes_request(struct daemon *d, const struct http_request *req, struct exchange *e)
+void history_feed_request(struct daemon *d, const struct http_request *req, struct exchange *e)
 {
     struct history_query query = {.arena = arena_new(0)};
     struct pending_query *q;

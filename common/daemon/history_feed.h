@@ -10,13 +10,13 @@
 struct daemon;
 struct exchange;
 struct http_request;
-struct history_notes;
+struct history_feed;
 
 /* Opens the history. Returns NULL if it is disabled or cannot be created. */
-struct history_notes *history_notes_new(struct loop *loop, const struct history_options *o);
-void history_notes_free(struct history_notes *n);
-void history_notes_take(struct history_notes *n, const struct engine_output *o, struct now now);
+struct history_feed *history_feed_new(struct loop *loop, const struct history_options *o);
+void history_feed_free(struct history_feed *n);
+void history_feed_record(struct history_feed *n, const struct engine_output *o, struct now now);
 /* Returns the underlying history, so that the caller can write other entries. */
-struct history *history_notes_file(struct history_notes *n);
-void history_notes_metrics(const struct history_notes *n, struct buf *b);
-void history_notes_request(struct daemon *d, const struct http_request *req, struct exchange *e);
+struct history *history_feed_history(struct history_feed *n);
+void history_feed_metrics(const struct history_feed *n, struct buf *b);
+void history_feed_request(struct daemon *d, const struct http_request *req, struct exchange *e);

@@ -284,16 +284,16 @@ void io_metrics_add(struct daemon *d, struct buf *b)
     struct log_out_stats logs;
 
     add_metric(b, "alertmanager_config_last_reload_successful", "gauge",
-               "Whether the last configuration load succeeded.", loads_in_force(d));
+               "Whether the last configuration load succeeded.", reload_status_ok(d));
     add_metric(b, "alertmanager_config_last_reload_success_timestamp_seconds", "gauge",
                "Unix time of the last successful load.", 1e-3 * (double)d->config_taken_wall_ms);
-    loads_metrics(d, b);
+    reload_status_metrics(d, b);
     add_metric(b, "tocsin_config_template_faults", "gauge",
                "Templates of the configuration that fail, and doubts about their files.",
                (double)d->template_faults);
     exchanges_metrics(&d->exchanges, b);
     if (d->history != NULL)
-        history_notes_metrics(d->history, b);
+        history_feed_metrics(d->history, b);
     if (d->program->metrics != NULL)
         d->program->metrics(b, d->program->arg);
     add_process(d, b);

@@ -65,7 +65,7 @@ void login_json(const struct daemon *d, const struct http_request *req, struct b
     json_close_object(&w);
 }
 
-bool login_is_over(const struct http_request *req)
+bool login_is_logout_user(const struct http_request *req)
 {
     static const char user[] = LOGOUT_USER ":";
     struct str header = http_request_header(req, "Authorization");
@@ -76,9 +76,9 @@ bool login_is_over(const struct http_request *req)
            str_starts(buf_str(&text), str_from(user));
 }
 
-void login_over_json(const struct http_request *req, struct buf *b)
+void login_logout_json(const struct http_request *req, struct buf *b)
 {
-    bool logged_out = login_is_over(req) || http_request_header(req, "Authorization").n == 0;
+    bool logged_out = login_is_logout_user(req) || http_request_header(req, "Authorization").n == 0;
     struct json_writer w = {.out = b};
 
     JSON_OBJECT(&w, KV("v", 1), kv_bool("over", logged_out));

@@ -22,5 +22,5 @@ void login_json(const struct daemon *d, const struct http_request *req, struct b
  * has dropped its credentials, as {"v":1,"over":true}. */
 #define LOGOUT_USER "logged-out"
 #define LOGOUT_CHECK "check"
-bool login_is_over(const struct http_request *req);
-void login_over_json(const struct http_request *req, struct buf *b);
+bool login_is_logout_user(const struct http_request *req);
+void login_logout_json(const struct http_request *req, struct buf *b);

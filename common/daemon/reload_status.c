@@ -40,7 +40,7 @@ static size_t collect(const struct daemon *d, struct row rows[ROWS_MAX])
     return n;
 }
 
-bool loads_in_force(const struct daemon *d)
+bool reload_status_ok(const struct daemon *d)
 {
     struct row rows[ROWS_MAX];
     size_t n = collect(d, rows);
@@ -51,7 +51,7 @@ bool loads_in_force(const struct daemon *d)
     return good;
 }
 
-void loads_metrics(const struct daemon *d, struct buf *b)
+void reload_status_metrics(const struct daemon *d, struct buf *b)
 {
     static const char name[] = "tocsin_files_failing";
     struct row rows[ROWS_MAX];
@@ -66,7 +66,7 @@ void loads_metrics(const struct daemon *d, struct buf *b)
                     load_state_fails(&rows[i].load));
 }
 
-void loads_json(const struct daemon *d, struct buf *b)
+void reload_status_json(const struct daemon *d, struct buf *b)
 {
     struct row rows[ROWS_MAX];
     size_t n = collect(d, rows);

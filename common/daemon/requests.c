@@ -83,7 +83,7 @@ static void pass_to_engine(struct daemon *d, const struct http_request *req,
 
 /* ---- Requests that the daemon handles without the engine ---- */
 
-void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply *reply)
+void daemon_reply_direct(struct daemon *d, struct exchange *e, const struct http_reply *reply)
 {
     uint64_t id = e->id;
 
@@ -96,10 +96,10 @@ void daemon_answer(struct daemon *d, struct exchange *e, const struct http_reply
 
 static void reply_text(struct daemon *d, struct exchange *e, int status, struct str text)
 {
-    daemon_answer(d, e,
-                  &(struct http_reply){.status = status,
-                                       .content_type = STR("text/plain; charset=utf-8"),
-                                       .body = text});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = status,
+                                             .content_type = STR("text/plain; charset=utf-8"),
+                                             .body = text});
 }
 
 static void redirect(struct daemon *d, struct exchange *e, int status, struct str to,
@@ -112,7 +112,8 @@ static void redirect(struct daemon *d, struct exchange *e, int status, struct st
     if (query.n > 0)
         buf_add_fmt(&location, "?" STR_FMT, STR_ARG(query));
     header.value = buf_str(&location);
-    daemon_answer(d, e, &(struct http_reply){.status = status, .headers = &header, .headers_n = 1});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = status, .headers = &header, .headers_n = 1});
 }
 
 static void reload(struct daemon *d, const struct http_request *req, struct exchange *e)
@@ -122,16 +123,16 @@ static void reload(struct daemon *d, const struct http_request *req, struct exch
     struct buf b CLEARED = BUF_EMPTY;
 
     if (!str_eq_c(req->method, "POST")) {
-        daemon_answer(d, e,
-                      &(struct http_reply){.status = 405,
-                                           .content_type = STR("text/plain; charset=utf-8"),
-                                           .headers = &allow,
-                                           .headers_n = 1,
-                                           .body = STR("Method Not Allowed\n")});
+        daemon_reply_direct(d, e,
+                            &(struct http_reply){.status = 405,
+                                                 .content_type = STR("text/plain; charset=utf-8"),
+                                                 .headers = &allow,
+                                                 .headers_n = 1,
+                                                 .body = STR("Method Not Allowed\n")});
         return;
     }
     if (daemon_reload(d, &err) == 0) {
-        daemon_answer(d, e, &(struct http_reply){.status = 200});
+        daemon_reply_direct(d, e, &(struct http_reply){.status = 200});
         return;
     }
     buf_add_fmt(&b, "failed to reload config: %s\n", err.text);
@@ -142,12 +143,12 @@ static void reply_json(struct daemon *d, struct exchange *e, const struct buf *b
 {
     static const struct http_header no_store = {STR_INIT("Cache-Control"), STR_INIT("no-store")};
 
-    daemon_answer(d, e,
-                  &(struct http_reply){.status = 200,
-                                       .content_type = STR("application/json"),
-                                       .headers = &no_store,
-                                       .headers_n = 1,
-                                       .body = buf_str(b)});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = 200,
+                                             .content_type = STR("application/json"),
+                                             .headers = &no_store,
+                                             .headers_n = 1,
+                                             .body = buf_str(b)});
 }
 
 static void reply_logout(struct daemon *d, const struct http_request *req, struct exchange *e)
@@ -156,12 +157,13 @@ static void reply_logout(struct daemon *d, const struct http_request *req, struc
     struct buf b CLEARED = BUF_EMPTY;
 
     if (str_eq_c(req->query, LOGOUT_CHECK)) {
-        login_over_json(req, &b);
+        login_logout_json(req, &b);
         reply_json(d, e, &b);
-    } else if (login_is_over(req)) {
-        daemon_answer(d, e, &(struct http_reply){.status = 204});
+    } else if (login_is_logout_user(req)) {
+        daemon_reply_direct(d, e, &(struct http_reply){.status = 204});
     } else {
-        daemon_answer(d, e, &(struct http_reply){.status = 401, .headers = &basic, .headers_n = 1});
+        daemon_reply_direct(d, e,
+                            &(struct http_reply){.status = 401, .headers = &basic, .headers_n = 1});
     }
 }
 
@@ -187,7 +189,8 @@ static void redirect_to_view(struct daemon *d, const struct http_request *req, s
     buf_add_fmt(&location, "./#" STR_FMT "%s" STR_FMT, STR_ARG(path), req->query.n > 0 ? "?" : "",
                 STR_ARG(req->query));
     header.value = buf_str(&location);
-    daemon_answer(d, e, &(struct http_reply){.status = 302, .headers = &header, .headers_n = 1});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = 302, .headers = &header, .headers_n = 1});
 }
 
 /* A proxy that serves the web interface without a login still protects /login. The interface sends
@@ -196,7 +199,8 @@ static void redirect_after_login(struct daemon *d, struct exchange *e)
 {
     static const struct http_header back = {STR_INIT("Location"), STR_INIT("./")};
 
-    daemon_answer(d, e, &(struct http_reply){.status = 302, .headers = &back, .headers_n = 1});
+    daemon_reply_direct(d, e,
+                        &(struct http_reply){.status = 302, .headers = &back, .headers_n = 1});
 }
 
 /* Returns true for the history endpoint. A global node serves it under its /api/v1 as well as at
@@ -216,11 +220,11 @@ static bool handle_daemon_endpoint(struct daemon *d, const struct http_request *
 
     if (str_eq_c(path, "/-/reload") && authorized) {
         reload(d, req, e);
-    } else if (str_eq_c(path, LOADS_PATH) && str_eq_c(req->method, "GET") && authorized) {
-        loads_json(d, &b);
+    } else if (str_eq_c(path, RELOAD_STATUS_PATH) && str_eq_c(req->method, "GET") && authorized) {
+        reload_status_json(d, &b);
         reply_json(d, e, &b);
     } else if (is_history_path(d, path) && str_eq_c(req->method, "GET") && authorized) {
-        history_notes_request(d, req, e);
+        history_feed_request(d, req, e);
     } else if (str_eq_c(path, LOGIN_PATH) && str_eq_c(req->method, "GET")) {
         login_json(d, req, &b);
         reply_json(d, e, &b);
@@ -259,7 +263,7 @@ static void reject_cross_origin(struct daemon *d, const struct http_request *req
 
     d->exchanges.cross_origin++;
     reply = http_error(req, 403, STR(CORS_REFUSED), &b);
-    daemon_answer(d, e, &reply);
+    daemon_reply_direct(d, e, &reply);
 }
 
 /* Strips the route prefix from the path. The result has p == NULL if the path is outside the

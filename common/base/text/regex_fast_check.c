@@ -115,6 +115,6 @@ bool regex_plain(struct str pattern, bool *ret_empty)
     const char *p = pattern.n > 0 ? pattern.p : "";
     struct parser r = {.p = p, .end = p + pattern.n};
 
-    return pattern.n <= REGEX_PLAIN_BYTES_MAX && read_alternatives(&r, 0, ret_empty) &&
+    return pattern.n <= REGEX_SIMPLE_BYTES_MAX && read_alternatives(&r, 0, ret_empty) &&
            r.p == r.end;
 }

@@ -9,7 +9,7 @@
 
 #include "common/base/str.h"
 
-#define REGEX_PLAIN_BYTES_MAX 512
+#define REGEX_SIMPLE_BYTES_MAX 512
 
 /* Returns true if the pattern is simple, and then sets *ret_empty to whether ^(?:pattern)$ matches
  * the empty string. */

@@ -56,7 +56,7 @@ struct engine_output engine_step(struct engine *e, const struct engine_input *in
     if (out.o.rows_n > 0) {
         out.o.txn = e->next_txn++;
         if (out.soon_n == out.o.rows_n)
-            out.o.rows_wait_ms = ENGINE_SOON_MS;
+            out.o.rows_wait_ms = ENGINE_ROW_DELAY_MS;
     }
     return out.o;
 }

@@ -375,7 +375,7 @@ uint64_t out_send(struct out *out, const struct engine_send *send);
 /* Reserves a send ID, so that the caller can record it before adding the send. */
 uint64_t out_next_send_id(struct out *out);
 
-#define ENGINE_SOON_MS 50 /* How long rows added with out_put_soon may be delayed. */
+#define ENGINE_ROW_DELAY_MS 50 /* How long rows added with out_put_soon may be delayed. */
 /* Bytes of overhead that each transaction takes in the store's queue. Each row operation adds
  * sizeof(struct row_op). */
 #define ENGINE_TXN_BYTES 64
@@ -385,10 +385,10 @@ uint64_t out_next_send_id(struct out *out);
 void out_put(struct out *out, uint32_t kind, struct str key, struct str value);
 void out_delete(struct out *out, uint32_t kind, struct str key);
 /* Works like out_put, for a row that no reply or send waits for. A transaction that contains only
- * such rows may be delayed by ENGINE_SOON_MS. */
+ * such rows may be delayed by ENGINE_ROW_DELAY_MS. */
 void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value);
 /* Allows the store to delay this step's whole transaction by `ms`, which should be less than
- * ENGINE_SOON_MS. */
+ * ENGINE_ROW_DELAY_MS. */
 void out_let_rows_wait(struct out *out, int64_t ms);
 /* Returns the transaction number that this step's rows have, or will have if any are added. */
 uint64_t out_txn(const struct out *out);
