@@ -11,11 +11,11 @@
  * commands. */
 static int check_mail(const struct engine_mail *m, struct err *err)
 {
-    const struct str texts[] = {m->host, m->port, m->hello, m->from, m->username, m->identity};
+    const struct str strings[] = {m->host, m->port, m->hello, m->from, m->username, m->identity};
     uint64_t port;
 
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-        if (client_has_control(texts[i], 0x20) || texts[i].n > KIB(1))
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++) {
+        if (client_has_control(strings[i], 0x20) || strings[i].n > KIB(1))
             return err_set(err, -EINVAL,
                            "a mail's address, host, greeting or user name holds "
                            "control characters or is too long");
@@ -67,7 +67,7 @@ int client_check_request(const struct client_request *r, struct err *err)
 }
 
 /* Copies s to *at with a terminating NUL, advances *at, and returns the copy. */
-static char *put(char **at, struct str s)
+static char *copy_string(char **at, struct str s)
 {
     char *p = *at;
 
@@ -122,13 +122,13 @@ static void copy_mail(struct call *call, const struct engine_mail *from)
     struct arena *a = arena_new(KIB(1));
     struct engine_mail *m = ARENA_NEW(a, struct engine_mail);
     struct str *to = ARENA_ARRAY(a, struct str, from->to_n);
-    struct str *const texts[] = {&m->host,     &m->port,     &m->hello,  &m->username,
-                                 &m->identity, &m->password, &m->secret, &m->from};
+    struct str *const strings[] = {&m->host,     &m->port,     &m->hello,  &m->username,
+                                   &m->identity, &m->password, &m->secret, &m->from};
 
     *m = *from;
     m->tls = NULL; /* The TLS settings are kept in the queue's transport. */
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        *texts[i] = arena_str(a, *texts[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        *strings[i] = arena_str(a, *strings[i]);
     if (!is_ascii(m->host))
         m->host = ascii_host(m->host, a);
     for (size_t i = 0; i < from->to_n; i++)
@@ -151,12 +151,12 @@ struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms
     for (size_t i = 0; i < r->headers_n; i++) {
         const struct client_header *h = &r->headers[i];
 
-        headers[i].name = (struct str){.p = put(&at, h->name), .n = h->name.n};
-        headers[i].value = (struct str){.p = put(&at, h->value), .n = h->value.n};
+        headers[i].name = (struct str){.p = copy_string(&at, h->name), .n = h->name.n};
+        headers[i].value = (struct str){.p = copy_string(&at, h->value), .n = h->value.n};
     }
     call->spec = (struct client_call_spec){
-        .method = put(&at, method_of(r)),
-        .url = put(&at, r->url),
+        .method = copy_string(&at, method_of(r)),
+        .url = copy_string(&at, r->url),
         .headers = headers,
         .headers_n = r->headers_n,
         .connect_timeout_ms = r->connect_timeout_ms > 0 ? r->connect_timeout_ms : r->timeout_ms,
@@ -164,12 +164,12 @@ struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms
             r->response_bytes_max > 0 ? r->response_bytes_max : CLIENT_RESPONSE_BYTES_DEFAULT,
         .arg = call,
     };
-    call->spec.body = (struct str){.p = put(&at, r->body), .n = r->body.n};
+    call->spec.body = (struct str){.p = copy_string(&at, r->body), .n = r->body.n};
     call->id = r->id;
     call->bytes = bytes;
     call->sent_mono_ms = now_mono_ms;
     call->due_mono_ms = now_mono_ms + r->timeout_ms;
-    call->own_ms = r->receiver ? r->timeout_ms : 0;
+    call->attempt_timeout_ms = r->receiver ? r->timeout_ms : 0;
     if (r->mail != NULL)
         copy_mail(call, r->mail);
     return call;
@@ -177,7 +177,7 @@ struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms
 
 void client_call_free(struct call *call)
 {
-    client_profile_unref(call->token_of);
+    client_profile_unref(call->token_profile);
     arena_free(call->mail_arena);
     free(call->url);
     free(call);

@@ -35,7 +35,7 @@ static bool has_room(const struct client *c, const struct request_queue *l)
     return l->in_flight - l->slow < c->opt.queue_connections;
 }
 
-void client_queue_refile(struct client *c, struct request_queue *l)
+void client_queue_update(struct client *c, struct request_queue *l)
 {
     bool ready = l->queued > 0 && has_room(c, l) && !l->waits_for_token;
 
@@ -60,9 +60,9 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
                                        struct str origin, struct client_profile *profile,
                                        struct client_transport *transport)
 {
-    const uintptr_t whose[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport};
+    const uintptr_t identity[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport};
     size_t peer_n = r->tls != NULL ? r->peer.n : 0;
-    size_t n = r->queue.n + 1 + origin.n + 1 + sizeof(whose) + peer_n;
+    size_t n = r->queue.n + 1 + origin.n + 1 + sizeof(identity) + peer_n;
     struct request_queue *l = xcalloc(1, sizeof(*l) + n + 1), *found;
     struct buf key;
 
@@ -71,7 +71,7 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
     buf_add_char(&key, '\0');
     buf_add_str(&key, origin);
     buf_add_char(&key, '\0');
-    buf_add(&key, whose, sizeof(whose));
+    buf_add(&key, identity, sizeof(identity));
     buf_add(&key, r->peer.p, peer_n);
     HASH_FIND(hh, c->queues, key.p, key.n, found);
     if (found != NULL) {
@@ -94,7 +94,7 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
 static void pool_entry_free(struct client *c, struct pool_entry *e)
 {
     TAILQ_REMOVE(&c->pools, e, link);
-    c->connections_gone += client_pool_connections(e->pool);
+    c->freed_pool_connections += client_pool_connections(e->pool);
     client_pool_free(e->pool);
     free(e);
 }
@@ -105,7 +105,7 @@ static void set_timer(struct client *c)
 
     if (c->stats.in_flight == 0)
         next_ms = min_i64(next_ms, c->sweep_mono_ms);
-    loop_timer_set(&c->timer, TAILQ_EMPTY(&c->broken) ? next_ms : loop_now(c->loop).mono_ms);
+    loop_timer_set(&c->timer, TAILQ_EMPTY(&c->failed_calls) ? next_ms : loop_now(c->loop).mono_ms);
 }
 
 /* Frees pools that are no longer needed, which closes their connections. A pool with outdated
@@ -121,9 +121,9 @@ static void on_idle(void *arg)
         return;
     c->sweep_mono_ms = TIME_NEVER;
     TAILQ_FOREACH_SAFE (e, &c->pools, link, next) {
-        int64_t until = client_pool_kept_until_mono_ms(e->pool);
+        int64_t until = client_pool_expiry_mono_ms(e->pool);
 
-        if (client_pool_busy(e->pool) > 0 || client_pool_fits(e->pool, NULL, STR_EMPTY, NULL))
+        if (client_pool_busy(e->pool) > 0 || client_pool_matches(e->pool, NULL, STR_EMPTY, NULL))
             continue;
         if (until <= now || client_pool_stale(e->pool))
             pool_entry_free(c, e);
@@ -154,7 +154,8 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
     struct pool_entry *e;
 
     TAILQ_FOREACH (e, &c->pools, link)
-        if (client_pool_fits(e->pool, l->tls, l->peer, l->transport) && !client_pool_stale(e->pool))
+        if (client_pool_matches(e->pool, l->tls, l->peer, l->transport) &&
+            !client_pool_stale(e->pool))
             return e->pool;
     if (client_pool_new(&opt, &pool, err) < 0)
         return NULL;
@@ -166,8 +167,8 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
 
 /* ---- Calls ---- */
 
-/* Removes a call from its queue. The caller must then call client_queue_refile. */
-static void unqueue(struct client *c, struct call *call)
+/* Removes a call from its queue. The caller must then call client_queue_update. */
+static void dequeue(struct client *c, struct call *call)
 {
     TAILQ_REMOVE(&call->queue->calls, call, link);
     heap_remove(&c->deadlines, &call->deadline);
@@ -179,30 +180,30 @@ static void unqueue(struct client *c, struct call *call)
 
 /* Marks a call that could not be started as failed. It counts as in flight until its result is
  * delivered. */
-static void break_call(struct client *c, struct call *call, enum client_outcome outcome,
-                       const char *why)
+static void fail_call(struct client *c, struct call *call, enum client_outcome outcome,
+                      const char *why)
 {
-    call->state = CALL_BROKEN;
+    call->state = CALL_FAILED;
     call->outcome = outcome;
     (void)snprintf(call->error, sizeof(call->error), "%s", why);
-    TAILQ_INSERT_TAIL(&c->broken, call, link);
+    TAILQ_INSERT_TAIL(&c->failed_calls, call, link);
 }
 
-static void take_on(struct client *c, struct call *call)
+static void begin_in_flight(struct client *c, struct call *call)
 {
     int64_t now_ms = loop_now(c->loop).mono_ms;
 
-    unqueue(c, call);
-    if (call->own_ms > 0)
-        call->due_mono_ms = now_ms + call->own_ms;
+    dequeue(c, call);
+    if (call->attempt_timeout_ms > 0)
+        call->due_mono_ms = now_ms + call->attempt_timeout_ms;
     call->queue->in_flight++;
     c->stats.in_flight++;
     call->state = CALL_IN_FLIGHT;
     heap_set(&c->deadlines, &call->deadline, now_ms + c->opt.patience_ms);
 }
 
-/* Removes a call from the in-flight counts. The caller must then call client_queue_refile. */
-static void take_off(struct client *c, struct call *call)
+/* Removes a call from the in-flight counts. The caller must then call client_queue_update. */
+static void end_in_flight(struct client *c, struct call *call)
 {
     heap_remove(&c->deadlines, &call->deadline);
     call->queue->in_flight--;
@@ -213,7 +214,7 @@ static void take_off(struct client *c, struct call *call)
 
 /* Marks a call as slow, which frees its slot in its queue. Slow calls are limited to half of
  * in_flight_max, so that hung receivers cannot delay the others. */
-static void lose_patience(struct client *c, struct call *call)
+static void mark_slow(struct client *c, struct call *call)
 {
     if (c->slow >= c->opt.in_flight_max / 2) {
         heap_set(&c->deadlines, &call->deadline, loop_now(c->loop).mono_ms + c->opt.patience_ms);
@@ -223,7 +224,7 @@ static void lose_patience(struct client *c, struct call *call)
     call->slow = true;
     call->queue->slow++;
     c->slow++;
-    client_queue_refile(c, call->queue);
+    client_queue_update(c, call->queue);
 }
 
 void client_fail_queued(struct client *c, struct request_queue *l, enum client_outcome outcome,
@@ -232,8 +233,8 @@ void client_fail_queued(struct client *c, struct request_queue *l, enum client_o
     struct call *call;
 
     while ((call = TAILQ_FIRST(&l->calls)) != NULL) {
-        take_on(c, call);
-        break_call(c, call, outcome, why);
+        begin_in_flight(c, call);
+        fail_call(c, call, outcome, why);
     }
 }
 
@@ -251,13 +252,13 @@ void client_pump(struct client *c)
             enum client_outcome outcome = CLIENT_FAILED;
             struct err err;
 
-            take_on(c, call);
+            begin_in_flight(c, call);
             /* The failure is reported later from the timer, because on_done must not run inside
              * client_send. */
             if (client_hop_start(c, call, &outcome, &err) < 0)
-                break_call(c, call, outcome, err.text);
+                fail_call(c, call, outcome, err.text);
         }
-        client_queue_refile(c, l);
+        client_queue_update(c, l);
     }
     set_timer(c);
 }
@@ -267,9 +268,9 @@ static void deliver_result(struct client *c, struct call *call, struct client_re
     r->id = call->id;
     r->took_ms = max_i64(loop_now(c->loop).mono_ms - call->sent_mono_ms, 0);
     HASH_DEL(c->calls, call);
-    client_queue_refile(c, call->queue);
+    client_queue_update(c, call->queue);
     c->delivering++;
-    if (call->token_of != NULL) {
+    if (call->token_profile != NULL) {
         client_on_token(c, call, r);
     } else {
         c->stats.done[r->outcome]++;
@@ -281,7 +282,7 @@ static void deliver_result(struct client *c, struct call *call, struct client_re
 
 void client_end_call(struct client *c, struct call *call, struct client_result *r)
 {
-    take_off(c, call);
+    end_in_flight(c, call);
     deliver_result(c, call, r);
     client_pump(c);
 }
@@ -307,18 +308,18 @@ static void on_timer(void *arg)
     struct call *call;
     bool for_token;
 
-    while ((call = TAILQ_FIRST(&c->broken)) != NULL) {
-        TAILQ_REMOVE(&c->broken, call, link);
-        take_off(c, call);
+    while ((call = TAILQ_FIRST(&c->failed_calls)) != NULL) {
+        TAILQ_REMOVE(&c->failed_calls, call, link);
+        end_in_flight(c, call);
         deliver_unsent(c, call, call->outcome, call->error, false);
     }
     while (heap_next_ms(&c->deadlines) <= loop_now(c->loop).mono_ms) {
         call = CONTAINER_OF(heap_first(&c->deadlines), struct call, deadline);
         if (call->state != CALL_QUEUED) {
-            lose_patience(c, call);
+            mark_slow(c, call);
             continue;
         }
-        unqueue(c, call);
+        dequeue(c, call);
         for_token = call->queue->waits_for_token;
         deliver_unsent(c, call, CLIENT_TIMEOUT,
                        for_token ? "time ran out while waiting for a token"
@@ -335,7 +336,7 @@ void client_hurry(struct client *c)
 {
     struct pool_entry *e = c->delivering == 0 ? TAILQ_FIRST(&c->pools) : NULL;
 
-    while (e != NULL && !client_pool_hurry(e->pool))
+    while (e != NULL && !client_pool_flush(e->pool))
         e = TAILQ_NEXT(e, link);
 }
 
@@ -361,7 +362,7 @@ void client_enqueue(struct client *c, struct call *call, struct request_queue *l
     l->queued_bytes += call->bytes;
     c->stats.queued++;
     c->stats.queued_bytes += call->bytes;
-    client_queue_refile(c, l);
+    client_queue_update(c, l);
 }
 
 static int check_new(const struct client *c, const struct client_request *r,
@@ -382,8 +383,8 @@ static int check_new(const struct client *c, const struct client_request *r,
 
 /* Determines the request's profile and transport and returns its queue, creating it if
  * necessary. */
-static struct request_queue *file(struct client *c, const struct client_request *r,
-                                  const struct client_origin *origin)
+static struct request_queue *queue_for_request(struct client *c, const struct client_request *r,
+                                               const struct client_origin *origin)
 {
     struct client_profile *profile = NULL;
     struct client_transport *transport = NULL;
@@ -425,12 +426,12 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
     rc = check_new(c, &escaped, &origin, err);
     if (rc < 0)
         goto out;
-    l = file(c, &escaped, &origin);
+    l = queue_for_request(c, &escaped, &origin);
     if (is_full(c, l, client_call_bytes(&escaped))) {
         c->stats.refused_full++;
         rc = err_set(err, -ENOSPC, "the queue is full: %zu requests of %zu bytes wait",
                      c->stats.queued, c->stats.queued_bytes);
-        client_queue_refile(c, l); /* Free the queue if it was created only for this request. */
+        client_queue_update(c, l); /* Free the queue if it was created only for this request. */
         goto out;
     }
     call = client_call_new(&escaped, loop_now(c->loop).mono_ms);
@@ -447,15 +448,15 @@ out:
 }
 
 /* Aborts a call and removes it from everything except the ID table. The caller must then call
- * client_queue_refile. */
+ * client_queue_update. */
 static void withdraw(struct client *c, struct call *call)
 {
     switch (call->state) {
     case CALL_QUEUED:
-        unqueue(c, call);
+        dequeue(c, call);
         return;
-    case CALL_BROKEN:
-        TAILQ_REMOVE(&c->broken, call, link);
+    case CALL_FAILED:
+        TAILQ_REMOVE(&c->failed_calls, call, link);
         break;
     case CALL_IN_FLIGHT:
         if (call->smtp != NULL)
@@ -464,7 +465,7 @@ static void withdraw(struct client *c, struct call *call)
             client_pool_abort(call->pool, call->transfer);
         break;
     }
-    take_off(c, call);
+    end_in_flight(c, call);
 }
 
 bool client_cancel(struct client *c, uint64_t id)
@@ -477,7 +478,7 @@ bool client_cancel(struct client *c, uint64_t id)
     withdraw(c, call);
     HASH_DEL(c->calls, call);
     c->stats.cancelled++;
-    client_queue_refile(c, call->queue);
+    client_queue_update(c, call->queue);
     client_call_free(call);
     client_pump(c);
     return true;
@@ -488,7 +489,7 @@ void client_stats_get(const struct client *c, struct client_stats *ret)
     struct pool_entry *e;
 
     *ret = c->stats;
-    ret->connections = c->connections_gone;
+    ret->connections = c->freed_pool_connections;
     TAILQ_FOREACH (e, &c->pools, link)
         ret->connections += client_pool_connections(e->pool);
 }
@@ -521,9 +522,9 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
     c->user_agent =
         xstrdup(c->opt.user_agent != NULL ? c->opt.user_agent : "tocsin/" TOCSIN_VERSION);
     c->opt.user_agent = c->user_agent;
-    c->everywhere = xcalloc(1, sizeof(*c->everywhere));
+    c->allow_all = xcalloc(1, sizeof(*c->allow_all));
     if (c->opt.destinations == NULL)
-        c->opt.destinations = c->everywhere;
+        c->opt.destinations = c->allow_all;
     c->transports = client_transports_new();
     c->profiles = client_profiles_new(c->transports);
     c->sessions = smtp_sessions_new();
@@ -532,7 +533,7 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
     c->arg = arg;
     TAILQ_INIT(&c->ready);
     TAILQ_INIT(&c->pools);
-    TAILQ_INIT(&c->broken);
+    TAILQ_INIT(&c->failed_calls);
     heap_init(&c->deadlines);
     c->sweep_mono_ms = TIME_NEVER;
     loop_timer_init(&c->timer, loop, on_timer, c);
@@ -551,7 +552,7 @@ void client_free(struct client *c)
     HASH_ITER (hh, c->calls, call, next) {
         withdraw(c, call);
         HASH_DEL(c->calls, call);
-        client_queue_refile(c, call->queue);
+        client_queue_update(c, call->queue);
         client_call_free(call);
     }
     while ((e = TAILQ_FIRST(&c->pools)) != NULL)
@@ -562,7 +563,7 @@ void client_free(struct client *c)
     client_transports_free(c->transports);
     loop_timer_cancel(&c->timer);
     heap_clear(&c->deadlines);
-    free(c->everywhere);
+    free(c->allow_all);
     free(c->user_agent);
     free(c);
 }

@@ -17,14 +17,14 @@
 enum call_state {
     CALL_QUEUED,
     CALL_IN_FLIGHT,
-    CALL_BROKEN, /* The call failed to start, and the loop has yet to call on_done. */
+    CALL_FAILED, /* The call failed to start, and the loop has yet to call on_done. */
 };
 
 /* A request accepted by the client. Its strings follow it in the same allocation. */
 struct call {
     UT_hash_handle hh; /* Entry in client.calls, keyed by ID. */
     uint64_t id;
-    TAILQ_ENTRY(call) link; /* Entry in queue.calls or client.broken. */
+    TAILQ_ENTRY(call) link; /* Entry in queue.calls or client.failed_calls. */
     /* Entry in client.deadlines. This is the timeout while the call is queued, and the time at
      * which it becomes slow while it is in flight. */
     struct heap_node deadline;
@@ -40,19 +40,19 @@ struct call {
     int64_t sent_mono_ms;         /* Time of client_send. */
     int64_t due_mono_ms;
     /* If greater than 0, the timeout restarts with this duration when the call leaves the queue. */
-    int64_t own_ms;
-    enum client_outcome outcome; /* Result to report in CALL_BROKEN. */
-    char error[256];             /* Error message to report in CALL_BROKEN. */
+    int64_t attempt_timeout_ms;
+    enum client_outcome outcome; /* Result to report in CALL_FAILED. */
+    char error[256];             /* Error message to report in CALL_FAILED. */
 
     /* State of the redirect chain. */
     unsigned redirects;
     char *url; /* Target of the last redirect, owned by the call. NULL if spec.url applies. */
     bool is_get, left_host;
-    bool direct;         /* True if the last hop did not use a proxy. */
-    enum client_way way; /* Connection requirement for the next hop. */
+    bool direct;                     /* True if the last hop did not use a proxy. */
+    enum client_conn_mode conn_mode; /* Connection requirement for the next hop. */
 
     /* For a token request, a reference to the profile that needs the token. */
-    struct client_profile *token_of;
+    struct client_profile *token_profile;
     struct arena *mail_arena; /* For an email, the memory for `mail`. Owned by the call. */
     struct engine_mail *mail;
     struct smtp *smtp; /* SMTP session, set once the connection is established. */
@@ -87,7 +87,7 @@ struct client {
     struct loop *loop;
     struct client_options opt;
     /* Allows all destinations. Used if opt.destinations is not given. */
-    struct destinations *everywhere;
+    struct destinations *allow_all;
     char *user_agent;
     client_on_done on_done;
     void *arg;
@@ -99,16 +99,16 @@ struct client {
     struct request_queue *queues;
     TAILQ_HEAD(, request_queue) ready;
     TAILQ_HEAD(, pool_entry) pools;
-    struct call_list broken;
+    struct call_list failed_calls;
     size_t slow; /* Number of slow calls in all queues. */
     struct heap deadlines;
     int64_t sweep_mono_ms; /* Time at which the next unused pool expires, or TIME_NEVER. */
-    /* Fires at the earliest call deadline or pool expiry, or immediately if `broken` is not
+    /* Fires at the earliest call deadline or pool expiry, or immediately if `failed_calls` is not
      * empty. */
     struct loop_timer timer;
-    unsigned delivering;       /* Nonzero while on_done is running. */
-    uint64_t connections_gone; /* Connections opened by pools that have since been freed. */
-    uint64_t own_ids;          /* Number of IDs assigned to internal requests. */
+    unsigned delivering;             /* Nonzero while on_done is running. */
+    uint64_t freed_pool_connections; /* Connections opened by pools that have since been freed. */
+    uint64_t internal_ids;           /* Number of IDs assigned to internal requests. */
     struct client_stats stats;
 };
 
@@ -117,7 +117,7 @@ struct client {
 /* Delivers the result of a call whose transfer has finished, and frees the call. */
 void client_end_call(struct client *c, struct call *call, struct client_result *r);
 /* Updates the queue's membership in the ready list. Frees the queue if it has no calls. */
-void client_queue_refile(struct client *c, struct request_queue *l);
+void client_queue_update(struct client *c, struct request_queue *l);
 void client_fail_queued(struct client *c, struct request_queue *l, enum client_outcome outcome,
                         const char *why);
 void client_pump(struct client *c);

@@ -6,7 +6,7 @@
 struct client_address {
     UT_hash_handle hh;
     char ip[IP_TEXT_BYTES];
-    int64_t instead_until_mono_ms; /* End of the fallback period, or 0 to use DNS. */
+    int64_t fallback_until_mono_ms; /* End of the fallback period, or 0 to use DNS. */
     char host[];
 };
 
@@ -45,27 +45,27 @@ void client_address_reached(struct client_address **all, struct str host, const 
     (void)snprintf(a->ip, sizeof(a->ip), "%s", ip);
 }
 
-bool client_address_lost(struct client_address **all, struct str host, int64_t now_mono_ms)
+bool client_address_lookup_failed(struct client_address **all, struct str host, int64_t now_mono_ms)
 {
     struct client_address *a = find(all, host);
 
     if (a != NULL)
-        a->instead_until_mono_ms = now_mono_ms + CLIENT_ADDRESS_INSTEAD_MS;
+        a->fallback_until_mono_ms = now_mono_ms + CLIENT_ADDRESS_FALLBACK_MS;
     return a != NULL;
 }
 
-const char *client_address_instead(struct client_address *const *all, struct str host,
-                                   int64_t now_mono_ms)
+const char *client_address_fallback(struct client_address *const *all, struct str host,
+                                    int64_t now_mono_ms)
 {
     const struct client_address *a = find(all, host);
 
-    return a != NULL && now_mono_ms < a->instead_until_mono_ms ? a->ip : NULL;
+    return a != NULL && now_mono_ms < a->fallback_until_mono_ms ? a->ip : NULL;
 }
 
-void client_address_missed(struct client_address **all, struct str host)
+void client_address_unreachable(struct client_address **all, struct str host)
 {
     struct client_address *a = find(all, host);
 
     if (a != NULL)
-        a->instead_until_mono_ms = 0;
+        a->fallback_until_mono_ms = 0;
 }

@@ -42,7 +42,8 @@ static void visit_list(struct config_visit *v, struct str_list *l)
 }
 
 /* Returns an arena copy of the visited struct when copying, and otherwise the original pointer. */
-static const void *kept(struct config_visit *v, const void *from, const void *visited, size_t size)
+static const void *copy_or_original(struct config_visit *v, const void *from, const void *visited,
+                                    size_t size)
 {
     if (v->arena == NULL)
         return from;
@@ -51,12 +52,12 @@ static const void *kept(struct config_visit *v, const void *from, const void *vi
 
 void visit_tls(struct config_visit *v, struct tls_config *c)
 {
-    struct str *const texts[] = {&c->ca,        &c->cert,        &c->key,         &c->ca_file,
-                                 &c->cert_file, &c->key_file,    &c->ca_ref,      &c->cert_ref,
-                                 &c->key_ref,   &c->server_name, &c->min_version, &c->max_version};
+    struct str *const strings[] = {
+        &c->ca,     &c->cert,     &c->key,     &c->ca_file,     &c->cert_file,   &c->key_file,
+        &c->ca_ref, &c->cert_ref, &c->key_ref, &c->server_name, &c->min_version, &c->max_version};
 
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        visit_str(v, texts[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
     visit_bool(v, c->insecure_skip_verify);
 }
 
@@ -90,12 +91,12 @@ void visit_proxy(struct config_visit *v, struct proxy_config *c)
 static const struct basic_auth *visit_basic(struct config_visit *v, const struct basic_auth *from)
 {
     struct basic_auth c = *from;
-    struct str *const texts[] = {&c.username, &c.username_file, &c.username_ref,
-                                 &c.password, &c.password_file, &c.password_ref};
+    struct str *const strings[] = {&c.username, &c.username_file, &c.username_ref,
+                                   &c.password, &c.password_file, &c.password_ref};
 
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        visit_str(v, texts[i]);
-    return kept(v, from, &c, sizeof(c));
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
+    return copy_or_original(v, from, &c, sizeof(c));
 }
 
 static const struct authorization *visit_authorization(struct config_visit *v,
@@ -107,7 +108,7 @@ static const struct authorization *visit_authorization(struct config_visit *v,
     visit_str(v, &c.credentials);
     visit_str(v, &c.credentials_file);
     visit_str(v, &c.credentials_ref);
-    return kept(v, from, &c, sizeof(c));
+    return copy_or_original(v, from, &c, sizeof(c));
 }
 
 static void visit_labels(struct config_visit *v, struct labels *l)
@@ -140,29 +141,29 @@ static const struct oauth2_config *visit_oauth2(struct config_visit *v,
                                                 const struct oauth2_config *from)
 {
     struct oauth2_config c = *from;
-    struct str *const texts[] = {&c.client_id,
-                                 &c.client_secret,
-                                 &c.client_secret_file,
-                                 &c.client_secret_ref,
-                                 &c.key_id,
-                                 &c.key,
-                                 &c.key_file,
-                                 &c.key_ref,
-                                 &c.grant_type,
-                                 &c.signature_algorithm,
-                                 &c.iss,
-                                 &c.audience,
-                                 &c.token_url};
+    struct str *const strings[] = {&c.client_id,
+                                   &c.client_secret,
+                                   &c.client_secret_file,
+                                   &c.client_secret_ref,
+                                   &c.key_id,
+                                   &c.key,
+                                   &c.key_file,
+                                   &c.key_ref,
+                                   &c.grant_type,
+                                   &c.signature_algorithm,
+                                   &c.iss,
+                                   &c.audience,
+                                   &c.token_url};
 
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        visit_str(v, texts[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
     visit_claims(v, c.claims);
     visit_list(v, &c.scopes);
     visit_labels(v, &c.endpoint_params);
     visit_tls(v, &c.tls);
     visit_proxy(v, &c.proxy);
     c.claims = NULL;
-    return kept(v, from, &c, sizeof(c));
+    return copy_or_original(v, from, &c, sizeof(c));
 }
 
 static void visit_headers(struct config_visit *v, struct config_map *m)

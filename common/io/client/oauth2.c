@@ -10,14 +10,14 @@
 /* Whether the client ID and secret are sent in the Authorization header or as form parameters.
  * Servers support either or both, so the client tries them in that order and remembers the one that
  * works. */
-enum style { STYLE_UNKNOWN, STYLE_TRY_PARAMETERS, STYLE_HEADER, STYLE_PARAMETERS };
+enum auth_style { STYLE_UNKNOWN, STYLE_TRY_PARAMETERS, STYLE_HEADER, STYLE_PARAMETERS };
 
 struct oauth2 {
     const struct oauth2_config *c;
     bool jwt;
     struct buf claims; /* Additional JWT claims as a JSON object, or empty. */
     struct client_transport *transport;
-    enum style style;
+    enum auth_style auth_style;
     bool fetching;
     struct file_mark mark; /* State of the secret file when the token was fetched. */
     struct buf token;      /* Token with its type prefix, or empty if there is none. */
@@ -113,8 +113,8 @@ static struct str scope(const struct oauth2_config *c, struct arena *a)
     return all;
 }
 
-static int ask_with_credentials(struct oauth2 *o, struct form *f, struct arena *a,
-                                struct oauth2_request *ret, struct err *err)
+static int add_client_credentials(struct oauth2 *o, struct form *f, struct arena *a,
+                                  struct oauth2_request *ret, struct err *err)
 {
     struct str secret = STR_EMPTY;
     int r;
@@ -125,7 +125,7 @@ static int ask_with_credentials(struct oauth2 *o, struct form *f, struct arena *
                       a, &secret, err);
     if (r < 0)
         return r;
-    if (o->style == STYLE_UNKNOWN || o->style == STYLE_HEADER) {
+    if (o->auth_style == STYLE_UNKNOWN || o->auth_style == STYLE_HEADER) {
         ret->authorization =
             client_basic(form_escape(o->c->client_id, a), form_escape(secret, a), a);
         return 0;
@@ -136,8 +136,8 @@ static int ask_with_credentials(struct oauth2 *o, struct form *f, struct arena *
     return 0;
 }
 
-static int ask_with_assertion(struct oauth2 *o, struct form *f, int64_t now_wall_ms,
-                              struct arena *a, struct err *err)
+static int add_jwt_assertion(struct oauth2 *o, struct form *f, int64_t now_wall_ms, struct arena *a,
+                             struct err *err)
 {
     const struct oauth2_config *c = o->c;
     struct jwt jwt = {.algorithm = c->signature_algorithm,
@@ -163,8 +163,8 @@ static int ask_with_assertion(struct oauth2 *o, struct form *f, int64_t now_wall
     return r;
 }
 
-int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a, struct oauth2_request *ret,
-               struct err *err)
+int oauth2_build_request(struct oauth2 *o, int64_t now_wall_ms, struct arena *a,
+                         struct oauth2_request *ret, struct err *err)
 {
     struct form f;
     struct str all_scopes = scope(o->c, a);
@@ -178,11 +178,11 @@ int oauth2_ask(struct oauth2 *o, int64_t now_wall_ms, struct arena *a, struct oa
     /* Record the stamp before reading the file, so that any later change is detected. */
     file_mark_take(secret_path(o), &o->mark);
     if (o->jwt)
-        r = ask_with_assertion(o, &f, now_wall_ms, a, err);
+        r = add_jwt_assertion(o, &f, now_wall_ms, a, err);
     if (r == 0)
         r = add_params(&f, &o->c->endpoint_params, err);
     if (r == 0 && !o->jwt)
-        r = ask_with_credentials(o, &f, a, ret, err);
+        r = add_client_credentials(o, &f, a, ret, err);
     if (r == 0 && f.overflow)
         r = err_set(err, -EINVAL, "oauth2: more than %d parameters", FORM_PAIRS_MAX);
     if (r < 0)
@@ -200,7 +200,7 @@ struct token {
 };
 
 /* Returns expires_in, which some servers send as a string, or 0 if it is missing or invalid. */
-static int64_t seconds(struct json_object *o)
+static int64_t parse_expires_in(struct json_object *o)
 {
     struct json_object *v = json_find_nocase(o, "expires_in");
     int64_t s = 0;
@@ -216,7 +216,7 @@ static int64_t seconds(struct json_object *o)
     return clamp_i64(s, 0, INT32_MAX);
 }
 
-static int read_json(struct str body, struct arena *a, struct token *ret, struct err *err)
+static int parse_json_response(struct str body, struct arena *a, struct token *ret, struct err *err)
 {
     struct json_object *o = NULL;
     int r = json_parse(body, (struct json_opt){.ignore_trailing = true}, &o, NULL);
@@ -226,7 +226,7 @@ static int read_json(struct str body, struct arena *a, struct token *ret, struct
                             INTO("token_type", &ret->type), INTO("error", &ret->error)) < 0))
         r = -EINVAL;
     if (r == 0) {
-        ret->expires_in_s = seconds(o);
+        ret->expires_in_s = parse_expires_in(o);
         ret->access = arena_str(a, ret->access);
         ret->type = arena_str(a, ret->type);
         ret->error = arena_str(a, ret->error);
@@ -235,7 +235,7 @@ static int read_json(struct str body, struct arena *a, struct token *ret, struct
     return r < 0 ? err_set(err, -EINVAL, "oauth2: the answer can't be read") : 0;
 }
 
-static int read_form(struct str body, struct arena *a, struct token *ret)
+static int parse_form_response(struct str body, struct arena *a, struct token *ret)
 {
     struct str s = form_find(body, STR("expires_in"), a);
 
@@ -248,18 +248,18 @@ static int read_form(struct str body, struct arena *a, struct token *ret)
     return 0;
 }
 
-static int read_answer(const struct client_result *r, struct arena *a, struct token *ret,
-                       struct err *err)
+static int parse_response(const struct client_result *r, struct arena *a, struct token *ret,
+                          struct err *err)
 {
     struct str type = str_trim(str_sub(r->content_type, 0, str_find_char(r->content_type, ';')));
 
     if (str_eq_nocase(type, STR("application/x-www-form-urlencoded")) ||
         str_eq_nocase(type, STR("text/plain")))
-        return read_form(r->body, a, ret);
-    return read_json(r->body, a, ret, err);
+        return parse_form_response(r->body, a, ret);
+    return parse_json_response(r->body, a, ret, err);
 }
 
-static struct str normal_type(struct str type)
+static struct str normalize_token_type(struct str type)
 {
     static const struct str known[] = {STR_INIT("Bearer"), STR_INIT("MAC"), STR_INIT("Basic")};
 
@@ -272,7 +272,7 @@ static struct str normal_type(struct str type)
 
 /* Returns true if s looks like an error code from RFC 6749 §5.2. Only such codes are included in
  * error messages, never other text from the server. */
-static bool is_error_word(struct str s)
+static bool is_error_code(struct str s)
 {
     for (size_t i = 0; i < s.n; i++) {
         if (!((s.p[i] >= 'a' && s.p[i] <= 'z') || s.p[i] == '_'))
@@ -281,16 +281,16 @@ static bool is_error_word(struct str s)
     return s.n > 0 && s.n <= 40;
 }
 
-static int refused(const struct client_result *r, const struct token *t, struct err *err)
+static int rejection_error(const struct client_result *r, const struct token *t, struct err *err)
 {
-    if (is_error_word(t->error))
+    if (is_error_code(t->error))
         return err_set(err, -EACCES, "oauth2: the request for a token was answered %d: " STR_FMT,
                        r->status, STR_ARG(t->error));
     return err_set(err, -EACCES, "oauth2: the request for a token was answered %d", r->status);
 }
 
-static int take_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
-                      struct arena *a, struct err *err)
+static int store_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
+                       struct arena *a, struct err *err)
 {
     struct token t = {.access = STR_EMPTY, .type = STR_EMPTY, .error = STR_EMPTY};
     struct client_header h = {.name = STR("Authorization")};
@@ -299,9 +299,9 @@ static int take_token(struct oauth2 *o, const struct client_result *r, int64_t n
 
     if (r->outcome != CLIENT_OK)
         return err_set(err, -EIO, "oauth2: the request for a token: %s", r->error);
-    rc = read_answer(r, a, &t, err);
+    rc = parse_response(r, a, &t, err);
     if (r->status < 200 || r->status > 299 || t.error.n > 0)
-        return refused(r, &t, err);
+        return rejection_error(r, &t, err);
     if (rc < 0)
         return rc;
     if (t.access.n == 0)
@@ -309,41 +309,42 @@ static int take_token(struct oauth2 *o, const struct client_result *r, int64_t n
     if (t.access.n > OAUTH2_TOKEN_BYTES_MAX)
         return err_set(err, -EINVAL, "oauth2: the token is longer than %zu bytes",
                        OAUTH2_TOKEN_BYTES_MAX);
-    h.value = arena_fmt(a, STR_FMT " " STR_FMT, STR_ARG(normal_type(t.type)), STR_ARG(t.access));
+    h.value =
+        arena_fmt(a, STR_FMT " " STR_FMT, STR_ARG(normalize_token_type(t.type)), STR_ARG(t.access));
     if (client_check_header(&h, NULL) < 0)
         return err_set(err, -EINVAL, "oauth2: the token holds control characters");
     buf_reset(&o->token);
     buf_add_str(&o->token, h.value);
-    left_ms = max_i64(t.expires_in_s * MS_PER_S - OAUTH2_EARLY_MS, OAUTH2_SHORTEST_MS);
+    left_ms = max_i64(t.expires_in_s * MS_PER_S - OAUTH2_EXPIRY_MARGIN_MS, OAUTH2_MIN_LIFETIME_MS);
     o->until_mono_ms = t.expires_in_s > 0 ? now_mono_ms + left_ms : TIME_NEVER;
     return 0;
 }
 
-void oauth2_give_up(struct oauth2 *o)
+void oauth2_cancel_fetch(struct oauth2 *o)
 {
     o->fetching = false;
 }
 
-enum oauth2_verdict oauth2_answer(struct oauth2 *o, const struct client_result *r,
-                                  int64_t now_mono_ms, struct err *err)
+enum oauth2_result oauth2_handle_response(struct oauth2 *o, const struct client_result *r,
+                                          int64_t now_mono_ms, struct err *err)
 {
     struct arena *a = arena_new(0);
-    int rc = take_token(o, r, now_mono_ms, a, err);
+    int rc = store_token(o, r, now_mono_ms, a, err);
 
     arena_free(a);
     o->fetching = false;
     if (rc == 0) {
-        if (o->style == STYLE_UNKNOWN)
-            o->style = STYLE_HEADER;
-        if (o->style == STYLE_TRY_PARAMETERS)
-            o->style = STYLE_PARAMETERS;
+        if (o->auth_style == STYLE_UNKNOWN)
+            o->auth_style = STYLE_HEADER;
+        if (o->auth_style == STYLE_TRY_PARAMETERS)
+            o->auth_style = STYLE_PARAMETERS;
         return OAUTH2_FETCHED;
     }
-    if (o->style == STYLE_UNKNOWN && !o->jwt && r->outcome == CLIENT_OK) {
-        o->style = STYLE_TRY_PARAMETERS;
-        return OAUTH2_AGAIN;
+    if (o->auth_style == STYLE_UNKNOWN && !o->jwt && r->outcome == CLIENT_OK) {
+        o->auth_style = STYLE_TRY_PARAMETERS;
+        return OAUTH2_RETRY;
     }
-    if (o->style == STYLE_TRY_PARAMETERS)
-        o->style = STYLE_UNKNOWN;
+    if (o->auth_style == STYLE_TRY_PARAMETERS)
+        o->auth_style = STYLE_UNKNOWN;
     return OAUTH2_FAILED;
 }

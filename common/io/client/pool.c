@@ -25,7 +25,7 @@
 /* UNACKNOWLEDGED_MS is applied only to request bodies up to this size, which the receiver's kernel
  * can buffer while the application is busy. A larger body could close the TCP receive window, and
  * Linux counts that toward the timeout even if the window probes are answered. */
-#define TAKEN_UNREAD_BYTES KIB(32)
+#define SMALL_BODY_BYTES KIB(32)
 #define KEEPALIVE_S 15L
 /* Keepalive probes for connections without the UNACKNOWLEDGED_MS timeout. */
 #define KEEPALIVE_PROBES 2
@@ -56,8 +56,8 @@ struct client_transfer {
     bool begun; /* True once the connection is up and libcurl is about to write the request. */
     /* Bytes in CURLINFO_REQUEST_SIZE that precede this request, such as a proxy CONNECT. */
     long unsent_bytes;
-    bool resend_refused; /* True if libcurl was stopped from sending the request a second time. */
-    char refused[128];   /* Reason why the destination is not allowed, or "". */
+    bool resend_blocked; /* True if libcurl was stopped from sending the request a second time. */
+    char denied_reason[128]; /* Reason why the destination is not allowed, or "". */
     bool connect_only;
     bool may_stall;  /* True if the transfer may send more than the receiver's kernel buffers. */
     bool downgraded; /* True if HTTP/2 is enabled but not offered for this transfer. */
@@ -84,7 +84,7 @@ struct client_pool {
     struct client_transport *transport;
     const struct destinations *destinations;
     uint64_t generation; /* Generation of `tls` or `transport` when the pool was created. */
-    long patience_s;
+    long stall_timeout_s;
     char *user_agent;
     struct transfer_list free, busy;
     size_t busy_n;
@@ -143,7 +143,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 /* Starts a shorter timeout for a receiver's response body. A server may send less than it announced
  * and keep the connection open. For most receivers only the status matters, so the body is not
  * worth the full request timeout. */
-static void expect_body(struct client_transfer *t)
+static void start_body_timeout(struct client_transfer *t)
 {
     long status = 0;
 
@@ -151,7 +151,7 @@ static void expect_body(struct client_transfer *t)
     if (t->pool->transport == NULL || status < 200)
         return;
     curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, t->pool->patience_s);
+    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, t->pool->stall_timeout_s);
 }
 
 /* Enforces a limit on the response headers. libcurl keeps all of them in memory, so without a limit
@@ -163,7 +163,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 
     /* This is the empty line that ends the headers. */
     if (size * n <= 2 && (data[0] == '\r' || data[0] == '\n'))
-        expect_body(t);
+        start_body_timeout(t);
     t->header_bytes += size * n;
     if (t->header_bytes > CLIENT_ANSWER_HEADER_BYTES_MAX) {
         t->too_large = "the answer's headers are longer than allowed";
@@ -174,7 +174,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 
 /* Sets TCP timeouts so that a dead connection is detected sooner than with the kernel's
  * defaults. */
-static void bound_silence(int fd, bool may_stall)
+static void set_tcp_timeouts(int fd, bool may_stall)
 {
     unsigned unacknowledged_ms = UNACKNOWLEDGED_MS, probes = KEEPALIVE_PROBES;
     int retries = CONNECT_RETRIES;
@@ -202,14 +202,14 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
     if (!ip_from_sockaddr(&ip, &address->addr))
         return CURL_SOCKET_BAD;
     if (p->transport != NULL && destinations_check(p->destinations, &ip, &err) < 0) {
-        (void)snprintf(t->refused, sizeof(t->refused), "%s", err.text);
+        (void)snprintf(t->denied_reason, sizeof(t->denied_reason), "%s", err.text);
         return CURL_SOCKET_BAD;
     }
     fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     if (fd < 0)
         return CURL_SOCKET_BAD;
     if (p->transport != NULL)
-        bound_silence(fd, t->may_stall);
+        set_tcp_timeouts(fd, t->may_stall);
     client_socket_opened(p->sockets, fd, &t->use);
     return fd;
 }
@@ -224,7 +224,7 @@ static int on_prerequest(void *arg, char *peer_ip, char *our_ip UNUSED, int peer
 
     curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &written);
     if (t->begun && written > t->unsent_bytes && !t->use.unread && !t->idempotent) {
-        t->resend_refused = true;
+        t->resend_blocked = true;
         return CURL_PREREQFUNC_ABORT;
     }
     if (!t->begun || t->use.unread)
@@ -516,15 +516,15 @@ static CURLcode set_proxy(struct client_transfer *t, const struct proxy *proxy)
  * HTTP/2 response that arrives before the body is fully sent. */
 static CURLcode set_connection(struct client_transfer *t, const struct client_call_spec *spec)
 {
-    bool own = t->pool->transport != NULL && spec->body.n > TAKEN_UNREAD_BYTES;
+    bool dedicated = t->pool->transport != NULL && spec->body.n > SMALL_BODY_BYTES;
     CURLcode rc = CURLE_OK;
 
-    t->may_stall = own || spec->connect_only;
-    t->downgraded =
-        own && spec->way != CLIENT_WAY_HTTP2 && client_transport_http2(t->pool->transport);
+    t->may_stall = dedicated || spec->connect_only;
+    t->downgraded = dedicated && spec->conn_mode != CLIENT_CONN_HTTP2 &&
+                    client_transport_http2(t->pool->transport);
     t->wants_http2 = false;
-    SET(CURLOPT_FRESH_CONNECT, own || spec->way == CLIENT_WAY_FRESH ? 1L : 0L);
-    SET(CURLOPT_FORBID_REUSE, own ? 1L : 0L);
+    SET(CURLOPT_FRESH_CONNECT, dedicated || spec->conn_mode == CLIENT_CONN_FRESH ? 1L : 0L);
+    SET(CURLOPT_FORBID_REUSE, dedicated ? 1L : 0L);
     if (t->pool->transport != NULL && client_transport_http2(t->pool->transport))
         SET(CURLOPT_HTTP_VERSION,
             (long)(t->downgraded ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
@@ -538,10 +538,10 @@ static CURLcode set_request(struct client_transfer *t, const struct client_call_
     t->call_arg = spec->arg;
     t->too_large = NULL;
     t->header_bytes = 0;
-    t->begun = t->resend_refused = false;
+    t->begun = t->resend_blocked = false;
     t->use = (struct client_socket_use){0};
     t->unsent_bytes = 0;
-    t->error[0] = t->refused[0] = t->check.error[0] = '\0';
+    t->error[0] = t->denied_reason[0] = t->check.error[0] = '\0';
     buf_reset(&t->body);
     t->body.max = spec->response_bytes_max;
     if (make_headers(t, spec) < 0 || make_proxy_headers(t, spec) < 0 ||
@@ -591,7 +591,7 @@ int client_pool_start(struct client_pool *p, const struct client_call_spec *spec
     return 0;
 }
 
-static void take_off(struct client_pool *p, struct client_transfer *t)
+static void transfer_detach(struct client_pool *p, struct client_transfer *t)
 {
     curl_multi_remove_handle(p->multi, t->easy);
     TAILQ_REMOVE(&p->busy, t, link);
@@ -600,12 +600,12 @@ static void take_off(struct client_pool *p, struct client_transfer *t)
 
 void client_pool_abort(struct client_pool *p, struct client_transfer *t)
 {
-    take_off(p, t);
+    transfer_detach(p, t);
     client_socket_end(&t->use, false);
     transfer_put(t);
 }
 
-static enum client_outcome judge(const struct client_transfer *t, CURLcode rc, long sent)
+static enum client_outcome classify_outcome(const struct client_transfer *t, CURLcode rc, long sent)
 {
     if (rc == CURLE_OK)
         return CLIENT_OK;
@@ -637,7 +637,7 @@ static enum client_outcome judge(const struct client_transfer *t, CURLcode rc, l
     }
 }
 
-static void explain(const struct client_transfer *t, CURLcode rc, struct client_result *r)
+static void set_error_message(const struct client_transfer *t, CURLcode rc, struct client_result *r)
 {
     const char *why = t->error[0] != '\0' ? t->error : curl_easy_strerror(rc);
 
@@ -647,10 +647,10 @@ static void explain(const struct client_transfer *t, CURLcode rc, struct client_
         why = t->check.error;
     else if (t->too_large != NULL)
         why = t->too_large;
-    else if (t->resend_refused)
+    else if (t->resend_blocked)
         why = "the connection closed before an answer came";
-    else if (t->refused[0] != '\0' && rc == CURLE_COULDNT_CONNECT)
-        why = t->refused;
+    else if (t->denied_reason[0] != '\0' && rc == CURLE_COULDNT_CONNECT)
+        why = t->denied_reason;
     snprintf(r->error, sizeof(r->error), "%s", why);
 }
 
@@ -665,7 +665,7 @@ static int dup_socket(const struct client_transfer *t)
 
 /* Returns true if the request used an old connection that the server closed before receiving any of
  * the request. */
-static bool missed(const struct client_transfer *t)
+static bool hit_closed_connection(const struct client_transfer *t)
 {
     return t->use.reused && t->use.unread;
 }
@@ -693,19 +693,20 @@ static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc
         t->use.unread = true;
     t->wants_http2 = t->downgraded && rc == CURLE_SSL_CONNECT_ERROR;
     /* The response predates the request, for example a 408 sent on the idle connection. */
-    if (rc == CURLE_OK && missed(t))
+    if (rc == CURLE_OK && hit_closed_connection(t))
         rc = CURLE_RECV_ERROR;
     t->unresolved = rc == CURLE_COULDNT_RESOLVE_HOST;
-    r.outcome = judge(t, rc, sent);
+    r.outcome = classify_outcome(t, rc, sent);
     r.timed_out = rc == CURLE_OPERATION_TIMEDOUT;
     /* Before the request has begun, any status comes from the proxy. */
     r.status = t->begun ? (int)status : 0;
     r.body = buf_str(&t->body);
     r.content_type = type != NULL ? str_from(type) : STR_EMPTY;
     r.retry_after_ms = clamp_i64(retry_after_s, 0, MS_PER_DAY / MS_PER_S) * MS_PER_S;
-    explain(t, rc, &r);
+    set_error_message(t, rc, &r);
     t->socket = rc == CURLE_OK && t->connect_only ? dup_socket(t) : -1;
-    take_off(p, t); /* For connect_only, this also closes libcurl's descriptor of the socket. */
+    transfer_detach(p,
+                    t); /* For connect_only, this also closes libcurl's descriptor of the socket. */
     p->on_end(t->call_arg, t, &r, p->arg);
     if (t->socket >= 0)
         close(t->socket);
@@ -720,9 +721,11 @@ const char *client_transfer_redirect(const struct client_transfer *t)
     return url;
 }
 
-enum client_way client_transfer_again(const struct client_transfer *t)
+enum client_conn_mode client_transfer_retry_mode(const struct client_transfer *t)
 {
-    return missed(t) ? CLIENT_WAY_FRESH : t->wants_http2 ? CLIENT_WAY_HTTP2 : CLIENT_WAY_ANY;
+    return hit_closed_connection(t) ? CLIENT_CONN_FRESH
+           : t->wants_http2         ? CLIENT_CONN_HTTP2
+                                    : CLIENT_CONN_ANY;
 }
 
 const char *client_transfer_address(const struct client_transfer *t)
@@ -738,9 +741,9 @@ bool client_transfer_unresolved(const struct client_transfer *t)
     return t->unresolved;
 }
 
-bool client_transfer_refused(const struct client_transfer *t)
+bool client_transfer_denied(const struct client_transfer *t)
 {
-    return t->refused[0] != '\0';
+    return t->denied_reason[0] != '\0';
 }
 
 int client_transfer_take_socket(struct client_transfer *t)
@@ -780,12 +783,12 @@ static void dispatch(struct client_pool *p, curl_socket_t fd, int what)
         curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
         finish(p, t, msg->data.result);
     }
-    if (client_sockets_take_missed(p->sockets))
+    if (client_sockets_take_connect_failed(p->sockets))
         try_next_address(p);
     p->on_idle(p->arg); /* This may free p. */
 }
 
-bool client_pool_hurry(struct client_pool *p)
+bool client_pool_flush(struct client_pool *p)
 {
     if (!event_pending(&p->kick, EV_TIMEOUT, NULL))
         return false;
@@ -808,7 +811,7 @@ int client_pool_new(const struct client_pool_options *opt, struct client_pool **
     p->tls = opt->tls != NULL ? tls_client_ref(opt->tls) : NULL;
     p->transport = opt->transport != NULL ? client_transport_ref(opt->transport) : NULL;
     p->destinations = opt->destinations;
-    p->patience_s = (long)max_i64(opt->patience_ms / MS_PER_S, 1);
+    p->stall_timeout_s = (long)max_i64(opt->patience_ms / MS_PER_S, 1);
     p->generation = opt->tls != NULL         ? tls_client_generation(opt->tls)
                     : opt->transport != NULL ? client_transport_generation(opt->transport)
                                              : 0;
@@ -856,8 +859,8 @@ void client_pool_free(struct client_pool *p)
     free(p);
 }
 
-bool client_pool_fits(const struct client_pool *p, const struct tls_client *tls, struct str peer,
-                      const struct client_transport *transport)
+bool client_pool_matches(const struct client_pool *p, const struct tls_client *tls, struct str peer,
+                         const struct client_transport *transport)
 {
     return p->tls == tls && str_eq_c(peer, p->peer) && p->transport == transport;
 }
@@ -874,7 +877,7 @@ size_t client_pool_busy(const struct client_pool *p)
     return p->busy_n;
 }
 
-int64_t client_pool_kept_until_mono_ms(const struct client_pool *p)
+int64_t client_pool_expiry_mono_ms(const struct client_pool *p)
 {
     return p->used_mono_ms +
            (p->transport != NULL ? RECEIVER_POOL_MS : CLIENT_CONNECTION_AGE_S * MS_PER_S);

@@ -19,10 +19,10 @@ struct client_pool;
 struct client_transfer;
 
 /* The kind of connection that a request needs. */
-enum client_way {
-    CLIENT_WAY_ANY,
-    CLIENT_WAY_FRESH, /* Use a new connection. */
-    CLIENT_WAY_HTTP2, /* Use HTTP/2 if it is enabled, even for a large body. */
+enum client_conn_mode {
+    CLIENT_CONN_ANY,
+    CLIENT_CONN_FRESH, /* Use a new connection. */
+    CLIENT_CONN_HTTP2, /* Use HTTP/2 if it is enabled, even for a large body. */
 };
 
 /* The parameters of one transfer. The body must stay valid until the transfer ends or is aborted.
@@ -35,7 +35,7 @@ struct client_call_spec {
     int64_t timeout_ms, connect_timeout_ms; /* Both must be greater than 0. */
     size_t response_bytes_max;
     struct proxy proxy; /* proxy.url is NULL for a direct connection. */
-    enum client_way way;
+    enum client_conn_mode conn_mode;
     const char *address; /* IP address to connect to, or NULL to resolve the host name. */
     /* Only connect, without sending a request. Use client_transfer_take_socket to get the
      * connection. */
@@ -52,17 +52,17 @@ typedef void (*client_on_end)(void *call_arg, struct client_transfer *t, struct 
 /* Returns the absolute URL that the response redirects to, or NULL. The string is borrowed. Call
  * this only inside the client_on_end callback. */
 const char *client_transfer_redirect(const struct client_transfer *t);
-/* Returns how to retry a request that certainly did not reach the server, or CLIENT_WAY_ANY if it
+/* Returns how to retry a request that certainly did not reach the server, or CLIENT_CONN_ANY if it
  * must not be retried. An immediate retry is needed if a reused connection was already closed, or
  * if the receiver supports only HTTP/2. */
-enum client_way client_transfer_again(const struct client_transfer *t);
+enum client_conn_mode client_transfer_retry_mode(const struct client_transfer *t);
 /* Returns the IP address that the transfer connected to as a borrowed string, or "" if it did not
  * connect. */
 const char *client_transfer_address(const struct client_transfer *t);
 bool client_transfer_unresolved(
     const struct client_transfer *t); /* Returns true if the DNS lookup of the host failed. */
 /* Returns true if the destination address was not allowed. */
-bool client_transfer_refused(const struct client_transfer *t);
+bool client_transfer_denied(const struct client_transfer *t);
 /* Transfers ownership of a connect_only socket to the caller. Returns -1 if there is none. */
 int client_transfer_take_socket(struct client_transfer *t);
 
@@ -89,13 +89,13 @@ MUST_CHECK int client_pool_new(const struct client_pool_options *opt, struct cli
 /* Aborts all transfers and frees the pool. Do not call this from on_end. */
 void client_pool_free(struct client_pool *p);
 
-bool client_pool_fits(const struct client_pool *p, const struct tls_client *tls, struct str peer,
-                      const struct client_transport *transport);
+bool client_pool_matches(const struct client_pool *p, const struct tls_client *tls, struct str peer,
+                         const struct client_transport *transport);
 /* Returns true if the certificates have been reloaded since the pool was created. */
 bool client_pool_stale(const struct client_pool *p);
 size_t client_pool_busy(const struct client_pool *p);
 /* Returns the time at which the pool expires unless it is used again. */
-int64_t client_pool_kept_until_mono_ms(const struct client_pool *p);
+int64_t client_pool_expiry_mono_ms(const struct client_pool *p);
 /* Returns the number of connections opened so far. */
 uint64_t client_pool_connections(const struct client_pool *p);
 
@@ -105,4 +105,4 @@ MUST_CHECK int client_pool_start(struct client_pool *p, const struct client_call
 void client_pool_abort(struct client_pool *p, struct client_transfer *t);
 /* Runs libcurl's pending work immediately instead of in the next loop iteration. Returns true if
  * there was any, in which case any pool may have been freed. */
-bool client_pool_hurry(struct client_pool *p);
+bool client_pool_flush(struct client_pool *p);

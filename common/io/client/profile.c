@@ -168,7 +168,8 @@ int client_secret(struct str inline_text, struct str file, const char *what, str
     return r;
 }
 
-static int add(struct client_headers *ret, struct str name, struct str value, struct err *err)
+static int add_header(struct client_headers *ret, struct str name, struct str value,
+                      struct err *err)
 {
     struct client_header h = {.name = name, .value = str_trim(value)};
     int r = client_check_header(&h, err);
@@ -206,17 +207,18 @@ static bool is_credential(struct str name)
     return false;
 }
 
-static int add_own(const struct client_header *own, size_t n, const struct client_hop *hop,
-                   struct client_headers *ret, struct err *err)
+static int add_request_headers(const struct client_header *own, size_t n,
+                               const struct client_hop *hop, struct client_headers *ret,
+                               struct err *err)
 {
     int r = 0;
 
     for (size_t i = 0; r == 0 && i < n; i++) {
-        bool left_behind = (!hop->credentials && is_credential(own[i].name)) ||
-                           (!hop->body && str_eq_nocase(own[i].name, STR("Content-Type")));
+        bool dropped = (!hop->credentials && is_credential(own[i].name)) ||
+                       (!hop->body && str_eq_nocase(own[i].name, STR("Content-Type")));
 
-        if (!left_behind)
-            r = add(ret, own[i].name, own[i].value, err);
+        if (!dropped)
+            r = add_header(ret, own[i].name, own[i].value, err);
     }
     return r;
 }
@@ -231,15 +233,15 @@ static int add_configured(const struct config_map *m, const struct client_hop *h
 
     for (size_t i = 0; r == 0 && i < m->n; i++) {
         for (size_t j = 0; r == 0 && j < v[i].values.n; j++)
-            r = add(ret, m->keys[i], v[i].values.v[j], err);
+            r = add_header(ret, m->keys[i], v[i].values.v[j], err);
         for (size_t j = 0; r == 0 && hop->credentials && j < v[i].secrets.n; j++)
-            r = add(ret, m->keys[i], v[i].secrets.v[j], err);
+            r = add_header(ret, m->keys[i], v[i].secrets.v[j], err);
         for (size_t j = 0; r == 0 && hop->credentials && j < v[i].files.n; j++) {
             struct str value = STR_EMPTY;
 
             r = client_secret(STR_EMPTY, v[i].files.v[j], "http_headers", ret->arena, &value, err);
             if (r == 0)
-                r = add(ret, m->keys[i], value, err);
+                r = add_header(ret, m->keys[i], value, err);
         }
     }
     return r;
@@ -294,7 +296,7 @@ int client_profile_headers(const struct client_profile *p, const struct client_h
 {
     const struct http_config *c = &p->config;
     struct str value = STR_EMPTY;
-    int r = add_own(own, own_n, hop, ret, err);
+    int r = add_request_headers(own, own_n, hop, ret, err);
 
     if (r == 0)
         r = add_configured(&c->headers, hop, ret, err);
@@ -307,7 +309,7 @@ int client_profile_headers(const struct client_profile *p, const struct client_h
     else
         value = hop->token;
     if (r == 0 && value.n > 0)
-        r = add(ret, STR("Authorization"), value, err);
+        r = add_header(ret, STR("Authorization"), value, err);
     return r;
 }
 

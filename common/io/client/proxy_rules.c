@@ -16,7 +16,7 @@ static const struct {
     {"socks5h", "socks5h", "1080"},
 };
 
-static const char *part(CURLU *u, CURLUPart what, unsigned flags, struct arena *a)
+static const char *url_part(CURLU *u, CURLUPart what, unsigned flags, struct arena *a)
 {
     char *text = NULL;
     const char *ret = NULL;
@@ -35,9 +35,9 @@ static void parse_url(CURLU *u, struct proxy *ret, struct str url, struct arena 
     ret->error = "the proxy's URL can't be read";
     if (curl_url_set(u, CURLUPART_URL, arena_str(a, url).p, CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK)
         return;
-    scheme = part(u, CURLUPART_SCHEME, 0, a);
-    host = part(u, CURLUPART_HOST, 0, a);
-    port = part(u, CURLUPART_PORT, 0, a);
+    scheme = url_part(u, CURLUPART_SCHEME, 0, a);
+    host = url_part(u, CURLUPART_HOST, 0, a);
+    port = url_part(u, CURLUPART_PORT, 0, a);
     if (scheme == NULL || host == NULL)
         return;
     while (i < ARRAY_SIZE(schemes) && strcmp(scheme, schemes[i].scheme) != 0)
@@ -49,8 +49,8 @@ static void parse_url(CURLU *u, struct proxy *ret, struct str url, struct arena 
     ret->error = NULL;
     ret->url =
         arena_fmt(a, "%s://%s:%s", schemes[i].curl, host, port != NULL ? port : schemes[i].port).p;
-    ret->user = part(u, CURLUPART_USER, CURLU_URLDECODE, a);
-    ret->password = part(u, CURLUPART_PASSWORD, CURLU_URLDECODE, a);
+    ret->user = url_part(u, CURLUPART_USER, CURLU_URLDECODE, a);
+    ret->password = url_part(u, CURLUPART_PASSWORD, CURLU_URLDECODE, a);
     if (ret->user != NULL && ret->password == NULL)
         ret->password = "";
 }
@@ -70,7 +70,8 @@ static void read_url(struct proxy *ret, struct str url, struct arena *a)
     curl_url_cleanup(u);
 }
 
-static struct str variable(const char *const *environment, const char *upper, const char *lower)
+static struct str find_variable(const char *const *environment, const char *upper,
+                                const char *lower)
 {
     const char *names[] = {upper, lower};
 
@@ -97,14 +98,16 @@ static struct str with_scheme(struct str url, struct arena *a)
 void proxy_rules_from_environment(struct proxy_rules *ret, const char *const *environment,
                                   struct arena *a)
 {
-    bool cgi = variable(environment, "REQUEST_METHOD", "REQUEST_METHOD").n > 0;
+    bool cgi = find_variable(environment, "REQUEST_METHOD", "REQUEST_METHOD").n > 0;
 
-    *ret = (struct proxy_rules){.no_proxy =
-                                    arena_str(a, variable(environment, "NO_PROXY", "no_proxy"))};
+    *ret = (struct proxy_rules){
+        .no_proxy = arena_str(a, find_variable(environment, "NO_PROXY", "no_proxy"))};
     /* Ignore HTTP_PROXY under CGI, where a client can set it by sending a Proxy header. */
     if (!cgi)
-        read_url(&ret->http, with_scheme(variable(environment, "HTTP_PROXY", "http_proxy"), a), a);
-    read_url(&ret->https, with_scheme(variable(environment, "HTTPS_PROXY", "https_proxy"), a), a);
+        read_url(&ret->http, with_scheme(find_variable(environment, "HTTP_PROXY", "http_proxy"), a),
+                 a);
+    read_url(&ret->https, with_scheme(find_variable(environment, "HTTPS_PROXY", "https_proxy"), a),
+             a);
 }
 
 void proxy_rules_init(struct proxy_rules *ret, const struct proxy_config *c, struct arena *a)
@@ -128,7 +131,7 @@ static bool ends_nocase(struct str s, struct str suffix)
 
 /* Returns true if a no_proxy rule matches the host. "domain" matches the domain and its subdomains.
  * ".domain" and "*.domain" match only subdomains. */
-static bool domain_covers(struct str rule, struct str host)
+static bool domain_matches(struct str rule, struct str host)
 {
     if (str_starts(rule, STR("*.")))
         rule = str_sub(rule, 1, rule.n);
@@ -141,7 +144,7 @@ static bool domain_covers(struct str rule, struct str host)
 
 /* Removes a ":port" suffix from *rule and stores the port, or 0 if there is none. Returns false if
  * the suffix is not a number. */
-static bool take_port(struct str *rule, uint64_t *ret_port)
+static bool strip_port(struct str *rule, uint64_t *ret_port)
 {
     size_t i = rule->n;
 
@@ -158,24 +161,24 @@ static bool take_port(struct str *rule, uint64_t *ret_port)
     return true;
 }
 
-static bool rule_covers(struct str rule, struct str host, const struct ip *ip, unsigned port)
+static bool rule_matches(struct str rule, struct str host, const struct ip *ip, unsigned port)
 {
     struct network network;
-    struct ip alone;
-    uint64_t only;
+    struct ip rule_ip;
+    uint64_t rule_port;
 
     if (str_eq_c(rule, "*"))
         return true;
     if (network_parse(&network, rule))
         return ip != NULL && network_has(&network, ip);
-    if (!take_port(&rule, &only) || (only != 0 && only != port))
+    if (!strip_port(&rule, &rule_port) || (rule_port != 0 && rule_port != port))
         return false;
-    if (ip_from_text(&alone, rule))
-        return ip != NULL && ip->v4 == alone.v4 && memcmp(ip->bytes, alone.bytes, 16) == 0;
-    return rule.n > 0 && domain_covers(rule, host);
+    if (ip_from_text(&rule_ip, rule))
+        return ip != NULL && ip->v4 == rule_ip.v4 && memcmp(ip->bytes, rule_ip.bytes, 16) == 0;
+    return rule.n > 0 && domain_matches(rule, host);
 }
 
-static bool goes_without(const struct proxy_rules *r, struct str host, unsigned port)
+static bool bypasses_proxy(const struct proxy_rules *r, struct str host, unsigned port)
 {
     struct str rest = r->no_proxy, rule;
     struct ip ip;
@@ -185,7 +188,7 @@ static bool goes_without(const struct proxy_rules *r, struct str host, unsigned 
         return true;
     while (rest.n > 0 && str_split(&rest, ',', &rule)) {
         rule = str_trim(rule);
-        if (rule.n > 0 && rule_covers(rule, host, is_ip ? &ip : NULL, port))
+        if (rule.n > 0 && rule_matches(rule, host, is_ip ? &ip : NULL, port))
             return true;
     }
     return false;
@@ -199,7 +202,7 @@ int proxy_for(const struct proxy_rules *r, bool https, struct str host, unsigned
     *ret = (struct proxy){0};
     if (p->url == NULL && p->error == NULL)
         return 0;
-    if (!r->always && goes_without(r, host, port))
+    if (!r->always && bypasses_proxy(r, host, port))
         return 0;
     if (p->error != NULL)
         return err_set(err, -EINVAL, "%s", p->error);

@@ -15,7 +15,7 @@ struct transports {
     size_t n, cap;
 };
 
-static void refuse_ref(const struct config_field *f, struct str text UNUSED, void *arg)
+static void reject_secret_ref(const struct config_field *f, struct str text UNUSED, void *arg)
 {
     struct err *err = arg;
 
@@ -30,7 +30,7 @@ static int check(struct transports *all, const struct http_config *c, struct err
 
     *VEC_PUSH(all) = t;
     err->code = 0;
-    config_each_text(&http_config_section, c, tls_config_section.name, refuse_ref, err);
+    config_each_text(&http_config_section, c, tls_config_section.name, reject_secret_ref, err);
     return err->code < 0 ? err->code : client_transport_check(t, err);
 }
 
@@ -46,7 +46,7 @@ int receivers_check_clients(const struct receivers *r, const bool *used,
                             struct config_report *report)
 {
     struct transports all = {.set = client_transports_new()};
-    bool fine = true;
+    bool ok = true;
 
     for (size_t i = 0; i < r->n; i++) {
         for (size_t k = 0; used[i] && k < r->v[i].n; k++) {
@@ -60,7 +60,7 @@ int receivers_check_clients(const struct receivers *r, const bool *used,
                          "receiver \"" STR_FMT "\": %s[%zu]: http_config: %s",
                          STR_ARG(str_sub(r->v[i].name, 0, 120)), in->integration->name, in->index,
                          err.text);
-            fine = false;
+            ok = false;
         }
     }
     VEC_EACH (&all, struct client_transport *, t)
@@ -68,5 +68,5 @@ int receivers_check_clients(const struct receivers *r, const bool *used,
     VEC_CLEAR(&all);
     client_transports_free(all.set);
     config_report_sort(report);
-    return fine ? 0 : -EINVAL;
+    return ok ? 0 : -EINVAL;
 }

@@ -4,7 +4,7 @@
 
 #include <curl/curl.h>
 
-#define LEAST_MS 1
+#define MIN_TIMEOUT_MS 1
 
 /* ---- Starting a hop ---- */
 
@@ -102,7 +102,7 @@ static int prepare(struct client *c, const struct call *call, struct client_call
         *ret_outcome = CLIENT_TIMEOUT;
         return err_set(err, -ETIMEDOUT, "time ran out while being redirected");
     }
-    spec->timeout_ms = max_i64(left_ms, LEAST_MS);
+    spec->timeout_ms = max_i64(left_ms, MIN_TIMEOUT_MS);
     spec->connect_timeout_ms = min_i64(spec->connect_timeout_ms, spec->timeout_ms);
     *ret_outcome = CLIENT_TLS;
     if (l->transport != NULL)
@@ -112,7 +112,7 @@ static int prepare(struct client *c, const struct call *call, struct client_call
         set_mail(call, spec, headers->arena);
         return 0;
     }
-    spec->way = call->way;
+    spec->conn_mode = call->conn_mode;
     if (call->url != NULL)
         spec->url = call->url;
     if (call->is_get) {
@@ -136,7 +136,7 @@ int client_hop_start(struct client *c, struct call *call, enum client_outcome *r
     call->direct = spec.proxy.url == NULL;
     if (r == 0 && call->direct)
         spec.address =
-            client_address_instead(&c->addresses, host_of(call), loop_now(c->loop).mono_ms);
+            client_address_fallback(&c->addresses, host_of(call), loop_now(c->loop).mono_ms);
     if (r == 0) {
         call->pool = client_pool_for(c, call->queue, err);
         r = call->pool != NULL ? client_pool_start(call->pool, &spec, &call->transfer, err) : -EIO;
@@ -148,7 +148,7 @@ int client_hop_start(struct client *c, struct call *call, enum client_outcome *r
 
 /* ---- Redirects ---- */
 
-static bool redirects(int status)
+static bool is_redirect_status(int status)
 {
     return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
@@ -175,25 +175,25 @@ static bool is_downgrade(const struct call *call, const struct client_origin *to
 
 /* The path and query of a URL. A trailing slash is removed from the path, because servers often add
  * one. */
-struct place {
+struct resource {
     struct str path, query;
 };
 
-static struct place place_of(struct str url)
+static struct resource resource_of(struct str url)
 {
-    struct place p;
+    struct resource p;
     struct str rest = str_sub(url, str_find_char(url, ':') + 3, url.n);
     size_t n;
 
     rest = str_sub(rest, str_find_char(rest, '/'), str_find_char(rest, '#'));
     n = str_find_char(rest, '?');
-    p = (struct place){.path = str_sub(rest, 0, n), .query = str_sub(rest, n, rest.n)};
+    p = (struct resource){.path = str_sub(rest, 0, n), .query = str_sub(rest, n, rest.n)};
     if (str_ends(p.path, STR("/")))
         p.path.n--;
     return p;
 }
 
-static bool is_same_place(struct place a, struct place b)
+static bool is_same_resource(struct resource a, struct resource b)
 {
     return str_eq(a.path, b.path) && str_eq(a.query, b.query);
 }
@@ -205,9 +205,9 @@ static bool is_same_place(struct place a, struct place b)
 static bool has_moved(const struct call *call, const char *to, int status)
 {
     const char *from = call->url != NULL ? call->url : call->spec.url;
-    struct place a = place_of(str_from(from)), b = place_of(str_from(to));
+    struct resource a = resource_of(str_from(from)), b = resource_of(str_from(to));
 
-    return status == 301 || (status == 302 && is_same_place(a, b));
+    return status == 301 || (status == 302 && is_same_resource(a, b));
 }
 
 static int follow(struct client *c, struct call *call, const char *to, int status,
@@ -233,15 +233,15 @@ static int follow(struct client *c, struct call *call, const char *to, int statu
 
 /* Returns true if redirects turned the request into a GET without the message, or led to a
  * different path or query than the receiver's URL. */
-static bool is_elsewhere(const struct call *call)
+static bool reached_other_resource(const struct call *call)
 {
-    struct place asked, there;
+    struct resource requested, final;
 
     if (call->url == NULL)
         return false;
-    asked = place_of(str_from(call->spec.url));
-    there = place_of(str_from(call->url));
-    return call->is_get || !is_same_place(asked, there);
+    requested = resource_of(str_from(call->spec.url));
+    final = resource_of(str_from(call->url));
+    return call->is_get || !is_same_resource(requested, final);
 }
 
 /* Turns a failure after a redirect into CLIENT_SENT_UNKNOWN, because the server that sent the
@@ -255,8 +255,8 @@ static enum client_outcome after_redirect(const struct call *call, enum client_o
 
 /* Updates the DNS fallback with the result of a transfer. Returns true if the lookup failed and the
  * request should be retried at the host's last known address. */
-static bool learn_address(struct client *c, const struct call *call,
-                          const struct client_transfer *t, enum client_outcome outcome)
+static bool update_dns_fallback(struct client *c, const struct call *call,
+                                const struct client_transfer *t, enum client_outcome outcome)
 {
     int64_t now_mono_ms = loop_now(c->loop).mono_ms;
     struct str host = host_of(call);
@@ -265,11 +265,11 @@ static bool learn_address(struct client *c, const struct call *call,
         return false;
     if (client_transfer_unresolved(t))
         return now_mono_ms < call->due_mono_ms &&
-               client_address_lost(&c->addresses, host, now_mono_ms);
+               client_address_lookup_failed(&c->addresses, host, now_mono_ms);
     if (outcome == CLIENT_OK)
         client_address_reached(&c->addresses, host, client_transfer_address(t));
     else
-        client_address_missed(&c->addresses, host);
+        client_address_unreachable(&c->addresses, host);
     return false;
 }
 
@@ -365,21 +365,21 @@ void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct cl
     struct err err;
 
     call->transfer = NULL;
-    call->way = client_transfer_again(t);
-    if (learn_address(c, call, t, r->outcome) || call->way != CLIENT_WAY_ANY) {
+    call->conn_mode = client_transfer_retry_mode(t);
+    if (update_dns_fallback(c, call, t, r->outcome) || call->conn_mode != CLIENT_CONN_ANY) {
         if (client_hop_start(c, call, &outcome, &err) == 0)
             return;
         fail(r, after_redirect(call, outcome), &err, outcome == CLIENT_TIMEOUT);
         client_end_call(c, call, r);
         return;
     }
-    if (client_transfer_refused(t) && r->outcome == CLIENT_CONNECT)
+    if (client_transfer_denied(t) && r->outcome == CLIENT_CONNECT)
         c->stats.refused_destinations++;
     if (call->mail != NULL) {
         on_mail_connected(c, call, t, r);
         return;
     }
-    if (p != NULL && r->outcome == CLIENT_OK && redirects(r->status) && to != NULL &&
+    if (p != NULL && r->outcome == CLIENT_OK && is_redirect_status(r->status) && to != NULL &&
         client_profile_follows_redirects(p)) {
         if (follow(c, call, to, r->status, &outcome, &err) == 0)
             return;
@@ -390,7 +390,7 @@ void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct cl
     if (p != NULL && r->status == 401 && client_profile_oauth2(p) != NULL)
         oauth2_discard(client_profile_oauth2(p)); /* The token may have been revoked. */
     r->outcome = after_redirect(call, r->outcome);
-    r->elsewhere = is_elsewhere(call);
+    r->elsewhere = reached_other_resource(call);
     client_end_call(c, call, r);
     arena_free(a);
 }

@@ -15,7 +15,7 @@ bool client_has_control(struct str s, unsigned char lowest)
 
 int client_check_header(const struct client_header *h, struct err *err)
 {
-    static const struct str ours[] = {
+    static const struct str reserved[] = {
         STR_INIT("Content-Length"),
         STR_INIT("Transfer-Encoding"),
         STR_INIT("Expect"),
@@ -24,8 +24,8 @@ int client_check_header(const struct client_header *h, struct err *err)
 
     if (!ascii_is_token(h->name))
         return err_set(err, -EINVAL, "a header's name is no token");
-    for (size_t i = 0; i < ARRAY_SIZE(ours); i++)
-        if (str_eq_nocase(h->name, ours[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
+        if (str_eq_nocase(h->name, reserved[i]))
             return err_set(err, -EINVAL, "the header " STR_FMT " is not the caller's to set",
                            STR_ARG(h->name));
     if (client_has_control(h->value, 0x20))

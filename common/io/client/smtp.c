@@ -42,22 +42,23 @@ struct smtp {
     struct loop_timer deadline;
     enum step step;
     bool encrypted;
-    bool guessed; /* True if implicit TLS is being tried because no plaintext greeting arrived. */
+    bool tls_guessed; /* True if implicit TLS is being tried because no plaintext greeting arrived.
+                       */
     /* True if implicit TLS is used because an earlier session found that the server needs it. */
-    bool recalled;
-    bool known; /* True once the server has accepted the credentials. */
+    bool tls_remembered;
+    bool authenticated; /* True once the server has accepted the credentials. */
     /* True if EHLO uses the local IP address because the server rejected the host name. */
     bool by_address;
-    bool handed_over; /* True once the whole message is sent, so it may have been delivered. */
-    bool ended;       /* True once on_end has been called. */
+    bool message_sent; /* True once the whole message is sent, so it may have been delivered. */
+    bool ended;        /* True once on_end has been called. */
     /* True if the timer is about to free the session. A session is never freed inside its own I/O
      * callbacks. */
     bool dead;
     char failed[200]; /* Error from smtp_new, to be reported by the timer. */
     int64_t step_ms, end_ms;
-    size_t rcpt;  /* Index of the current recipient in o.mail->to. */
-    size_t taken; /* Number of recipients accepted so far. */
-    struct smtp_refusals refusals;
+    size_t rcpt;     /* Index of the current recipient in o.mail->to. */
+    size_t accepted; /* Number of recipients accepted so far. */
+    struct smtp_rejections rejections;
     struct smtp_answer answer;
     struct smtp_offer offer; /* Extensions from the last EHLO reply. */
     struct smtp_auth auth;
@@ -65,7 +66,7 @@ struct smtp {
 
 struct smtp_sessions {
     TAILQ_HEAD(, smtp) all;
-    struct smtp_silent *silent;
+    struct smtp_implicit_tls *implicit_tls_servers;
 };
 
 static void on_read(struct bufferevent *bev, void *arg);
@@ -85,7 +86,7 @@ void smtp_sessions_free(struct smtp_sessions *all)
         return;
     while (!TAILQ_EMPTY(&all->all))
         smtp_abort(TAILQ_FIRST(&all->all));
-    smtp_silent_free(&all->silent);
+    smtp_implicit_tls_free(&all->implicit_tls_servers);
     free(all);
 }
 
@@ -99,13 +100,13 @@ void smtp_abort(struct smtp *s)
         bufferevent_free(s->bev);
     client_transport_unref(s->o.transport);
     smtp_answer_clear(&s->answer);
-    smtp_refusals_clear(&s->refusals);
+    smtp_rejections_clear(&s->rejections);
     free(s);
 }
 
 /* Sets the timeout for the current step, capped at the overall deadline. If ms is 0, only the
  * overall deadline applies. */
-static void wait_for(struct smtp *s, int64_t ms)
+static void set_timeout(struct smtp *s, int64_t ms)
 {
     int64_t due = s->o.due_mono_ms;
 
@@ -116,8 +117,8 @@ static void wait_for(struct smtp *s, int64_t ms)
 
 /* ---- Ending a session ---- */
 
-static void say(struct smtp *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
-static void say(struct smtp *s, const char *fmt, ...)
+static void send_line(struct smtp *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static void send_line(struct smtp *s, const char *fmt, ...)
 {
     struct buf b CLEARED = BUF_EMPTY;
     va_list ap;
@@ -127,10 +128,10 @@ static void say(struct smtp *s, const char *fmt, ...)
     va_end(ap);
     buf_add_str(&b, STR("\r\n"));
     evbuffer_add(bufferevent_get_output(s->bev), b.p, b.n);
-    wait_for(s, s->step_ms);
+    set_timeout(s, s->step_ms);
 }
 
-static void bury(struct smtp *s)
+static void schedule_free(struct smtp *s)
 {
     s->dead = true;
     if (s->bev != NULL)
@@ -140,7 +141,7 @@ static void bury(struct smtp *s)
 
 /* Reports the result through on_end. If `alive` is true, the connection is still usable, and the
  * session then sends QUIT in the background. */
-static void end(struct smtp *s, enum client_outcome outcome, const char *error, bool alive)
+static void end_session(struct smtp *s, enum client_outcome outcome, const char *error, bool alive)
 {
     struct client_result r = {.outcome = outcome,
                               .timed_out = false,
@@ -151,79 +152,79 @@ static void end(struct smtp *s, enum client_outcome outcome, const char *error, 
     if (outcome != CLIENT_OK) {
         r.status = 0;
         r.body = STR_EMPTY;
-        if (s->handed_over)
+        if (s->message_sent)
             r.outcome = CLIENT_SENT_UNKNOWN;
-    } else if (s->refusals.n > 0) {
-        r.body = smtp_refusals_end(&s->refusals, &s->answer);
+    } else if (s->rejections.n > 0) {
+        r.body = smtp_rejections_finish(&s->rejections, &s->answer);
         r.content_type = STR("application/json");
     }
     /* The server may no longer need implicit TLS. */
-    if (s->recalled && s->step == STEP_GREETING && outcome != CLIENT_OK)
-        smtp_silent_remove(&s->o.sessions->silent, s->o.mail);
+    if (s->tls_remembered && s->step == STEP_GREETING && outcome != CLIENT_OK)
+        smtp_implicit_tls_remove(&s->o.sessions->implicit_tls_servers, s->o.mail);
     r.timed_out = outcome == CLIENT_TIMEOUT;
     (void)snprintf(r.error, sizeof(r.error), "%s", error);
     s->ended = true;
     s->o.on_end(&r, s->o.arg);
     if (!alive) {
-        bury(s);
+        schedule_free(s);
         return;
     }
     s->step = STEP_QUIT;
-    say(s, "QUIT");
+    send_line(s, "QUIT");
     loop_timer_set(&s->deadline, loop_now(s->o.loop).mono_ms + SMTP_QUIT_MS);
 }
 
 /* Ends the session with the server's last reply, whose code indicates acceptance or rejection. */
-static void refused(struct smtp *s)
+static void end_with_reply(struct smtp *s)
 {
-    end(s, CLIENT_OK, "", true);
+    end_session(s, CLIENT_OK, "", true);
 }
 
 /* Fails the session because of an unexpected 2xx or 3xx reply, which the caller could otherwise
  * mistake for success. */
-static void confused(struct smtp *s)
+static void end_unexpected_reply(struct smtp *s)
 {
     char text[100];
 
     (void)snprintf(text, sizeof(text), "smtp: the server answered %d where it makes no sense",
                    s->answer.code);
-    end(s, CLIENT_FAILED, text, true);
+    end_session(s, CLIENT_FAILED, text, true);
 }
 
-static void not_wanted(struct smtp *s)
+static void end_unsuccessful(struct smtp *s)
 {
     if (s->answer.code >= 400)
-        refused(s);
+        end_with_reply(s);
     else
-        confused(s);
+        end_unexpected_reply(s);
 }
 
 static void begin_tls(struct smtp *s);
 
 /* Tries implicit TLS after the greeting has timed out, because a server that expects TLS from the
  * first byte waits for the client to start. Returns false if that does not apply. */
-static bool guess_tls(struct smtp *s)
+static bool try_implicit_tls(struct smtp *s)
 {
     if (s->step != STEP_GREETING || s->encrypted || s->answer.code != 0 ||
         loop_now(s->o.loop).mono_ms >= s->o.due_mono_ms)
         return false;
-    s->guessed = true;
+    s->tls_guessed = true;
     begin_tls(s);
     if (s->step == STEP_HANDSHAKE)
         s->step = STEP_GREETING;
     return true;
 }
 
-static void remember_silence(struct smtp *s)
+static void remember_implicit_tls(struct smtp *s)
 {
     const struct engine_mail *m = s->o.mail;
 
     log_info("mail server waits for TLS: force_implicit_tls saves the first mail the wait",
              KV("host", m->host), KV("port", m->port));
-    smtp_silent_add(&s->o.sessions->silent, m);
+    smtp_implicit_tls_add(&s->o.sessions->implicit_tls_servers, m);
 }
 
-static void out_of_time(struct smtp *s)
+static void end_timeout(struct smtp *s)
 {
     static const char *const waited_for[] = {
         [STEP_GREETING] = "its greeting",   [STEP_EHLO] = "the answer to EHLO",
@@ -235,7 +236,7 @@ static void out_of_time(struct smtp *s)
     char text[100];
 
     (void)snprintf(text, sizeof(text), "smtp: time ran out waiting for %s", waited_for[s->step]);
-    end(s, CLIENT_TIMEOUT, text, false);
+    end_session(s, CLIENT_TIMEOUT, text, false);
 }
 
 static void on_deadline(void *arg)
@@ -245,20 +246,20 @@ static void on_deadline(void *arg)
     if (s->ended)
         smtp_abort(s);
     else if (s->failed[0] != '\0')
-        end(s, CLIENT_TLS, s->failed, false);
-    else if (!guess_tls(s))
-        out_of_time(s);
+        end_session(s, CLIENT_TLS, s->failed, false);
+    else if (!try_implicit_tls(s))
+        end_timeout(s);
 }
 
 /* ---- SMTP commands ---- */
 
-static struct str own_name(const struct smtp *s)
+static struct str hello_name(const struct smtp *s)
 {
     return s->o.mail->hello.n > 0 ? s->o.mail->hello : STR("localhost");
 }
 
 /* Returns the local IP address of the connection, or "" if it is not available. */
-static const char *own_address(const struct smtp *s, char ret[IP_TEXT_BYTES])
+static const char *local_address(const struct smtp *s, char ret[IP_TEXT_BYTES])
 {
     struct sockaddr_storage a = {0};
     socklen_t n = sizeof(a);
@@ -270,7 +271,7 @@ static const char *own_address(const struct smtp *s, char ret[IP_TEXT_BYTES])
     return ip_text(&ip, ret);
 }
 
-static void hello(struct smtp *s, enum step step)
+static void send_hello(struct smtp *s, enum step step)
 {
     const char *verb = step == STEP_EHLO ? "EHLO" : "HELO";
     char text[IP_TEXT_BYTES];
@@ -278,15 +279,15 @@ static void hello(struct smtp *s, enum step step)
     s->step = step;
     s->offer = (struct smtp_offer){0};
     if (s->by_address) {
-        const char *address = own_address(s, text);
+        const char *address = local_address(s, text);
 
-        say(s, "%s [%s%s]", verb, strchr(address, ':') != NULL ? "IPv6:" : "", address);
+        send_line(s, "%s [%s%s]", verb, strchr(address, ':') != NULL ? "IPv6:" : "", address);
     } else {
-        say(s, "%s " STR_FMT, verb, STR_ARG(own_name(s)));
+        send_line(s, "%s " STR_FMT, verb, STR_ARG(hello_name(s)));
     }
 }
 
-static bool speaks_of_greeting(struct str text)
+static bool mentions_helo(struct str text)
 {
     for (size_t i = 0; i + 4 <= text.n; i++) {
         struct str word = str_sub(text, i, i + 4);
@@ -305,14 +306,14 @@ static bool greet_by_address(struct smtp *s)
     char address[IP_TEXT_BYTES];
 
     if (s->by_address || s->answer.code < 400 || s->answer.code == 421 ||
-        !str_eq_c(own_name(s), "localhost") || own_address(s, address)[0] == '\0' ||
-        (s->step != STEP_HELO && !speaks_of_greeting(smtp_answer_text(&s->answer))))
+        !str_eq_c(hello_name(s), "localhost") || local_address(s, address)[0] == '\0' ||
+        (s->step != STEP_HELO && !mentions_helo(smtp_answer_text(&s->answer))))
         return false;
     s->by_address = true;
-    s->rcpt = s->taken = 0;
-    smtp_refusals_clear(&s->refusals);
-    smtp_refusals_init(&s->refusals);
-    hello(s, STEP_EHLO);
+    s->rcpt = s->accepted = 0;
+    smtp_rejections_clear(&s->rejections);
+    smtp_rejections_init(&s->rejections);
+    send_hello(s, STEP_EHLO);
     return true;
 }
 
@@ -340,15 +341,15 @@ static bool needs_utf8(const struct smtp *s)
 static void mail_from(struct smtp *s)
 {
     s->step = STEP_MAIL;
-    say(s, "MAIL FROM:<" STR_FMT ">%s%s", STR_ARG(s->o.mail->from),
-        s->offer.eight_bit ? " BODY=8BITMIME" : "",
-        s->offer.utf8 && needs_utf8(s) ? " SMTPUTF8" : "");
+    send_line(s, "MAIL FROM:<" STR_FMT ">%s%s", STR_ARG(s->o.mail->from),
+              s->offer.eight_bit ? " BODY=8BITMIME" : "",
+              s->offer.utf8 && needs_utf8(s) ? " SMTPUTF8" : "");
 }
 
 static void rcpt_to(struct smtp *s)
 {
     s->step = STEP_RCPT;
-    say(s, "RCPT TO:<" STR_FMT ">", STR_ARG(s->o.mail->to[s->rcpt]));
+    send_line(s, "RCPT TO:<" STR_FMT ">", STR_ARG(s->o.mail->to[s->rcpt]));
 }
 
 /* Tracks the progress of sending the message. Until the terminating line is sent, the server cannot
@@ -360,8 +361,8 @@ static void on_output(struct evbuffer *out, const struct evbuffer_cb_info *info,
     if (s->step != STEP_END || s->ended || info->n_deleted == 0)
         return;
     loop_enter(s->o.loop);
-    s->handed_over = evbuffer_get_length(out) == 0;
-    wait_for(s, s->handed_over ? s->end_ms : s->step_ms);
+    s->message_sent = evbuffer_get_length(out) == 0;
+    set_timeout(s, s->message_sent ? s->end_ms : s->step_ms);
 }
 
 static void send_body(struct smtp *s)
@@ -375,7 +376,7 @@ static void send_body(struct smtp *s)
     evbuffer_add_cb(out, on_output, s);
     evbuffer_add(out, b.p, b.n);
     buf_clear(&b);
-    wait_for(s, s->step_ms);
+    set_timeout(s, s->step_ms);
 }
 
 /* Handles the reply to RCPT TO. If a recipient is rejected, the email is still sent to the
@@ -387,26 +388,26 @@ static void on_recipient(struct smtp *s, int code)
     if (code == 552)
         code = s->answer.code = 452;
     if (code < 400 && code / 10 != 25) {
-        confused(s);
+        end_unexpected_reply(s);
         return;
     }
     if (code == 421) { /* The server is closing the connection. */
-        refused(s);
+        end_with_reply(s);
         return;
     }
     if (greet_by_address(s))
         return;
     if (code < 400)
-        s->taken++;
+        s->accepted++;
     else
-        smtp_refusals_add(&s->refusals, s->rcpt, &s->answer);
+        smtp_rejections_add(&s->rejections, s->rcpt, &s->answer);
     if (++s->rcpt < s->o.mail->to_n) {
         rcpt_to(s);
-    } else if (s->taken == 0) {
-        refused(s);
+    } else if (s->accepted == 0) {
+        end_with_reply(s);
     } else {
         s->step = STEP_DATA;
-        say(s, "DATA");
+        send_line(s, "DATA");
     }
 }
 
@@ -418,9 +419,9 @@ static void continue_auth(struct smtp *s, struct str challenge)
     struct err err;
 
     if (smtp_auth_next(&s->auth, challenge, &line, &err) < 0)
-        end(s, CLIENT_FAILED, err.text, true);
+        end_session(s, CLIENT_FAILED, err.text, true);
     else
-        say(s, STR_FMT, STR_ARG(buf_str(&line)));
+        send_line(s, STR_FMT, STR_ARG(buf_str(&line)));
     if (line.n > 0)
         memset(line.p, 0, line.n);
 }
@@ -429,18 +430,18 @@ static void begin_auth(struct smtp *s)
 {
     struct err err;
 
-    if (!s->offer.auth_offered || s->o.mail->username.n == 0 || s->known) {
+    if (!s->offer.auth_offered || s->o.mail->username.n == 0 || s->authenticated) {
         mail_from(s);
         return;
     }
     s->step = STEP_AUTH;
     if (smtp_auth_choose(&s->auth, s->o.mail, smtp_offer_auth(&s->offer), s->encrypted, &err) < 0)
-        end(s, CLIENT_FAILED, err.text, true);
+        end_session(s, CLIENT_FAILED, err.text, true);
     else
         continue_auth(s, STR_EMPTY);
 }
 
-static void on_offer(struct smtp *s)
+static void after_hello(struct smtp *s)
 {
     const struct engine_mail *m = s->o.mail;
 
@@ -449,11 +450,12 @@ static void on_offer(struct smtp *s)
         return;
     }
     if (!s->offer.starttls) {
-        end(s, CLIENT_TLS, "smtp: TLS is required, but the server does not offer STARTTLS", true);
+        end_session(s, CLIENT_TLS, "smtp: TLS is required, but the server does not offer STARTTLS",
+                    true);
         return;
     }
     s->step = STEP_STARTTLS;
-    say(s, "STARTTLS");
+    send_line(s, "STARTTLS");
 }
 
 static struct bufferevent *new_bufferevent(struct smtp *s, int fd, bool tls, struct err *err)
@@ -477,7 +479,7 @@ static void begin_tls(struct smtp *s)
     int fd;
 
     if (evbuffer_get_length(bufferevent_get_input(s->bev)) > 0) {
-        end(s, CLIENT_TLS, "smtp: the server went on in the clear after STARTTLS", false);
+        end_session(s, CLIENT_TLS, "smtp: the server went on in the clear after STARTTLS", false);
         return;
     }
     fd = fcntl(bufferevent_getfd(s->bev), F_DUPFD_CLOEXEC, 0);
@@ -486,9 +488,9 @@ static void begin_tls(struct smtp *s)
     s->encrypted = true;
     s->bev = fd >= 0 ? new_bufferevent(s, fd, true, &err) : NULL;
     if (s->bev == NULL)
-        end(s, CLIENT_TLS, err.text, false);
+        end_session(s, CLIENT_TLS, err.text, false);
     else
-        wait_for(s, s->step_ms);
+        set_timeout(s, s->step_ms);
 }
 
 static void on_mail_answer(struct smtp *s, int code)
@@ -498,7 +500,7 @@ static void on_mail_answer(struct smtp *s, int code)
         if (code == 250)
             rcpt_to(s);
         else if (!greet_by_address(s))
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     case STEP_RCPT:
         on_recipient(s, code);
@@ -507,10 +509,10 @@ static void on_mail_answer(struct smtp *s, int code)
         if (code == 354)
             send_body(s);
         else
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     default:
-        refused(s);
+        end_with_reply(s);
         return;
     }
 }
@@ -521,44 +523,44 @@ static void on_answer(struct smtp *s)
 
     switch (s->step) {
     case STEP_GREETING:
-        if (s->guessed)
-            remember_silence(s);
+        if (s->tls_guessed)
+            remember_implicit_tls(s);
         if (code == 220)
-            hello(s, STEP_EHLO);
+            send_hello(s, STEP_EHLO);
         else
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     case STEP_EHLO:
         if (code == 250) {
             smtp_offer_read(&s->offer, smtp_answer_text(&s->answer));
-            on_offer(s);
+            after_hello(s);
         } else {
-            hello(s, STEP_HELO);
+            send_hello(s, STEP_HELO);
         }
         return;
     case STEP_HELO:
         if (code == 250)
-            on_offer(s);
+            after_hello(s);
         else if (!greet_by_address(s))
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     case STEP_STARTTLS:
         if (code == 220)
             begin_tls(s);
         else
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     case STEP_AUTH:
-        s->known = code == 235;
-        if (s->known)
+        s->authenticated = code == 235;
+        if (s->authenticated)
             mail_from(s);
         else if (code == 334)
             continue_auth(s, smtp_answer_text(&s->answer));
         else
-            not_wanted(s);
+            end_unsuccessful(s);
         return;
     case STEP_QUIT:
-        bury(s);
+        schedule_free(s);
         return;
     case STEP_HANDSHAKE:
         return;
@@ -570,12 +572,12 @@ static void on_answer(struct smtp *s)
 
 /* ---- Connection events ---- */
 
-static void on_bad(struct smtp *s, const char *error)
+static void on_protocol_error(struct smtp *s, const char *error)
 {
     if (s->ended)
-        bury(s);
+        schedule_free(s);
     else
-        end(s, CLIENT_FAILED, error, false);
+        end_session(s, CLIENT_FAILED, error, false);
 }
 
 static void on_read(struct bufferevent *bev, void *arg)
@@ -593,10 +595,10 @@ static void on_read(struct bufferevent *bev, void *arg)
         if (what == SMTP_LINE_LAST)
             on_answer(s);
         else if (what == SMTP_LINE_BAD)
-            on_bad(s, "smtp: the server's answer is none");
+            on_protocol_error(s, "smtp: the server's answer is none");
     }
     if (s->bev == bev && !s->dead && evbuffer_get_length(in) > SMTP_LINE_BYTES_MAX)
-        on_bad(s, "smtp: the server's answer is too long");
+        on_protocol_error(s, "smtp: the server's answer is too long");
 }
 
 static void on_event(struct bufferevent *bev, short what, void *arg)
@@ -609,19 +611,19 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
         return;
     if (what & BEV_EVENT_CONNECTED) {
         if (s->step == STEP_HANDSHAKE)
-            hello(s, STEP_EHLO);
+            send_hello(s, STEP_EHLO);
         return;
     }
     if (!(what & (BEV_EVENT_EOF | BEV_EVENT_ERROR | BEV_EVENT_TIMEOUT)))
         return;
     if (s->ended)
-        bury(s);
-    else if (s->guessed && s->step == STEP_GREETING)
-        out_of_time(s);
+        schedule_free(s);
+    else if (s->tls_guessed && s->step == STEP_GREETING)
+        end_timeout(s);
     else if (s->encrypted && smtp_tls_failed(bev, text, sizeof(text)))
-        end(s, CLIENT_TLS, text, false);
+        end_session(s, CLIENT_TLS, text, false);
     else
-        end(s, CLIENT_CONNECT, "smtp: the connection broke", false);
+        end_session(s, CLIENT_CONNECT, "smtp: the connection broke", false);
 }
 
 struct smtp *smtp_new(const struct smtp_options *o)
@@ -632,14 +634,15 @@ struct smtp *smtp_new(const struct smtp_options *o)
     s->o = *o;
     client_transport_ref(o->transport);
     smtp_answer_init(&s->answer);
-    smtp_refusals_init(&s->refusals);
+    smtp_rejections_init(&s->rejections);
     s->step_ms = o->mail->step_ms;
     s->end_ms = o->mail->end_ms;
     loop_timer_init(&s->deadline, o->loop, on_deadline, s);
-    wait_for(s, s->step_ms);
+    set_timeout(s, s->step_ms);
     TAILQ_INSERT_TAIL(&o->sessions->all, s, link);
-    s->recalled = !o->mail->implicit_tls && smtp_silent_has(&o->sessions->silent, o->mail);
-    s->encrypted = o->mail->implicit_tls || s->recalled;
+    s->tls_remembered = !o->mail->implicit_tls &&
+                        smtp_implicit_tls_has(&o->sessions->implicit_tls_servers, o->mail);
+    s->encrypted = o->mail->implicit_tls || s->tls_remembered;
     s->step = STEP_GREETING;
     s->bev = new_bufferevent(s, o->fd, s->encrypted, &err);
     if (s->bev == NULL) {

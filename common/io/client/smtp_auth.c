@@ -10,7 +10,7 @@
 #define CHALLENGE_BYTES_MAX KIB(3)
 
 /* Returns true for localhost, where the connection cannot be intercepted on the network. */
-static bool is_here(struct str host)
+static bool is_localhost(struct str host)
 {
     return str_eq_c(host, "localhost") || str_eq_c(host, "127.0.0.1") || str_eq_c(host, "::1");
 }
@@ -29,7 +29,7 @@ static void add_reason(struct buf *b, const char *fmt, ...)
 
 /* Returns true if the mechanism `word` is supported and its credentials are configured. Otherwise
  * appends the reason to *why. */
-static bool fits(struct smtp_auth *ret, struct str word, struct buf *why)
+static bool is_usable_mechanism(struct smtp_auth *ret, struct str word, struct buf *why)
 {
     const struct engine_mail *m = ret->mail;
 
@@ -61,10 +61,10 @@ int smtp_auth_choose(struct smtp_auth *ret, const struct engine_mail *mail, stru
 
     *ret = (struct smtp_auth){.mail = mail};
     while (!found && offered.n > 0 && str_split(&offered, ' ', &word))
-        found = word.n > 0 && fits(ret, word, &why);
+        found = word.n > 0 && is_usable_mechanism(ret, word, &why);
     if (!found)
         r = err_set(err, -EACCES, "smtp: find auth mechanism: " STR_FMT, STR_ARG(buf_str(&why)));
-    else if (ret->mechanism == SMTP_PLAIN && !encrypted && !is_here(mail->host))
+    else if (ret->mechanism == SMTP_PLAIN && !encrypted && !is_localhost(mail->host))
         r = err_set(err, -EACCES, "smtp: PLAIN authentication on an unencrypted connection");
     return r;
 }
@@ -105,20 +105,19 @@ static void plain(const struct engine_mail *m, struct buf *ret)
 
 /* Returns true if a LOGIN prompt asks for `what`. Servers send either "Username:" and "Password:",
  * or NUL-terminated "User Name" and "Password" as in the LOGIN draft. */
-static bool asks_for(struct str question, const char *what)
+static bool asks_for(struct str prompt, const char *what)
 {
-    while (question.n > 0 &&
-           (question.p[question.n - 1] == '\0' || question.p[question.n - 1] == ':' ||
-            question.p[question.n - 1] == ' '))
-        question.n--;
-    return str_eq_nocase(question, str_from(what));
+    while (prompt.n > 0 && (prompt.p[prompt.n - 1] == '\0' || prompt.p[prompt.n - 1] == ':' ||
+                            prompt.p[prompt.n - 1] == ' '))
+        prompt.n--;
+    return str_eq_nocase(prompt, str_from(what));
 }
 
-static int login(const struct engine_mail *m, struct str question, struct buf *ret, struct err *err)
+static int login(const struct engine_mail *m, struct str prompt, struct buf *ret, struct err *err)
 {
-    if (asks_for(question, "Username") || asks_for(question, "User Name"))
+    if (asks_for(prompt, "Username") || asks_for(prompt, "User Name"))
         base64_add(ret, m->username, false);
-    else if (asks_for(question, "Password"))
+    else if (asks_for(prompt, "Password"))
         base64_add(ret, m->password, false);
     else
         return err_set(err, -EINVAL, "smtp: LOGIN authentication asks for something else");
@@ -148,7 +147,7 @@ static int cram(const struct engine_mail *m, struct str challenge, struct buf *r
 int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret, struct err *err)
 {
     unsigned turn = a->turn++;
-    struct buf question CLEARED = BUF_EMPTY;
+    struct buf prompt CLEARED = BUF_EMPTY;
     int r;
 
     if (turn == 0 && a->mechanism == SMTP_PLAIN) {
@@ -161,9 +160,9 @@ int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret, s
     }
     if (turn > (a->mechanism == SMTP_LOGIN ? 2U : 1U) || a->mechanism == SMTP_PLAIN)
         return err_set(err, -EINVAL, "smtp: the server asks for more than its mechanism has");
-    r = decode(challenge, &question, err);
+    r = decode(challenge, &prompt, err);
     if (r == 0)
-        r = a->mechanism == SMTP_LOGIN ? login(a->mail, buf_str(&question), ret, err)
-                                       : cram(a->mail, buf_str(&question), ret, err);
+        r = a->mechanism == SMTP_LOGIN ? login(a->mail, buf_str(&prompt), ret, err)
+                                       : cram(a->mail, buf_str(&prompt), ret, err);
     return r;
 }

@@ -5,25 +5,25 @@
 
 #include <stdlib.h>
 
-struct smtp_silent {
+struct smtp_implicit_tls {
     UT_hash_handle hh;
-    char place[]; /* Hash key in the form "port:host". */
+    char key[]; /* Hash key in the form "port:host". */
 };
 
-static struct smtp_silent *find(struct smtp_silent *const *all, const struct engine_mail *server,
-                                struct buf *place)
+static struct smtp_implicit_tls *find(struct smtp_implicit_tls *const *all,
+                                      const struct engine_mail *server, struct buf *key)
 {
-    struct smtp_silent *ret;
+    struct smtp_implicit_tls *ret;
 
-    buf_init(place, 0);
-    buf_add_fmt(place, STR_FMT ":" STR_FMT, STR_ARG(server->port), STR_ARG(server->host));
-    HASH_FIND(hh, *all, place->p, place->n, ret);
+    buf_init(key, 0);
+    buf_add_fmt(key, STR_FMT ":" STR_FMT, STR_ARG(server->port), STR_ARG(server->host));
+    HASH_FIND(hh, *all, key->p, key->n, ret);
     return ret;
 }
 
-void smtp_silent_free(struct smtp_silent **all)
+void smtp_implicit_tls_free(struct smtp_implicit_tls **all)
 {
-    struct smtp_silent *x, *next;
+    struct smtp_implicit_tls *x, *next;
 
     HASH_ITER (hh, *all, x, next) {
         HASH_DEL(*all, x);
@@ -31,35 +31,35 @@ void smtp_silent_free(struct smtp_silent **all)
     }
 }
 
-void smtp_silent_add(struct smtp_silent **all, const struct engine_mail *server)
+void smtp_implicit_tls_add(struct smtp_implicit_tls **all, const struct engine_mail *server)
 {
-    struct buf place;
+    struct buf key;
 
-    if (find(all, server, &place) == NULL && HASH_COUNT(*all) < SMTP_SILENT_MAX) {
-        struct smtp_silent *x = xcalloc(1, sizeof(*x) + place.n);
+    if (find(all, server, &key) == NULL && HASH_COUNT(*all) < SMTP_IMPLICIT_TLS_MAX) {
+        struct smtp_implicit_tls *x = xcalloc(1, sizeof(*x) + key.n);
 
-        memcpy(x->place, place.p, place.n);
-        HASH_ADD_KEYPTR(hh, *all, x->place, place.n, x);
+        memcpy(x->key, key.p, key.n);
+        HASH_ADD_KEYPTR(hh, *all, x->key, key.n, x);
     }
-    buf_clear(&place);
+    buf_clear(&key);
 }
 
-void smtp_silent_remove(struct smtp_silent **all, const struct engine_mail *server)
+void smtp_implicit_tls_remove(struct smtp_implicit_tls **all, const struct engine_mail *server)
 {
-    struct buf place;
-    struct smtp_silent *x = find(all, server, &place);
+    struct buf key;
+    struct smtp_implicit_tls *x = find(all, server, &key);
 
     if (x != NULL)
         HASH_DEL(*all, x);
     free(x);
-    buf_clear(&place);
+    buf_clear(&key);
 }
 
-bool smtp_silent_has(struct smtp_silent *const *all, const struct engine_mail *server)
+bool smtp_implicit_tls_has(struct smtp_implicit_tls *const *all, const struct engine_mail *server)
 {
-    struct buf place;
-    bool ret = find(all, server, &place) != NULL;
+    struct buf key;
+    bool ret = find(all, server, &key) != NULL;
 
-    buf_clear(&place);
+    buf_clear(&key);
     return ret;
 }

@@ -4,11 +4,13 @@
 
 #include "common/core/engine/engine.h"
 
-struct smtp_silent; /* Set of servers. NULL is an empty set. */
+struct smtp_implicit_tls; /* Set of servers. NULL is an empty set. */
 
-#define SMTP_SILENT_MAX 1000 /* Maximum number of servers. Further ones are not remembered. */
+#define SMTP_IMPLICIT_TLS_MAX \
+    1000 /* Maximum number of servers. Further ones are not remembered. \
+          */
 
-void smtp_silent_free(struct smtp_silent **all);
-void smtp_silent_add(struct smtp_silent **all, const struct engine_mail *server);
-void smtp_silent_remove(struct smtp_silent **all, const struct engine_mail *server);
-bool smtp_silent_has(struct smtp_silent *const *all, const struct engine_mail *server);
+void smtp_implicit_tls_free(struct smtp_implicit_tls **all);
+void smtp_implicit_tls_add(struct smtp_implicit_tls **all, const struct engine_mail *server);
+void smtp_implicit_tls_remove(struct smtp_implicit_tls **all, const struct engine_mail *server);
+bool smtp_implicit_tls_has(struct smtp_implicit_tls *const *all, const struct engine_mail *server);

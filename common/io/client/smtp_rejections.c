@@ -2,18 +2,18 @@
 
 #define TEXT_BYTES 200 /* Maximum reply text kept for each rejected recipient. */
 
-void smtp_refusals_init(struct smtp_refusals *r)
+void smtp_rejections_init(struct smtp_rejections *r)
 {
-    *r = (struct smtp_refusals){0};
+    *r = (struct smtp_rejections){0};
     buf_init(&r->body, 0);
 }
 
-void smtp_refusals_clear(struct smtp_refusals *r)
+void smtp_rejections_clear(struct smtp_rejections *r)
 {
     buf_clear(&r->body);
 }
 
-void smtp_refusals_add(struct smtp_refusals *r, size_t to, const struct smtp_answer *answer)
+void smtp_rejections_add(struct smtp_rejections *r, size_t to, const struct smtp_answer *answer)
 {
     struct json_writer *w = &r->writer;
 
@@ -26,7 +26,7 @@ void smtp_refusals_add(struct smtp_refusals *r, size_t to, const struct smtp_ans
                 KV("text", str_sub(smtp_answer_text(answer), 0, TEXT_BYTES)));
 }
 
-struct str smtp_refusals_end(struct smtp_refusals *r, const struct smtp_answer *last)
+struct str smtp_rejections_finish(struct smtp_rejections *r, const struct smtp_answer *last)
 {
     json_close_array(&r->writer);
     json_put_str(&r->writer, "answer", smtp_answer_text(last));

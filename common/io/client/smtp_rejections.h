@@ -4,19 +4,19 @@
 #include "common/base/json/json.h"
 #include "common/io/client/smtp_text.h"
 
-struct smtp_refusals { /* Must not be moved in memory after the first rejection is added. */
+struct smtp_rejections { /* Must not be moved in memory after the first rejection is added. */
     size_t n;
     struct buf body;
     struct json_writer writer;
 };
 
-void smtp_refusals_init(struct smtp_refusals *r);
-void smtp_refusals_clear(struct smtp_refusals *r);
+void smtp_rejections_init(struct smtp_rejections *r);
+void smtp_rejections_clear(struct smtp_rejections *r);
 /* Records a rejected recipient. `to` is its index in the email's recipient list. */
-void smtp_refusals_add(struct smtp_refusals *r, size_t to, const struct smtp_answer *answer);
+void smtp_rejections_add(struct smtp_rejections *r, size_t to, const struct smtp_answer *answer);
 /* Finishes the report and returns it as a borrowed string. Call this once, and only if a recipient
  * was rejected. The report is parsed by common/core/integrations/services/email_response.h, and
  * "answer" is the text of the last reply:
  *
  *     {"refused": [{"to": 1, "code": 550, "text": "..."}], "answer": "..."} */
-struct str smtp_refusals_end(struct smtp_refusals *r, const struct smtp_answer *last);
+struct str smtp_rejections_finish(struct smtp_rejections *r, const struct smtp_answer *last);

@@ -45,8 +45,8 @@ enum smtp_line smtp_answer_add(struct smtp_answer *a, struct str line)
 
 static void read_line(struct smtp_offer *ret, struct str line)
 {
-    size_t blank = str_find_char(line, ' ');
-    struct str word = str_sub(line, 0, blank), rest = str_trim(str_sub(line, blank, line.n));
+    size_t space = str_find_char(line, ' ');
+    struct str word = str_sub(line, 0, space), rest = str_trim(str_sub(line, space, line.n));
 
     if (str_eq_nocase(word, STR("STARTTLS")))
         ret->starttls = true;
@@ -78,7 +78,7 @@ struct str smtp_offer_auth(const struct smtp_offer *o)
 
 void smtp_put_data(struct str mail, struct buf *b)
 {
-    bool begins = true;
+    bool at_line_start = true;
 
     for (size_t i = 0; i < mail.n; i++) {
         char c = mail.p[i];
@@ -87,15 +87,15 @@ void smtp_put_data(struct str mail, struct buf *b)
             if (c == '\r' && i + 1 < mail.n && mail.p[i + 1] == '\n')
                 i++;
             buf_add_str(b, STR("\r\n"));
-            begins = true;
+            at_line_start = true;
             continue;
         }
-        if (begins && c == '.')
+        if (at_line_start && c == '.')
             buf_add_char(b, '.');
         buf_add_char(b, c);
-        begins = false;
+        at_line_start = false;
     }
-    if (!begins)
+    if (!at_line_start)
         buf_add_str(b, STR("\r\n"));
     buf_add_str(b, STR(".\r\n"));
 }

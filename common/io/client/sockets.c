@@ -21,14 +21,14 @@
 #define STATE_CLOSE_WAIT 8
 
 /* The endpoints that identify a connection. */
-struct ends {
+struct endpoints {
     struct ip peer;
     uint16_t peer_port, our_port;
 };
 
 struct client_socket {
     UT_hash_handle hh;               /* Entry in set->all, keyed by fd. */
-    UT_hash_handle hh_ends;          /* Entry in set->connected, keyed by `ends`. */
+    UT_hash_handle hh_endpoints;     /* Entry in set->connected, keyed by `endpoints`. */
     TAILQ_ENTRY(client_socket) link; /* Entry in set->connecting. */
     struct client_sockets *set;
     int fd;
@@ -42,20 +42,20 @@ struct client_socket {
     } state;
     bool wanted; /* True if libcurl has asked for events on this socket. */
     bool used;
-    struct ends ends;
+    struct endpoints endpoints;
     /* In SOCKET_CONNECTING, the request that opened the socket. Only compared, never
      * dereferenced. */
     const struct client_socket_use *opener;
     struct client_socket_use *use; /* The request using the connection, or NULL. */
     uint64_t written, received;    /* Byte counts at the start of the current request. */
-    uint32_t resent;               /* Retransmitted segments at the start of the current request. */
+    uint32_t retransmits;          /* Retransmitted segments at the start of the current request. */
 };
 
 struct client_sockets {
     struct loop *loop;
     struct client_socket *all, *connected;
     TAILQ_HEAD(, client_socket) connecting;
-    bool missed; /* True if a socket was closed while still connecting. */
+    bool connect_failed; /* True if a socket was closed while still connecting. */
     client_socket_fn on_ready;
     void *arg;
 };
@@ -70,7 +70,7 @@ static bool tcp_info(const struct client_socket *s, struct tcp_info *ret)
            n >= offsetof(struct tcp_info, tcpi_bytes_received) + sizeof(ret->tcpi_bytes_received);
 }
 
-static void mark(struct client_socket *s)
+static void snapshot_counters(struct client_socket *s)
 {
     struct tcp_info info;
     int queued = 0;
@@ -80,7 +80,7 @@ static void mark(struct client_socket *s)
         return;
     s->written = info.tcpi_bytes_acked + (uint64_t)queued;
     s->received = info.tcpi_bytes_received;
-    s->resent = info.tcpi_total_retrans;
+    s->retransmits = info.tcpi_total_retrans;
 }
 
 /* Returns true if the server certainly received none of the request. After a retransmission, an ACK
@@ -91,7 +91,7 @@ static bool nothing_arrived(const struct client_socket *s)
     struct tcp_info info;
 
     return s->written > 0 && tcp_info(s, &info) && info.tcpi_bytes_acked <= s->written &&
-           (info.tcpi_total_retrans == s->resent || info.tcpi_state == STATE_CLOSE_WAIT);
+           (info.tcpi_total_retrans == s->retransmits || info.tcpi_state == STATE_CLOSE_WAIT);
 }
 
 /* ---- Watching sockets ---- */
@@ -110,22 +110,22 @@ static bool watch(struct client_socket *s, short events)
                            event_add(&s->ev, NULL) == 0);
 }
 
-static void forget_ends(struct client_socket *s)
+static void unlink_socket(struct client_socket *s)
 {
     if (s->state == SOCKET_CONNECTING)
         TAILQ_REMOVE(&s->set->connecting, s, link);
     if (s->state == SOCKET_CONNECTED)
-        HASH_DELETE(hh_ends, s->set->connected, s);
+        HASH_DELETE(hh_endpoints, s->set->connected, s);
 }
 
 /* Closes the connection but keeps libcurl's descriptor valid, by replacing it with a socket whose
  * peer is closed. libcurl then sees that the connection is dead when it tries to reuse it. */
-static void kill_idle(struct client_socket *s)
+static void close_connection(struct client_socket *s)
 {
     int pair[2];
 
     watch(s, 0);
-    forget_ends(s);
+    unlink_socket(s);
     s->state = SOCKET_DEAD;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0) {
         (void)shutdown(s->fd, SHUT_RDWR);
@@ -144,7 +144,7 @@ static void on_event(evutil_socket_t fd, short events, void *arg)
 
     loop_enter(s->set->loop);
     if (!s->wanted) {
-        kill_idle(s);
+        close_connection(s);
         return;
     }
     if (s->use != NULL && (events & EV_READ))
@@ -153,7 +153,7 @@ static void on_event(evutil_socket_t fd, short events, void *arg)
 }
 
 /* Starts watching the connection as idle if neither libcurl nor a request is using it. */
-static void settle(struct client_socket *s)
+static void watch_if_idle(struct client_socket *s)
 {
     if (!s->wanted && s->use == NULL && s->state != SOCKET_DEAD)
         (void)watch(s, EV_READ);
@@ -179,13 +179,13 @@ static struct client_socket *add(struct client_sockets *set, int fd)
     return s;
 }
 
-static void forget(struct client_socket *s)
+static void remove_socket(struct client_socket *s)
 {
     if (s->use != NULL)
         s->use->socket = NULL;
-    s->set->missed |= s->state == SOCKET_CONNECTING;
+    s->set->connect_failed |= s->state == SOCKET_CONNECTING;
     watch(s, 0);
-    forget_ends(s);
+    unlink_socket(s);
     HASH_DEL(s->set->all, s);
     free(s);
 }
@@ -204,9 +204,9 @@ static int on_curl_socket(CURL *easy UNUSED, curl_socket_t fd, int what, void *a
         /* Forget a socket that never connected, because libcurl may already have closed it without
          * calling the close callback. */
         if (s->state == SOCKET_OTHER || s->state == SOCKET_CONNECTING)
-            forget(s);
+            remove_socket(s);
         else
-            settle(s);
+            watch_if_idle(s);
         return 0;
     }
     if (what & CURL_POLL_IN)
@@ -225,7 +225,7 @@ void client_socket_opened(struct client_sockets *set, int fd, const struct clien
         /* libcurl closed the previous socket with this number without notice. Keep its events,
          * because libcurl may not request them again. */
         events = s->events;
-        forget(s);
+        remove_socket(s);
     }
     s = add(set, fd);
     s->state = SOCKET_CONNECTING;
@@ -238,7 +238,7 @@ void client_socket_opened(struct client_sockets *set, int fd, const struct clien
 /* Returns true if the server has closed the connection or sent any data since the request began.
  * The byte count is needed because libcurl may have read a TLS close_notify before libevent
  * reported it and before the FIN arrived. */
-static bool has_come(const struct client_socket *s)
+static bool has_input_or_eof(const struct client_socket *s)
 {
     struct pollfd p = {.fd = s->fd, .events = POLLRDHUP};
     struct tcp_info info;
@@ -252,24 +252,24 @@ int client_socket_close(void *set, curl_socket_t fd)
 
     if (s != NULL) {
         if (s->use != NULL && !s->use->unread)
-            s->use->unread = has_come(s) && nothing_arrived(s);
-        forget(s);
+            s->use->unread = has_input_or_eof(s) && nothing_arrived(s);
+        remove_socket(s);
     }
     return close(fd);
 }
 
-bool client_sockets_take_missed(struct client_sockets *set)
+bool client_sockets_take_connect_failed(struct client_sockets *set)
 {
-    bool missed = set->missed;
+    bool connect_failed = set->connect_failed;
 
-    set->missed = false;
-    return missed;
+    set->connect_failed = false;
+    return connect_failed;
 }
 
 /* ---- Requests ---- */
 
 /* Zeroes the struct including its padding, because it is compared bytewise. */
-static struct ends *ends_clear(struct ends *e)
+static struct endpoints *endpoints_clear(struct endpoints *e)
 {
     return memset(e, 0, sizeof(*e));
 }
@@ -282,14 +282,14 @@ static uint16_t port_of(const struct sockaddr_storage *a)
     return ntohs(v4.sin_port);
 }
 
-static bool ends_of(int fd, struct ends *ret)
+static bool endpoints_of(int fd, struct endpoints *ret)
 {
     struct sockaddr_storage peer = {0}, our = {0};
     socklen_t peer_n = sizeof(peer), our_n = sizeof(our);
 
     if (getpeername(fd, (struct sockaddr *)&peer, &peer_n) < 0 ||
         getsockname(fd, (struct sockaddr *)&our, &our_n) < 0 ||
-        !ip_from_sockaddr(&ends_clear(ret)->peer, (struct sockaddr *)&peer))
+        !ip_from_sockaddr(&endpoints_clear(ret)->peer, (struct sockaddr *)&peer))
         return false;
     ret->peer_port = port_of(&peer);
     ret->our_port = port_of(&our);
@@ -298,33 +298,33 @@ static bool ends_of(int fd, struct ends *ret)
 
 static struct client_socket *find_connected(struct client_sockets *set,
                                             const struct client_socket_use *use,
-                                            const struct ends *ends)
+                                            const struct endpoints *endpoints)
 {
     struct client_socket *s;
 
-    HASH_FIND(hh_ends, set->connected, ends, sizeof(*ends), s);
+    HASH_FIND(hh_endpoints, set->connected, endpoints, sizeof(*endpoints), s);
     if (s != NULL)
         return s;
     TAILQ_FOREACH (s, &set->connecting, link) {
-        if (s->opener != use || !ends_of(s->fd, &s->ends) ||
-            memcmp(&s->ends, ends, sizeof(*ends)) != 0)
+        if (s->opener != use || !endpoints_of(s->fd, &s->endpoints) ||
+            memcmp(&s->endpoints, endpoints, sizeof(*endpoints)) != 0)
             continue;
         TAILQ_REMOVE(&set->connecting, s, link);
         s->state = SOCKET_CONNECTED;
-        HASH_ADD(hh_ends, set->connected, ends, sizeof(s->ends), s);
+        HASH_ADD(hh_endpoints, set->connected, endpoints, sizeof(s->endpoints), s);
         return s;
     }
     return NULL;
 }
 
-static bool is_quiet(int fd)
+static bool has_no_input(int fd)
 {
     char byte;
 
     return recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
 }
 
-static void let_go(struct client_socket *s, bool answered)
+static void release_use(struct client_socket *s, bool answered)
 {
     /* Check again, because unexpected data may have been followed by the real response. */
     s->use->unread = s->use->unread && (!answered || nothing_arrived(s));
@@ -336,12 +336,12 @@ bool client_socket_begin(struct client_sockets *set, struct client_socket_use *u
                          const char *peer_ip, int peer_port, int our_port)
 {
     struct client_socket *s = NULL;
-    struct ends ends;
+    struct endpoints endpoints;
 
-    if (ip_from_text(&ends_clear(&ends)->peer, str_from(peer_ip))) {
-        ends.peer_port = (uint16_t)peer_port;
-        ends.our_port = (uint16_t)our_port;
-        s = find_connected(set, use, &ends);
+    if (ip_from_text(&endpoints_clear(&endpoints)->peer, str_from(peer_ip))) {
+        endpoints.peer_port = (uint16_t)peer_port;
+        endpoints.our_port = (uint16_t)our_port;
+        s = find_connected(set, use, &endpoints);
     }
     if (use->socket != NULL) /* Detach from the socket of the previous attempt. */
         use->socket->use = NULL;
@@ -350,15 +350,15 @@ bool client_socket_begin(struct client_sockets *set, struct client_socket_use *u
         return true;
     /* The previous request on this socket was answered, but libcurl has not reported that yet. */
     if (s->use != NULL)
-        let_go(s, true);
+        release_use(s, true);
     s->use = use;
     use->reused = s->used;
     s->used = true;
-    if (use->reused && !is_quiet(s->fd)) {
+    if (use->reused && !has_no_input(s->fd)) {
         use->unread = true;
         return false;
     }
-    mark(s);
+    snapshot_counters(s);
     return true;
 }
 
@@ -368,11 +368,11 @@ void client_socket_end(struct client_socket_use *use, bool answered)
 
     if (s == NULL)
         return;
-    let_go(s, answered);
+    release_use(s, answered);
     if (!answered || use->unread)
-        kill_idle(s);
+        close_connection(s);
     else
-        settle(s);
+        watch_if_idle(s);
 }
 
 /* ---- Lifecycle ---- */
@@ -396,6 +396,6 @@ void client_sockets_free(struct client_sockets *set)
     struct client_socket *s, *next;
 
     HASH_ITER (hh, set->all, s, next)
-        forget(s);
+        remove_socket(s);
     free(set);
 }

@@ -38,7 +38,7 @@ void client_socket_opened(struct client_sockets *set, int fd, const struct clien
 /* Callback for CURLOPT_CLOSESOCKETFUNCTION. */
 int client_socket_close(void *set, curl_socket_t fd);
 /* Returns true if a connection attempt has failed since the previous call. */
-bool client_sockets_take_missed(struct client_sockets *set);
+bool client_sockets_take_connect_failed(struct client_sockets *set);
 
 /* Links a request to its connection, identified by the address and ports that libcurl reports. Call
  * it just before the request is written. If the server has closed the connection or sent unexpected

@@ -3,15 +3,15 @@
 #include "common/io/client/client_internal.h"
 
 /* Queues a token request. It bypasses the queue limits, because each profile has at most one. */
-static int fetch(struct client *c, struct client_profile *p, struct err *err)
+static int start_token_fetch(struct client *c, struct client_profile *p, struct err *err)
 {
     struct oauth2 *o = client_profile_oauth2(p);
     struct arena *a = arena_new(0);
     struct now now = loop_now(c->loop);
-    struct oauth2_request ask;
+    struct oauth2_request token_request;
     struct client_header headers[2] = {
         {STR_INIT("Content-Type"), STR_INIT("application/x-www-form-urlencoded")}};
-    struct client_request r = {.id = UINT64_MAX - c->own_ids++,
+    struct client_request r = {.id = UINT64_MAX - c->internal_ids++,
                                .method = "POST",
                                .headers = headers,
                                .headers_n = 1,
@@ -20,25 +20,25 @@ static int fetch(struct client *c, struct client_profile *p, struct err *err)
                                .queue = STR("oauth2")};
     struct client_origin origin = {0};
     struct call *call;
-    int rc = oauth2_ask(o, now.wall_ms, a, &ask, err);
+    int rc = oauth2_build_request(o, now.wall_ms, a, &token_request, err);
 
     if (rc == 0) {
-        r.url = ask.url;
-        r.body = ask.body;
-        if (ask.authorization.n > 0)
-            headers[r.headers_n++] =
-                (struct client_header){.name = STR("Authorization"), .value = ask.authorization};
+        r.url = token_request.url;
+        r.body = token_request.body;
+        if (token_request.authorization.n > 0)
+            headers[r.headers_n++] = (struct client_header){.name = STR("Authorization"),
+                                                            .value = token_request.authorization};
         rc = client_check_request(&r, err);
         if (rc == 0)
             rc = client_check_url(r.url, &origin, err);
         if (rc < 0) {
             err_wrap(err, "oauth2: token_url");
-            oauth2_give_up(o);
+            oauth2_cancel_fetch(o);
         }
     }
     if (rc == 0) {
         call = client_call_new(&r, now.mono_ms);
-        call->token_of = client_profile_ref(p);
+        call->token_profile = client_profile_ref(p);
         client_enqueue(c, call,
                        client_queue_for(c, &r, origin.authority, NULL, oauth2_transport(o)));
     }
@@ -54,7 +54,7 @@ bool client_token_ready(struct client *c, struct request_queue *l)
 
     if (o == NULL || oauth2_token(o, loop_now(c->loop).mono_ms, &token))
         return true;
-    if (oauth2_fetching(o) || fetch(c, l->profile, &err) == 0) {
+    if (oauth2_fetching(o) || start_token_fetch(c, l->profile, &err) == 0) {
         l->waits_for_token = true;
         return false;
     }
@@ -63,7 +63,7 @@ bool client_token_ready(struct client *c, struct request_queue *l)
     return false;
 }
 
-static void release(struct client *c, const struct client_profile *p, const char *error)
+static void wake_waiting_queues(struct client *c, const struct client_profile *p, const char *error)
 {
     struct request_queue *l, *next;
 
@@ -73,22 +73,22 @@ static void release(struct client *c, const struct client_profile *p, const char
         l->waits_for_token = false;
         if (error != NULL)
             client_fail_queued(c, l, CLIENT_FAILED, error);
-        client_queue_refile(c, l);
+        client_queue_update(c, l);
     }
 }
 
 void client_on_token(struct client *c, struct call *call, const struct client_result *r)
 {
-    struct client_profile *p = call->token_of;
+    struct client_profile *p = call->token_profile;
     struct err err;
-    enum oauth2_verdict v =
-        oauth2_answer(client_profile_oauth2(p), r, loop_now(c->loop).mono_ms, &err);
+    enum oauth2_result v =
+        oauth2_handle_response(client_profile_oauth2(p), r, loop_now(c->loop).mono_ms, &err);
 
-    if (v == OAUTH2_AGAIN && fetch(c, p, &err) == 0)
+    if (v == OAUTH2_RETRY && start_token_fetch(c, p, &err) == 0)
         return;
     if (v == OAUTH2_FETCHED)
         c->stats.tokens++;
     else
         c->stats.tokens_failed++;
-    release(c, p, v == OAUTH2_FETCHED ? NULL : err.text);
+    wake_waiting_queues(c, p, v == OAUTH2_FETCHED ? NULL : err.text);
 }

@@ -17,7 +17,7 @@
 enum { FILE_CA, FILE_CERT, FILE_KEY, FILES };
 
 /* Parsed certificates and key. Immutable after loading. */
-struct material {
+struct credentials {
     X509_STORE *store; /* Trusted CAs, or NULL to use the system's. */
     X509 *cert;        /* Client certificate, or NULL. */
     STACK_OF(X509) * chain;
@@ -36,9 +36,9 @@ struct client_transport {
     bool http2;
     int min, max;             /* TLS version limits, or 0 if not configured. */
     const char *files[FILES]; /* NULL for each file that is not configured. */
-    struct file_mark marks[FILES];
+    struct file_mark stamps[FILES];
     /* NULL if the files have not been loaded yet or the last load failed. */
-    struct material *material;
+    struct credentials *credentials;
     uint64_t generation;
 };
 
@@ -48,7 +48,7 @@ struct client_transports {
 
 /* ---- Loading certificates ---- */
 
-static void material_free(struct material *m)
+static void credentials_free(struct credentials *m)
 {
     if (m == NULL)
         return;
@@ -65,7 +65,7 @@ static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, vo
 }
 
 /* Sets err from OpenSSL's last error and clears OpenSSL's error queue. */
-static int unusable(struct err *err, const char *what, const char *file)
+static int openssl_error(struct err *err, const char *what, const char *file)
 {
     unsigned long code = ERR_peek_last_error();
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
@@ -98,7 +98,7 @@ static int open_pem(struct str inline_text, const char *file, const char *what, 
     return *ret != NULL ? 0 : err_set(err, -ENOMEM, "OpenSSL gives no buffer");
 }
 
-static bool pem_ended(void)
+static bool pem_at_eof(void)
 {
     unsigned long code = ERR_peek_last_error();
     bool ended = ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE;
@@ -108,7 +108,7 @@ static bool pem_ended(void)
     return ended;
 }
 
-static int load_ca(struct material *m, BIO *bio, const char *file, struct err *err)
+static int load_ca(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     char *pem;
     long n;
@@ -119,10 +119,10 @@ static int load_ca(struct material *m, BIO *bio, const char *file, struct err *e
     m->store = tls_anchors_new();
     return tls_anchors_add(m->store, (struct str){.p = pem, .n = (size_t)n}) > 0
                ? 0
-               : unusable(err, "CA", file);
+               : openssl_error(err, "CA", file);
 }
 
-static int load_cert(struct material *m, BIO *bio, const char *file, struct err *err)
+static int load_cert(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     X509 *more;
 
@@ -131,33 +131,33 @@ static int load_cert(struct material *m, BIO *bio, const char *file, struct err 
     m->cert = PEM_read_bio_X509(bio, NULL, no_passphrase, NULL);
     m->chain = sk_X509_new_null();
     if (m->cert == NULL || m->chain == NULL)
-        return unusable(err, "client certificate", file);
+        return openssl_error(err, "client certificate", file);
     while ((more = PEM_read_bio_X509(bio, NULL, no_passphrase, NULL)) != NULL) {
         if (sk_X509_push(m->chain, more) <= 0) {
             X509_free(more);
             break;
         }
     }
-    return pem_ended() ? 0 : unusable(err, "client certificate", file);
+    return pem_at_eof() ? 0 : openssl_error(err, "client certificate", file);
 }
 
-static int load_key(struct material *m, BIO *bio, const char *file, struct err *err)
+static int load_key(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     if (bio == NULL)
         return 0;
     m->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL);
     if (m->key == NULL || m->cert == NULL || X509_check_private_key(m->cert, m->key) != 1)
-        return unusable(err, "client key", file);
+        return openssl_error(err, "client key", file);
     return 0;
 }
 
-static int load(const struct client_transport *t, struct material **ret, struct err *err)
+static int load(const struct client_transport *t, struct credentials **ret, struct err *err)
 {
-    static int (*const loaders[FILES])(struct material *, BIO *, const char *,
+    static int (*const loaders[FILES])(struct credentials *, BIO *, const char *,
                                        struct err *) = {load_ca, load_cert, load_key};
     static const char *const names[FILES] = {"ca_file", "cert_file", "key_file"};
     const struct str inline_texts[FILES] = {t->tls.ca, t->tls.cert, t->tls.key};
-    struct material *m = xcalloc(1, sizeof(*m));
+    struct credentials *m = xcalloc(1, sizeof(*m));
     struct buf scratch CLEARED = BUF_UP_TO(PEM_BYTES_MAX + 1);
     int r = 0;
 
@@ -172,7 +172,7 @@ static int load(const struct client_transport *t, struct material **ret, struct 
     if (r == 0)
         *ret = m;
     else
-        material_free(m);
+        credentials_free(m);
     return r;
 }
 
@@ -191,7 +191,7 @@ void client_transports_free(struct client_transports *set)
     free(set);
 }
 
-static int version(struct str s)
+static int parse_tls_version(struct str s)
 {
     static const struct {
         const char *name;
@@ -224,8 +224,8 @@ static struct client_transport *transport_new(struct tls_config tls, struct prox
     t->tls = tls;
     t->proxy = proxy;
     t->http2 = http2;
-    t->min = version(tls.min_version);
-    t->max = version(tls.max_version);
+    t->min = parse_tls_version(tls.min_version);
+    t->max = parse_tls_version(tls.max_version);
     t->files[FILE_CA] = file_or_null(tls.ca_file);
     t->files[FILE_CERT] = file_or_null(tls.cert_file);
     t->files[FILE_KEY] = file_or_null(tls.key_file);
@@ -271,7 +271,7 @@ void client_transport_unref(struct client_transport *t)
     if (t == NULL || --t->refs > 0)
         return;
     HASH_DEL(t->set->all, t);
-    material_free(t->material);
+    credentials_free(t->credentials);
     buf_clear(&t->key);
     arena_free(t->arena);
     free(t);
@@ -279,7 +279,7 @@ void client_transport_unref(struct client_transport *t)
 
 /* ---- Checks before a request ---- */
 
-static bool take_marks(struct client_transport *t)
+static bool update_stamps(struct client_transport *t)
 {
     bool changed = false;
 
@@ -289,16 +289,16 @@ static bool take_marks(struct client_transport *t)
         if (t->files[i] == NULL)
             continue;
         file_mark_take(t->files[i], &mark);
-        if (!file_mark_eq(&mark, &t->marks[i]))
+        if (!file_mark_eq(&mark, &t->stamps[i]))
             changed = true;
-        t->marks[i] = mark;
+        t->stamps[i] = mark;
     }
     return changed;
 }
 
 int client_transport_check(struct client_transport *t, struct err *err)
 {
-    struct material *m;
+    struct credentials *m;
     int r;
 
     if (t->tls.ca_ref.n + t->tls.cert_ref.n + t->tls.key_ref.n > 0)
@@ -307,11 +307,11 @@ int client_transport_check(struct client_transport *t, struct err *err)
                        "or key_ref");
     if (t->min != 0 && t->max != 0 && t->max < t->min)
         return err_set(err, -EINVAL, "tls_config: max_version must not be less than min_version");
-    if (!take_marks(t) && t->material != NULL)
+    if (!update_stamps(t) && t->credentials != NULL)
         return 0;
     r = load(t, &m, err);
-    material_free(t->material);
-    t->material = r == 0 ? m : NULL;
+    credentials_free(t->credentials);
+    t->credentials = r == 0 ? m : NULL;
     t->generation++;
     return r;
 }
@@ -389,9 +389,9 @@ static bool expect_server_name(const struct client_transport *t, SSL_CTX *ctx)
 
 int client_transport_apply(const struct client_transport *t, SSL_CTX *ctx)
 {
-    const struct material *m = t->material;
+    const struct credentials *m = t->credentials;
     int min = t->min != 0 ? t->min : TLS1_2_VERSION;
-    bool fine = m != NULL && SSL_CTX_set_ex_data(ctx, transport_index(), (void *)(uintptr_t)t) == 1;
+    bool ok = m != NULL && SSL_CTX_set_ex_data(ctx, transport_index(), (void *)(uintptr_t)t) == 1;
 
     /* As in Go, allow servers without RFC 5746 support, and never renegotiate. */
     SSL_CTX_set_options(ctx, SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_RENEGOTIATION);
@@ -399,15 +399,15 @@ int client_transport_apply(const struct client_transport *t, SSL_CTX *ctx)
     if (min < TLS1_2_VERSION)
         SSL_CTX_set_security_level(ctx, 0);
     SSL_CTX_set_verify(ctx, t->tls.insecure_skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
-    fine = fine && SSL_CTX_set_min_proto_version(ctx, min) == 1 &&
-           SSL_CTX_set_max_proto_version(ctx, t->max) == 1;
-    if (fine)
+    ok = ok && SSL_CTX_set_min_proto_version(ctx, min) == 1 &&
+         SSL_CTX_set_max_proto_version(ctx, t->max) == 1;
+    if (ok)
         SSL_CTX_set1_cert_store(ctx, m->store != NULL ? m->store : tls_roots());
-    if (fine && m->cert != NULL)
-        fine = SSL_CTX_use_cert_and_key(ctx, m->cert, m->key, m->chain, 1) == 1;
-    if (fine && t->tls.server_name.n > 0)
-        fine = expect_server_name(t, ctx);
-    if (!fine)
+    if (ok && m->cert != NULL)
+        ok = SSL_CTX_use_cert_and_key(ctx, m->cert, m->key, m->chain, 1) == 1;
+    if (ok && t->tls.server_name.n > 0)
+        ok = expect_server_name(t, ctx);
+    if (!ok)
         ERR_clear_error();
-    return fine ? 0 : -EPROTO;
+    return ok ? 0 : -EPROTO;
 }

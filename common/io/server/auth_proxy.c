@@ -62,7 +62,7 @@ static void networks_load(struct config_loader *l, int line, const struct str_li
 }
 
 /* Returns true if url is an absolute path on this host or an HTTP or HTTPS URL. */
-static bool is_page(struct str url)
+static bool is_valid_logout_url(struct str url)
 {
     bool path =
         str_starts(url, STR("/")) && !str_starts(url, STR("//")) && !str_starts(url, STR("/\\"));
@@ -81,7 +81,7 @@ void web_proxy_load(struct config_loader *l, const struct yaml_node *n, struct w
         str_eq_nocase(raw.user_header, STR("Authorization")))
         mistakes_add(l->mistakes, n->line,
                      "auth_proxy: user_header is no name of a header such as X-Forwarded-User");
-    if (raw.logout_url.n > 0 && !is_page(raw.logout_url))
+    if (raw.logout_url.n > 0 && !is_valid_logout_url(raw.logout_url))
         mistakes_add(l->mistakes, n->line,
                      "auth_proxy: logout_url is neither a path such as /oauth2/sign_out nor a URL "
                      "with http or https");
@@ -108,7 +108,7 @@ bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req)
 
 /* Returns the reason why the user name is invalid, or NULL if it is valid. Commas are rejected
  * because some proxies use them to merge repeated headers. */
-static const char *name_objection(struct str name)
+static const char *user_name_error(struct str name)
 {
     if (name.n > WEB_PROXY_USER_BYTES_MAX)
         return "the name is longer than 128 bytes";
@@ -136,7 +136,7 @@ enum web_proxy_user web_proxy_user(const struct web_proxy *p, const struct http_
         return WEB_PROXY_NOBODY;
     if (!web_proxy_sent(p, req))
         return WEB_PROXY_IGNORED;
-    *ret_why = found > 1 ? "there are several such headers" : name_objection(name);
+    *ret_why = found > 1 ? "there are several such headers" : user_name_error(name);
     if (*ret_why != NULL)
         return WEB_PROXY_BAD;
     *ret = name;

@@ -39,7 +39,7 @@ static int64_t now_ms(const struct conn *c)
     return loop_now(c->server->loop).mono_ms;
 }
 
-static int64_t at_rate_ms(const struct conn *c, uint64_t bytes)
+static int64_t transfer_time_ms(const struct conn *c, uint64_t bytes)
 {
     return (int64_t)(bytes * (uint64_t)MS_PER_S / (uint64_t)c->server->o.body_bytes_s);
 }
@@ -59,10 +59,10 @@ static int64_t state_deadline(const struct conn *c, enum conn_state state)
     case CONN_HEAD:
         return now_ms(c) + o->head_ms;
     case CONN_BODY:
-        return now_ms(c) + o->body_ms + at_rate_ms(c, c->reader.content_length);
+        return now_ms(c) + o->body_ms + transfer_time_ms(c, c->reader.content_length);
     case CONN_DRAIN:
         return now_ms(c) + o->drain_ms +
-               at_rate_ms(c, evbuffer_get_length(bufferevent_get_output(c->bev)));
+               transfer_time_ms(c, evbuffer_get_length(bufferevent_get_output(c->bev)));
     case CONN_LINGER:
         return now_ms(c) + LINGER_MS;
     case CONN_GUARD:
@@ -100,7 +100,7 @@ static bool is_answering(const struct conn *c)
 
 /* Releases the current request once its reply is complete or abandoned. Later calls with the
  * request's ID are ignored. */
-void conn_request_forget(struct conn *c)
+void conn_request_release(struct conn *c)
 {
     if (c->request.id != 0)
         HASH_DEL(c->server->by_id, c);
@@ -116,23 +116,23 @@ void conn_close(struct conn *c)
 {
     struct listener *l = c->listener;
     uint64_t id = c->request.id;
-    bool in_guard = c->state == CONN_GUARD, told = is_answering(c);
+    bool in_guard = c->state == CONN_GUARD, notify = is_answering(c);
 
     if (c->state == CONN_DEAD)
         return;
     conn_enter(c, CONN_DEAD);
     bufferevent_disable(c->bev, EV_READ | EV_WRITE);
     bufferevent_setcb(c->bev, NULL, NULL, NULL, NULL);
-    if (told) {
+    if (notify) {
         c->server->stats.clients_gone++;
         if (in_guard && l->o.guard->gone != NULL)
             l->o.guard->gone(c->server, id, l->o.guard->arg);
         else if (!in_guard && l->o.on_close != NULL)
             l->o.on_close(c->server, id, l->o.arg);
     }
-    conn_request_forget(c);
-    server_conn_gone(c);
-    server_later(c);
+    conn_request_release(c);
+    server_conn_closed(c);
+    server_defer(c);
 }
 
 void conn_free(struct conn *c)
@@ -204,7 +204,7 @@ void http_admit(struct http_server *server, uint64_t id, struct str user)
     c->listener->o.on_request(&c->request, c->listener->o.arg);
 }
 
-static bool cert_is_good(struct conn *c)
+static bool cert_is_valid(struct conn *c)
 {
     struct err err;
 
@@ -222,7 +222,7 @@ static bool cert_is_good(struct conn *c)
 
 void conn_recheck(struct conn *c)
 {
-    if (c->state != CONN_DEAD && !cert_is_good(c))
+    if (c->state != CONN_DEAD && !cert_is_valid(c))
         conn_close(c);
 }
 
@@ -258,11 +258,11 @@ static void on_reader_state(struct conn *c)
         } else if (r->chunked) {
             loop_timer_set(&c->deadline, max_i64(c->deadline.node.at_ms,
                                                  c->body_started_ms + c->server->o.body_ms +
-                                                     at_rate_ms(c, r->body.n)));
+                                                     transfer_time_ms(c, r->body.n)));
         }
         return;
     case HTTP_READER_DONE:
-        if (cert_is_good(c))
+        if (cert_is_valid(c))
             request_begin(c);
         else
             conn_close(c);
@@ -367,7 +367,7 @@ static void on_written(struct bufferevent *bev UNUSED, void *arg)
 
 /* Logs a failed handshake or rejected certificate for the operator, and closes the connection. The
  * client learns of the failure from a TLS alert. */
-static void refuse_client(struct conn *c, const char *reason)
+static void reject_client(struct conn *c, const char *reason)
 {
     struct tls_shown shown;
     uint64_t suppressed;
@@ -393,7 +393,7 @@ static void on_handshake(struct conn *c)
 
     if (tls_peer_new(c->listener->o.tls, bufferevent_openssl_get_ssl(c->bev),
                      loop_now(c->server->loop).wall_ms, &c->peer, &err) < 0) {
-        refuse_client(c, err.text);
+        reject_client(c, err.text);
         return;
     }
     conn_enter(c, CONN_IDLE);
@@ -419,7 +419,7 @@ static void handshake_failed(struct conn *c)
     if (BIO_number_read(SSL_get_rbio(bufferevent_openssl_get_ssl(c->bev))) == 0)
         conn_close(c);
     else
-        refuse_client(c, reason != NULL ? reason : "connection closed");
+        reject_client(c, reason != NULL ? reason : "connection closed");
 }
 
 static void on_event(struct bufferevent *bev UNUSED, short what, void *arg)

@@ -25,7 +25,7 @@ enum conn_state {
     /* Closing. Input is read and discarded, so that a TCP reset does not destroy the reply before
      * the client has read it. */
     CONN_LINGER,
-    CONN_DEAD, /* Closed, and queued in server->later to be freed. */
+    CONN_DEAD, /* Closed, and queued in server->deferred to be freed. */
     CONN_STATES
 };
 
@@ -50,7 +50,7 @@ struct listener {
 struct conn {
     TAILQ_ENTRY(conn) link;      /* Entry in server->conns[state]. */
     TAILQ_ENTRY(conn) idle_link; /* Entry in source->idle. */
-    TAILQ_ENTRY(conn) later_link;
+    TAILQ_ENTRY(conn) deferred_link;
     UT_hash_handle hh; /* Entry in server->by_id during CONN_GUARD, CONN_APP and CONN_REPLY. */
     struct http_server *server;
     struct listener *listener;
@@ -72,7 +72,7 @@ struct conn {
     size_t lingered;     /* Bytes discarded in CONN_LINGER. */
     size_t body_counted; /* This connection's share of server->stats.body_bytes. */
     bool processing;     /* True while conn_process is running, to prevent reentry. */
-    bool is_later;
+    bool is_deferred;
     bool drained;     /* True if a call to on_drain is pending. */
     bool keep_alive;  /* True if the reply headers keep the connection open. */
     bool no_body;     /* True for HEAD requests, whose reply body is discarded. */
@@ -90,14 +90,14 @@ struct http_server {
     } listeners;
     /* Connections by state, in the order they entered that state. */
     struct conn_list conns[CONN_STATES];
-    struct conn_list later;
-    bool later_posted, freed;
+    struct conn_list deferred;
+    bool deferred_posted, freed;
     struct conn *by_id;
     struct http_address *addresses;
     uint64_t last_id;
     struct buf scratch;
-    struct loop_timer accept_again, sweep, stop_at;
-    struct log_every log_pause, log_refused, log_handshake;
+    struct loop_timer accept_resume, sweep, stop_at;
+    struct log_every log_pause, log_rejected, log_handshake;
     bool stopping;
     loop_fn on_stopped;
     void *on_stopped_arg;
@@ -107,18 +107,18 @@ struct http_server {
 
 /* ---- http_server.c ---- */
 /* Schedules freeing c, or calling on_drain for it, after the current event has been handled. */
-void server_later(struct conn *c);
-void server_conn_gone(struct conn *c); /* Removes c from the connection counts. */
+void server_defer(struct conn *c);
+void server_conn_closed(struct conn *c); /* Removes c from the connection counts. */
 
-/* These functions are in http_listen.c. listening_open and listening_take return a file descriptor
- * or a negative errno. listening_take closes fd if it is not a listening stream socket. */
+/* These functions are in http_listen.c. listening_open and listening_adopt return a file descriptor
+ * or a negative errno. listening_adopt closes fd if it is not a listening stream socket. */
 int listening_open(const char *address, struct err *err);
-int listening_take(int fd, struct err *err);
+int listening_adopt(int fd, struct err *err);
 /* Formats the socket's address as "ip:port", "unix:path" or "vsock://cid:port". Returns the TCP
  * port, or 0 for other socket types. */
 uint16_t listening_name(int fd, char *ret, size_t n);
 /* Returns the length of the accept queue, or 0 if it is unknown. */
-size_t listening_waiting(int fd);
+size_t listening_queue_length(int fd);
 /* Returns true if the client of a newly accepted connection has already disconnected or has waited
  * longer than waited_ms. */
 bool listening_is_stale(int fd, int64_t waited_ms);
@@ -131,7 +131,7 @@ void conn_enter(struct conn *c, enum conn_state state);
 /* Closes the connection, and calls on_close if a request was being answered. */
 void conn_close(struct conn *c);
 void conn_process(struct conn *c);
-void conn_request_forget(struct conn *c);
+void conn_request_release(struct conn *c);
 void conn_recheck(struct conn *c); /* Closes c if its client certificate is no longer valid. */
 
 /* ---- http_reply.c ---- */

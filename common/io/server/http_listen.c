@@ -95,7 +95,7 @@ int listening_open(const char *address, struct err *err)
     return fd;
 }
 
-int listening_take(int fd, struct err *err)
+int listening_adopt(int fd, struct err *err)
 {
     int type = 0, listens = 0;
     socklen_t n = sizeof(int);
@@ -149,7 +149,7 @@ static struct tcp_info tcp_info_of(int fd)
     return info;
 }
 
-size_t listening_waiting(int fd)
+size_t listening_queue_length(int fd)
 {
     /* For a listening socket, Linux reports the accept queue length in this field. */
     return tcp_info_of(fd).tcpi_unacked;

@@ -18,7 +18,7 @@ enum chunk_state {
     CHUNK_END_LF,
 };
 
-static void refuse(struct http_reader *r, int status, const char *reason)
+static void reject(struct http_reader *r, int status, const char *reason)
 {
     r->state = HTTP_READER_ERROR;
     r->status = status;
@@ -78,13 +78,13 @@ static bool method_parse(struct http_reader *r)
     static const char *const known[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
 
     if (!ascii_is_token(r->method)) {
-        refuse(r, 400, "bad method");
+        reject(r, 400, "bad method");
         return false;
     }
     for (size_t i = 0; i < ARRAY_SIZE(known); i++)
         if (str_eq_c(r->method, known[i]))
             return true;
-    refuse(r, 501, "unknown method");
+    reject(r, 501, "unknown method");
     return false;
 }
 
@@ -92,11 +92,11 @@ static bool version_parse(struct http_reader *r, struct str v)
 {
     if (v.n != 8 || !str_starts(v, STR("HTTP/")) || !ascii_is_digit(v.p[5]) || v.p[6] != '.' ||
         !ascii_is_digit(v.p[7])) {
-        refuse(r, 400, "bad protocol version");
+        reject(r, 400, "bad protocol version");
         return false;
     }
     if (v.p[5] != '1' || v.p[7] > '1') {
-        refuse(r, 505, "protocol version is not 1.0 or 1.1");
+        reject(r, 505, "protocol version is not 1.0 or 1.1");
         return false;
     }
     r->minor = v.p[7] - '0';
@@ -159,14 +159,14 @@ static bool target_parse(struct http_reader *r)
     size_t question;
 
     if (!path_and_query(r->target, &rest)) {
-        refuse(r, 400, "target is neither an absolute path nor a URL");
+        reject(r, 400, "target is neither an absolute path nor a URL");
         return false;
     }
     for (size_t i = 0; i < r->target.n; i++) {
         unsigned char c = (unsigned char)r->target.p[i];
 
         if (c <= 0x20 || c == 0x7f || c == '#') {
-            refuse(r, 400, "bad character in target");
+            reject(r, 400, "bad character in target");
             return false;
         }
     }
@@ -175,7 +175,7 @@ static bool target_parse(struct http_reader *r)
         r->query = str_sub(rest, question + 1, rest.n);
     if (!path_decode(r, question > 0 ? str_sub(rest, 0, question) : STR("/")) ||
         has_dot_segment(r->path)) {
-        refuse(r, 400, "bad path");
+        reject(r, 400, "bad path");
         return false;
     }
     return true;
@@ -189,7 +189,7 @@ static bool request_line_parse(struct http_reader *r)
     while (last > first && line.p[last - 1] != ' ')
         last--;
     if (first == line.n || last <= first + 1) {
-        refuse(r, 400, "request line has not three parts");
+        reject(r, 400, "request line has not three parts");
         return false;
     }
     r->method = str_sub(line, 0, first);
@@ -206,11 +206,11 @@ static bool header_parse(struct http_reader *r, struct str line)
 
     if (colon == line.n || !ascii_is_token(name)) {
         /* This also rejects obsolete line folding and whitespace before the colon. */
-        refuse(r, 400, "bad header name");
+        reject(r, 400, "bad header name");
         return false;
     }
     if (r->headers_n == r->limits.headers_max) {
-        refuse(r, 431, "too many headers");
+        reject(r, 431, "too many headers");
         return false;
     }
     value = str_sub(line, colon + 1, line.n);
@@ -222,7 +222,7 @@ static bool header_parse(struct http_reader *r, struct str line)
         unsigned char c = (unsigned char)value.p[i];
 
         if ((c < 0x20 && c != '\t') || c == 0x7f) {
-            refuse(r, 400, "control character in header");
+            reject(r, 400, "control character in header");
             return false;
         }
     }
@@ -262,7 +262,7 @@ static bool host_check(struct http_reader *r)
     size_t count = header_count(r, "Host", &host);
 
     if (count > 1 || (count == 0 && r->minor == 1) || !host_valid(host)) {
-        refuse(r, 400, "there must be one valid Host");
+        reject(r, 400, "there must be one valid Host");
         return false;
     }
     return true;
@@ -271,17 +271,17 @@ static bool host_check(struct http_reader *r)
 static bool length_parse(struct http_reader *r, struct str text)
 {
     if (text.n == 0) {
-        refuse(r, 400, "bad Content-Length");
+        reject(r, 400, "bad Content-Length");
         return false;
     }
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < '0' || text.p[i] > '9') {
-            refuse(r, 400, "bad Content-Length");
+            reject(r, 400, "bad Content-Length");
             return false;
         }
     }
     if (!str_to_u64(text, &r->content_length) || r->content_length > r->limits.body_bytes_max) {
-        refuse(r, 413, "body is too large");
+        reject(r, 413, "body is too large");
         return false;
     }
     return true;
@@ -296,12 +296,12 @@ static bool framing_parse(struct http_reader *r)
     size_t codings = header_count(r, "Transfer-Encoding", &coding);
 
     if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0)) {
-        refuse(r, 400, "ambiguous body length");
+        reject(r, 400, "ambiguous body length");
         return false;
     }
     if (codings > 0) {
         if (r->minor == 0 || !str_eq_nocase(coding, STR("chunked"))) {
-            refuse(r, 400, "Transfer-Encoding is not exactly chunked");
+            reject(r, 400, "Transfer-Encoding is not exactly chunked");
             return false;
         }
         r->chunked = true;
@@ -310,7 +310,7 @@ static bool framing_parse(struct http_reader *r)
     }
     if ((r->chunked || r->content_length > 0) &&
         (str_eq_c(r->method, "GET") || str_eq_c(r->method, "HEAD"))) {
-        refuse(r, 400, "GET and HEAD have no body");
+        reject(r, 400, "GET and HEAD have no body");
         return false;
     }
     return true;
@@ -333,7 +333,7 @@ static bool expect_parse(struct http_reader *r)
     if (header_count(r, "Expect", &expect) == 0 || r->minor == 0)
         return true;
     if (!str_eq_nocase(expect, STR("100-continue"))) {
-        refuse(r, 417, "unknown expectation");
+        reject(r, 417, "unknown expectation");
         return false;
     }
     r->expect_continue = r->chunked || r->content_length > 0;
@@ -365,7 +365,7 @@ static void head_complete(struct http_reader *r)
     r->state = r->chunked || r->body_left > 0 ? HTTP_READER_BODY : HTTP_READER_DONE;
 }
 
-static size_t head_bytes_most(const struct http_reader *r)
+static size_t head_capacity_max(const struct http_reader *r)
 {
     return r->limits.line_bytes_max + r->limits.head_bytes_max + 4;
 }
@@ -380,7 +380,7 @@ static void view_move(struct str *view, const char *from, const char *to)
  * strings that point into it. */
 static void head_reserve(struct http_reader *r, size_t more)
 {
-    size_t want = r->head.n + more, doubled = 2 * r->head.cap, most = head_bytes_most(r);
+    size_t want = r->head.n + more, doubled = 2 * r->head.cap, limit = head_capacity_max(r);
     struct buf old = r->head;
 
     if (r->header_table == NULL)
@@ -388,7 +388,7 @@ static void head_reserve(struct http_reader *r, size_t more)
     if (want < old.cap)
         return;
     buf_init(&r->head, old.max);
-    buf_reserve(&r->head, want > doubled ? want : doubled < most ? doubled : most);
+    buf_reserve(&r->head, want > doubled ? want : doubled < limit ? doubled : limit);
     buf_add_str(&r->head, buf_str(&old));
     view_move(&r->method, old.p, r->head.p);
     view_move(&r->target, old.p, r->head.p);
@@ -405,12 +405,12 @@ static bool head_fits(struct http_reader *r)
     if (r->line_end == 0) {
         if (r->head.n - r->line_start <= r->limits.line_bytes_max + 2)
             return true;
-        refuse(r, 414, "request line is too long");
+        reject(r, 414, "request line is too long");
         return false;
     }
     if (r->head.n - (r->line_end + 2) <= r->limits.head_bytes_max + 2)
         return true;
-    refuse(r, 431, "headers are too long");
+    reject(r, 431, "headers are too long");
     return false;
 }
 
@@ -419,11 +419,11 @@ static void head_line(struct http_reader *r, size_t end)
     struct str line = str_sub(buf_str(&r->head), r->line_start, end);
 
     if (r->line_end == 0 && line.n > r->limits.line_bytes_max) {
-        refuse(r, 414, "request line is too long");
+        reject(r, 414, "request line is too long");
         return;
     }
     if (r->line_end != 0 && line.n > 0 && end - r->line_end > r->limits.head_bytes_max) {
-        refuse(r, 431, "headers are too long");
+        reject(r, 431, "headers are too long");
         return;
     }
     if (r->line_end == 0) {
@@ -449,18 +449,18 @@ static size_t head_scan(struct http_reader *r)
         size_t end = lf != NULL ? (size_t)(lf - p) : r->head.n;
 
         if (memchr(p + r->scanned, '\0', end - r->scanned) != NULL) {
-            refuse(r, 400, "NUL in head");
+            reject(r, 400, "NUL in head");
             break;
         }
         r->scanned = end;
         if (lf == NULL)
             break;
         if (end == r->line_start || p[end - 1] != '\r') {
-            refuse(r, 400, "line ends without CR");
+            reject(r, 400, "line ends without CR");
             break;
         }
         if (r->line_end == 0 && end - 1 == 0) {
-            refuse(r, 400, "empty request line");
+            reject(r, 400, "empty request line");
             break;
         }
         r->scanned = end + 1;
@@ -471,7 +471,7 @@ static size_t head_scan(struct http_reader *r)
 
 static size_t head_feed(struct http_reader *r, const char *p, size_t n)
 {
-    size_t before = r->head.n, room = head_bytes_most(r) - before, used;
+    size_t before = r->head.n, room = head_capacity_max(r) - before, used;
 
     if (n > room)
         n = room;
@@ -482,7 +482,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
         used = r->head.n;
         head_fits(r);
         if (room == 0 && r->state == HTTP_READER_HEAD)
-            refuse(r, 431, "headers are too long");
+            reject(r, 431, "headers are too long");
         return used - before;
     }
     if (r->state == HTTP_READER_ERROR)
@@ -497,7 +497,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
 static void body_grow(struct http_reader *r, size_t more)
 {
     size_t want = r->body.n + more, doubled = 2 * r->body.cap;
-    size_t most = r->chunked ? r->limits.body_bytes_max : (size_t)r->content_length;
+    size_t limit = r->chunked ? r->limits.body_bytes_max : (size_t)r->content_length;
 
     if (want < r->body.cap)
         return;
@@ -505,12 +505,12 @@ static void body_grow(struct http_reader *r, size_t more)
         want = doubled;
     if (want < BODY_STEP)
         want = BODY_STEP;
-    if (want > most && most >= r->body.n + more)
-        want = most;
+    if (want > limit && limit >= r->body.n + more)
+        want = limit;
     buf_reserve(&r->body, want - r->body.n);
 }
 
-static void body_took(struct http_reader *r, size_t n)
+static void body_consumed(struct http_reader *r, size_t n)
 {
     r->body_left -= n;
     if (r->body_left == 0 && !r->chunked)
@@ -523,7 +523,7 @@ static size_t data_feed(struct http_reader *r, const char *p, size_t n)
         n = (size_t)r->body_left;
     body_grow(r, n);
     buf_add(&r->body, p, n);
-    body_took(r, n);
+    body_consumed(r, n);
     return n;
 }
 
@@ -546,7 +546,7 @@ void http_reader_filled(struct http_reader *r, size_t n)
     assert(n <= r->body_left && r->body.n + n < r->body.cap);
     r->body.n += n;
     r->body.p[r->body.n] = '\0';
-    body_took(r, n);
+    body_consumed(r, n);
 }
 
 static void chunk_size_end(struct http_reader *r)
@@ -555,7 +555,7 @@ static void chunk_size_end(struct http_reader *r)
     if (r->body_left == 0)
         r->chunk_state = CHUNK_END_CR;
     else if (r->body_left > r->limits.body_bytes_max - r->body.n)
-        refuse(r, 413, "body is too large");
+        reject(r, 413, "body is too large");
     else
         r->chunk_state = CHUNK_DATA;
 }
@@ -569,7 +569,7 @@ static void chunk_size_digit(struct http_reader *r, char c)
     if (c == '\r' && r->chunk_digits > 0)
         r->chunk_state = CHUNK_SIZE_LF;
     else if (digit < 0 || ++r->chunk_digits > CHUNK_DIGITS_MAX)
-        refuse(r, 400, "bad chunk size");
+        reject(r, 400, "bad chunk size");
     else
         r->body_left = r->body_left << 4 | (unsigned)digit;
 }
@@ -577,7 +577,7 @@ static void chunk_size_digit(struct http_reader *r, char c)
 static void expect_char(struct http_reader *r, char c, char want, enum chunk_state next)
 {
     if (c != want)
-        refuse(r, 400, "bad chunk");
+        reject(r, 400, "bad chunk");
     else
         r->chunk_state = (int)next;
 }
@@ -595,7 +595,7 @@ static size_t chunked_feed(struct http_reader *r, const char *p, size_t n)
             if (p[i++] == '\n')
                 chunk_size_end(r);
             else
-                refuse(r, 400, "bad chunk size");
+                reject(r, 400, "bad chunk size");
             break;
         case CHUNK_DATA:
             i += data_feed(r, p + i, n - i);
@@ -615,7 +615,7 @@ static size_t chunked_feed(struct http_reader *r, const char *p, size_t n)
             if (p[i++] == '\n')
                 r->state = HTTP_READER_DONE;
             else
-                refuse(r, 400, "bad chunk");
+                reject(r, 400, "bad chunk");
             break;
         }
     }

@@ -147,13 +147,13 @@ void conn_written(struct conn *c)
     } else if (c->state == CONN_REPLY) {
         part_deadline(c);
         c->drained = true;
-        server_later(c);
+        server_defer(c);
     }
 }
 
 static void reply_complete(struct conn *c)
 {
-    conn_request_forget(c);
+    conn_request_release(c);
     conn_enter(c, CONN_DRAIN);
     if (output_left(c) == 0)
         conn_next_or_close(c);
@@ -182,7 +182,7 @@ static const char *date_text(struct http_server *s)
 }
 
 /* Returns true if s has no CR, LF or NUL, which would end a header line. */
-static bool is_plain(struct str s)
+static bool is_header_safe(struct str s)
 {
     for (size_t i = 0; i < s.n; i++)
         if (s.p[i] == '\r' || s.p[i] == '\n' || s.p[i] == '\0')
@@ -213,12 +213,12 @@ static void head_build(struct conn *c, const struct http_reply *reply, struct bu
     buf_add_str(b, str_from(http_status_text(reply->status)));
     buf_add_str(b, STR("\r\n"));
     head_add(b, "Date", str_from(date_text(c->server)));
-    if (reply->content_type.n > 0 && is_plain(reply->content_type))
+    if (reply->content_type.n > 0 && is_header_safe(reply->content_type))
         head_add(b, "Content-Type", reply->content_type);
     for (size_t i = 0; i < reply->headers_n; i++) {
         const struct http_header *h = &reply->headers[i];
 
-        if (!is_plain(h->name) || !is_plain(h->value))
+        if (!is_header_safe(h->name) || !is_header_safe(h->value))
             continue; /* Skip the header to prevent header injection from untrusted input. */
         buf_add_str(b, h->name);
         buf_add_str(b, STR(": "));
@@ -325,11 +325,12 @@ struct http_reply http_error(const struct http_request *req, int status, struct 
                              struct buf *b)
 {
     /* Matched anywhere in the path, because of route prefixes. */
-    static const char own[] = "/api/v1/";
+    static const char api_prefix[] = "/api/v1/";
     struct http_reply reply = {.status = status, .content_type = STR("text/plain; charset=utf-8")};
     struct json_writer w;
 
-    if (req->path.n > 0 && memmem(req->path.p, req->path.n, own, sizeof(own) - 1) != NULL) {
+    if (req->path.n > 0 &&
+        memmem(req->path.p, req->path.n, api_prefix, sizeof(api_prefix) - 1) != NULL) {
         json_writer_init(&w, b);
         json_open_object(&w);
         json_put_str(&w, "error", str_trim(text));
@@ -357,7 +358,7 @@ void http_abort(struct http_server *server, uint64_t id)
     HASH_FIND(hh, server->by_id, &id, sizeof(id), c);
     if (c == NULL)
         return;
-    conn_request_forget(c);
+    conn_request_release(c);
     /* Leave the answering states first, so that conn_close does not call on_close. */
     conn_enter(c, CONN_DRAIN);
     conn_close(c);

@@ -13,7 +13,8 @@
 #define LOG_COMPONENT "http"
 
 #define ACCEPTS_PER_EVENT 64
-#define CROWD 32 /* A listener is overloaded if its accept queue is longer than this. */
+#define OVERLOAD_QUEUE_LENGTH \
+    32 /* A listener is overloaded if its accept queue is longer than this. */
 #define RECHECK_MS (15 * MS_PER_S)
 /* File descriptors reserved for the database, logging, outgoing connections and reloads. */
 #define DESCRIPTORS_RESERVED 128
@@ -85,21 +86,21 @@ static void stopped_check(struct http_server *s)
     done(s->on_stopped_arg);
 }
 
-static void on_later(void *arg)
+static void on_deferred(void *arg)
 {
     struct http_server *s = arg;
     struct conn_list todo = TAILQ_HEAD_INITIALIZER(todo);
     struct conn *c;
 
-    s->later_posted = false;
+    s->deferred_posted = false;
     if (s->freed) {
         free(s);
         return;
     }
-    TAILQ_CONCAT(&todo, &s->later, later_link);
+    TAILQ_CONCAT(&todo, &s->deferred, deferred_link);
     while ((c = TAILQ_FIRST(&todo)) != NULL) {
-        TAILQ_REMOVE(&todo, c, later_link);
-        c->is_later = false;
+        TAILQ_REMOVE(&todo, c, deferred_link);
+        c->is_deferred = false;
         if (c->state == CONN_DEAD) {
             conn_free(c);
         } else if (c->drained) {
@@ -111,26 +112,26 @@ static void on_later(void *arg)
     stopped_check(s);
 }
 
-static void later_post(struct http_server *s)
+static void deferred_post(struct http_server *s)
 {
-    if (s->later_posted)
+    if (s->deferred_posted)
         return;
-    s->later_posted = true;
-    loop_post(s->loop, on_later, s);
+    s->deferred_posted = true;
+    loop_post(s->loop, on_deferred, s);
 }
 
-void server_later(struct conn *c)
+void server_defer(struct conn *c)
 {
-    if (!c->is_later) {
-        c->is_later = true;
-        TAILQ_INSERT_TAIL(&c->server->later, c, later_link);
+    if (!c->is_deferred) {
+        c->is_deferred = true;
+        TAILQ_INSERT_TAIL(&c->server->deferred, c, deferred_link);
     }
-    later_post(c->server);
+    deferred_post(c->server);
 }
 
 /* ---- Accepting connections ---- */
 
-static struct http_address *address_take(struct http_server *s, const struct sockaddr_storage *from)
+static struct http_address *address_ref(struct http_server *s, const struct sockaddr_storage *from)
 {
     const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)from;
     const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)from;
@@ -159,7 +160,7 @@ static struct http_address *address_take(struct http_server *s, const struct soc
     return a;
 }
 
-static void address_give(struct http_server *s, struct http_address *a)
+static void address_unref(struct http_server *s, struct http_address *a)
 {
     if (a == NULL || --a->connections > 0)
         return;
@@ -167,18 +168,18 @@ static void address_give(struct http_server *s, struct http_address *a)
     free(a);
 }
 
-void server_conn_gone(struct conn *c)
+void server_conn_closed(struct conn *c)
 {
-    address_give(c->server, c->source);
+    address_unref(c->server, c->source);
     c->source = NULL;
     c->server->stats.connections_open--;
 }
 
-static void log_refusal(struct http_server *s, const char *why)
+static void log_rejection(struct http_server *s, const char *why)
 {
     uint64_t suppressed;
 
-    if (log_every(&s->log_refused, loop_now(s->loop).mono_ms, MS_PER_S, &suppressed))
+    if (log_every(&s->log_rejected, loop_now(s->loop).mono_ms, MS_PER_S, &suppressed))
         log_warn("connection refused", KV("reason", why), KV("suppressed", suppressed));
 }
 
@@ -196,11 +197,11 @@ static bool make_room(struct http_server *s)
         return true;
     }
     s->stats.refused_total_cap++;
-    log_refusal(s, "connections_max reached");
+    log_rejection(s, "connections_max reached");
     return false;
 }
 
-static bool make_room_of_address(struct http_server *s, struct http_address *a)
+static bool make_room_for_address(struct http_server *s, struct http_address *a)
 {
     struct conn *oldest;
 
@@ -212,7 +213,7 @@ static bool make_room_of_address(struct http_server *s, struct http_address *a)
         return true;
     }
     s->stats.refused_ip_cap++;
-    log_refusal(s, "connections_ip_max reached");
+    log_rejection(s, "connections_ip_max reached");
     return false;
 }
 
@@ -225,9 +226,9 @@ static void accepted(struct listener *l, int fd, const struct sockaddr_storage *
         close(fd);
         return;
     }
-    source = address_take(s, from);
-    if (!make_room_of_address(s, source)) {
-        address_give(s, source);
+    source = address_ref(s, from);
+    if (!make_room_for_address(s, source)) {
+        address_unref(s, source);
         close(fd);
         return;
     }
@@ -243,13 +244,13 @@ static void listeners_pause(struct http_server *s, int error)
     s->stats.accept_pauses++;
     VEC_EACH (&s->listeners, struct listener *, it)
         event_del((*it)->event);
-    loop_timer_set(&s->accept_again, loop_now(s->loop).mono_ms + s->o.accept_pause_ms);
+    loop_timer_set(&s->accept_resume, loop_now(s->loop).mono_ms + s->o.accept_pause_ms);
     if (log_every(&s->log_pause, loop_now(s->loop).mono_ms, MS_PER_S, &suppressed))
         log_error("cannot accept connections, pausing", KV("reason", strerrordesc_np(error)),
                   KV("connections", s->stats.connections_open), KV("suppressed", suppressed));
 }
 
-static void on_accept_again(void *arg)
+static void on_accept_resume(void *arg)
 {
     struct http_server *s = arg;
 
@@ -257,11 +258,11 @@ static void on_accept_again(void *arg)
         event_add((*it)->event, NULL);
 }
 
-static void turn_away(struct http_server *s, int fd)
+static void drop_stale(struct http_server *s, int fd)
 {
     close(fd);
     s->stats.refused_crowded++;
-    log_refusal(s, "more handshakes wait than can be made in time");
+    log_rejection(s, "more handshakes wait than can be made in time");
 }
 
 /* Accepts pending connections. A TLS handshake takes milliseconds, so only one is started per loop
@@ -271,18 +272,18 @@ static void turn_away(struct http_server *s, int fd)
 static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
 {
     struct listener *l = arg;
-    bool crowded;
+    bool overloaded;
 
     loop_enter(l->server->loop);
-    crowded = l->o.impatient && listening_waiting(l->fd) > CROWD;
+    overloaded = l->o.impatient && listening_queue_length(l->fd) > OVERLOAD_QUEUE_LENGTH;
     for (int i = 0; i < ACCEPTS_PER_EVENT; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);
         int fd =
             accept4((int)listener_fd, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-        if (fd >= 0 && crowded && listening_is_stale(fd, l->server->o.handshake_ms * 3 / 5)) {
-            turn_away(l->server, fd);
+        if (fd >= 0 && overloaded && listening_is_stale(fd, l->server->o.handshake_ms * 3 / 5)) {
+            drop_stale(l->server, fd);
             continue;
         }
         if (fd >= 0) {
@@ -315,7 +316,7 @@ int http_server_listen(struct http_server *s, const struct http_listener_options
                        uint16_t *ret_port, struct err *err)
 {
     int fd =
-        options->fd > 0 ? listening_take(options->fd, err) : listening_open(options->address, err);
+        options->fd > 0 ? listening_adopt(options->fd, err) : listening_open(options->address, err);
     struct listener *l;
     uint16_t port;
 
@@ -360,16 +361,16 @@ struct http_server *http_server_new(struct loop *loop, const struct http_server_
     options_defaults(&s->o);
     for (size_t i = 0; i < CONN_STATES; i++)
         TAILQ_INIT(&s->conns[i]);
-    TAILQ_INIT(&s->later);
+    TAILQ_INIT(&s->deferred);
     buf_init(&s->scratch, 0);
-    loop_timer_init(&s->accept_again, loop, on_accept_again, s);
+    loop_timer_init(&s->accept_resume, loop, on_accept_resume, s);
     loop_timer_init(&s->sweep, loop, on_recheck, s);
     return s;
 }
 
 static void listeners_close(struct http_server *s)
 {
-    loop_timer_cancel(&s->accept_again);
+    loop_timer_cancel(&s->accept_resume);
     VEC_EACH (&s->listeners, struct listener *, it) {
         struct listener *l = *it;
 
@@ -402,7 +403,7 @@ void http_server_stop(struct http_server *s, int64_t deadline_mono_ms, loop_fn d
     conns_close(s, CONN_HANDSHAKE, CONN_IDLE);
     loop_timer_init(&s->stop_at, s->loop, on_stop_deadline, s);
     loop_timer_set(&s->stop_at, deadline_mono_ms);
-    later_post(s);
+    deferred_post(s);
 }
 
 void http_server_free(struct http_server *s)
@@ -419,8 +420,8 @@ void http_server_free(struct http_server *s)
         free(*it);
     VEC_CLEAR(&s->listeners);
     buf_clear(&s->scratch);
-    if (s->later_posted)
-        s->freed = true; /* on_later is already posted and will free s. */
+    if (s->deferred_posted)
+        s->freed = true; /* on_deferred is already posted and will free s. */
     else
         free(s);
 }

@@ -28,7 +28,7 @@
 struct result { /* Cached result of checking one user name and password. */
     UT_hash_handle hh;
     uint8_t key[SHA256_BYTES];
-    bool good;
+    bool valid;
 };
 
 /* A password check that is queued or running on a worker thread. */
@@ -38,7 +38,7 @@ struct login {
     const struct http_request *req; /* Borrowed. NULL if the client has disconnected. */
     uint8_t key[SHA256_BYTES];
     bool known; /* True if the user is in the file. Otherwise `hash` is another user's hash. */
-    bool good;
+    bool valid;
     char user[CREDENTIALS_MAX + 1], password[CREDENTIALS_MAX + 1], hash[64];
 };
 
@@ -53,7 +53,7 @@ struct web_config {
     bool anonymous_rejected;
     struct web_config_observer observer;
     /* Time to retry loading the certificates, or TIME_NEVER if they are loaded. */
-    int64_t tls_again_mono_ms;
+    int64_t tls_retry_mono_ms;
     struct tls_server *tls;
     struct http_guard guard;
     struct worker_pool *workers;
@@ -139,7 +139,7 @@ static int check_emptied(const struct web_config *w, const struct web_file *file
     return 0;
 }
 
-static int tls_follow(struct web_config *w, const struct web_file *file, struct err *err)
+static int tls_update(struct web_config *w, const struct web_file *file, struct err *err)
 {
     if (file->has_tls != (w->tls != NULL)) {
         log_warn("turning TLS on or off needs a restart", KV("file", (const char *)w->path));
@@ -163,8 +163,8 @@ static int apply(struct web_config *w, const struct web_file *file, struct arena
         w, file, w->tls != NULL && file->has_tls ? file->tls.client_auth : active, err);
     if (r < 0 || (r = check_emptied(w, file, err)) < 0)
         return r;
-    r = tls_follow(w, file, err);
-    w->tls_again_mono_ms = r < 0 ? clock_mono_ms() + RETRY_MS : TIME_NEVER;
+    r = tls_update(w, file, err);
+    w->tls_retry_mono_ms = r < 0 ? clock_mono_ms() + RETRY_MS : TIME_NEVER;
     if (r < 0 && check_authentication_kept(w, file, active, &ignored) < 0)
         return r;
     w->arena = *arena;
@@ -173,7 +173,7 @@ static int apply(struct web_config *w, const struct web_file *file, struct arena
     return r;
 }
 
-static void note_reload(struct web_config *w, const struct err *failure)
+static void record_reload(struct web_config *w, const struct err *failure)
 {
     if (failure != NULL) {
         w->stats.reloads_failed++;
@@ -205,7 +205,7 @@ int web_config_reload(struct web_config *w, struct err *err)
     if (r == 0)
         r = apply(w, &file, &a, &e);
     arena_free(a);
-    note_reload(w, r < 0 ? &e : NULL);
+    record_reload(w, r < 0 ? &e : NULL);
     if (w->observer.on_reloaded != NULL)
         w->observer.on_reloaded(w->observer.arg);
     if (r < 0 && err != NULL)
@@ -220,15 +220,15 @@ static void on_poll(void *arg)
     struct err err;
 
     file_mark_take(w->path, &mark);
-    if (!file_mark_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_again_mono_ms)
+    if (!file_mark_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_retry_mono_ms)
         (void)!web_config_reload(w, &err); /* Any error has already been logged. */
     loop_timer_set(&w->poll, loop_now(w->loop).mono_ms + TLS_SERVER_POLL_MS);
 }
 
 /* ---- Responses ---- */
 
-static void answer(const struct web_config *w, const struct http_request *req, int status,
-                   const char *text)
+static void reply_error(const struct web_config *w, const struct http_request *req, int status,
+                        const char *text)
 {
     static const struct http_header basic[] = {
         {STR_INIT("X-Content-Type-Options"), STR_INIT("nosniff")},
@@ -245,14 +245,15 @@ static void answer(const struct web_config *w, const struct http_request *req, i
     http_reply(req->server, req->id, &reply);
 }
 
-static void decide(struct web_config *w, const struct http_request *req, bool good, struct str user)
+static void admit_or_reject(struct web_config *w, const struct http_request *req, bool valid,
+                            struct str user)
 {
-    if (good) {
+    if (valid) {
         http_admit(req->server, req->id, user);
         return;
     }
     w->stats.refused++;
-    answer(w, req, 401, "Unauthorized\n");
+    reply_error(w, req, 401, "Unauthorized\n");
 }
 
 /* ---- Cache of password checks ---- */
@@ -282,7 +283,7 @@ static const struct result *result_find(const struct web_config *w, const uint8_
     return r;
 }
 
-static void result_keep(struct web_config *w, const uint8_t key[SHA256_BYTES], bool good)
+static void result_store(struct web_config *w, const uint8_t key[SHA256_BYTES], bool valid)
 {
     struct result *r, *oldest = w->results;
 
@@ -294,7 +295,7 @@ static void result_keep(struct web_config *w, const uint8_t key[SHA256_BYTES], b
     }
     r = xcalloc(1, sizeof(*r));
     memcpy(r->key, key, sizeof(r->key));
-    r->good = good;
+    r->valid = valid;
     HASH_ADD(hh, w->results, key, sizeof(r->key), r);
 }
 
@@ -314,7 +315,7 @@ static void login_work(void *arg) /* Checks the password. Runs on a worker threa
     bool equal = got != NULL && strlen(got) == strlen(l->hash) &&
                  bytes_eq_const_time(got, l->hash, strlen(l->hash));
 
-    l->good = equal && l->known;
+    l->valid = equal && l->known;
     OPENSSL_cleanse(data, sizeof(*data));
     free(data);
 }
@@ -325,9 +326,9 @@ static void login_done(void *arg)
     struct web_config *w = l->web;
 
     TAILQ_REMOVE(&w->logins, l, link);
-    result_keep(w, l->key, l->good);
+    result_store(w, l->key, l->valid);
     if (l->req != NULL)
-        decide(w, l->req, l->good, str_from(l->user));
+        admit_or_reject(w, l->req, l->valid, str_from(l->user));
     login_free(l);
 }
 
@@ -337,24 +338,24 @@ static bool credentials_read(struct str header, struct login *l)
     struct str prefix = str_sub(header, 0, 6), pair;
     struct buf text CLEARED = BUF_UP_TO(CREDENTIALS_MAX);
     size_t colon;
-    bool good;
+    bool valid;
 
     if (!str_eq_nocase(prefix, STR("Basic ")))
         return false;
     /* Allocate the full size now, so that growing the buffer cannot leave a copy of the password in
      * freed memory. */
     buf_reserve(&text, CREDENTIALS_MAX);
-    good = base64_read(&text, str_trim(str_sub(header, 6, header.n)), false, NULL) &&
-           !text.overflow && memchr(text.p, '\0', text.n) == NULL;
+    valid = base64_read(&text, str_trim(str_sub(header, 6, header.n)), false, NULL) &&
+            !text.overflow && memchr(text.p, '\0', text.n) == NULL;
     pair = buf_str(&text);
     colon = str_find_char(pair, ':');
-    good = good && colon < pair.n;
-    if (good) {
+    valid = valid && colon < pair.n;
+    if (valid) {
         memcpy(l->user, pair.p, colon);
         memcpy(l->password, pair.p + colon + 1, pair.n - colon - 1);
     }
     OPENSSL_cleanse(text.p, text.n);
-    return good;
+    return valid;
 }
 
 /* Selects the bcrypt hash to check. An unknown user is checked against the first user's hash and
@@ -382,7 +383,7 @@ static void login_begin(struct web_config *w, const struct http_request *req, st
     w->stats.logins++;
     if (known != NULL) {
         w->stats.cache_hits++;
-        decide(w, req, known->good, str_from(l->user));
+        admit_or_reject(w, req, known->valid, str_from(l->user));
         login_free(l);
         return;
     }
@@ -390,7 +391,7 @@ static void login_begin(struct web_config *w, const struct http_request *req, st
     l->req = req;
     if (worker_submit(w->workers, login_work, login_done, l) < 0) {
         w->stats.queue_full++;
-        answer(w, req, 429, "Too Many Requests\n");
+        reply_error(w, req, 429, "Too Many Requests\n");
         login_free(l);
         return;
     }
@@ -416,8 +417,8 @@ static bool rate_allows(struct web_config *w)
 
 /* Logs a rate-limited warning about an invalid or untrusted proxy header, because the problem would
  * otherwise go unnoticed. */
-static void tell_proxy(struct web_config *w, const struct http_request *req, const char *what,
-                       const char *why)
+static void log_proxy_problem(struct web_config *w, const struct http_request *req,
+                              const char *what, const char *why)
 {
     uint64_t suppressed;
 
@@ -428,7 +429,7 @@ static void tell_proxy(struct web_config *w, const struct http_request *req, con
 
 /* Handles the proxy's user header. Returns true if the request was accepted or rejected based on
  * that header, and false if normal authentication should continue. */
-static bool proxy_decides(struct web_config *w, const struct http_request *req)
+static bool handle_proxy_header(struct web_config *w, const struct http_request *req)
 {
     struct buf b CLEARED = BUF_EMPTY;
     const char *why = NULL;
@@ -441,15 +442,15 @@ static bool proxy_decides(struct web_config *w, const struct http_request *req)
         return true;
     case WEB_PROXY_BAD:
         w->stats.proxy_bad++;
-        tell_proxy(w, req, "a proxy names its user badly: refused", why);
+        log_proxy_problem(w, req, "a proxy names its user badly: refused", why);
         buf_add_fmt(&b, "the proxy's header %s can't be used: %s\n", w->file.proxy.user_header,
                     why);
-        answer(w, req, 400, b.p);
+        reply_error(w, req, 400, b.p);
         return true;
     case WEB_PROXY_IGNORED:
         w->stats.proxy_ignored++;
-        tell_proxy(w, req, "a user's name in a header was ignored",
-                   "the address is not in auth_proxy.networks");
+        log_proxy_problem(w, req, "a user's name in a header was ignored",
+                          "the address is not in auth_proxy.networks");
         return false;
     case WEB_PROXY_NOBODY:
         break;
@@ -463,8 +464,8 @@ static void on_authenticate(const struct http_request *req, void *arg)
     struct login *l;
 
     if (!rate_allows(w)) {
-        answer(w, req, 429, "Too Many Requests\n");
-    } else if (proxy_decides(w, req)) {
+        reply_error(w, req, 429, "Too Many Requests\n");
+    } else if (handle_proxy_header(w, req)) {
         /* The request has already been accepted or rejected. */
     } else if (w->file.users_n == 0) {
         /* No password is required. Any client certificate was checked by the TLS layer. */
@@ -476,11 +477,11 @@ static void on_authenticate(const struct http_request *req, void *arg)
             return;
         }
         login_free(l);
-        decide(w, req, false, STR_EMPTY);
+        admit_or_reject(w, req, false, STR_EMPTY);
     }
 }
 
-static void on_gone(struct http_server *server, uint64_t id, void *arg)
+static void on_client_gone(struct http_server *server, uint64_t id, void *arg)
 {
     struct web_config *w = arg;
     struct login *l;
@@ -528,8 +529,8 @@ int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
         w->base_dir = slash == NULL ? STR(".") : (struct str){w->path, (size_t)(slash - path)};
     w->arena = arena_new(0);
     w->guard = (struct http_guard){
-        .authenticate = on_authenticate, .headers = on_headers, .gone = on_gone, .arg = w};
-    w->tls_again_mono_ms = TIME_NEVER;
+        .authenticate = on_authenticate, .headers = on_headers, .gone = on_client_gone, .arg = w};
+    w->tls_retry_mono_ms = TIME_NEVER;
     TAILQ_INIT(&w->logins);
     loop_timer_init(&w->poll, loop, on_poll, w);
     entropy_fill(w->secret, sizeof(w->secret));

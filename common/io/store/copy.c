@@ -7,43 +7,47 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define HOLD_AT 1024 /* Offset of the locked byte, beyond the process ID stored in the file. */
+#define CHECKPOINT_LOCK_OFFSET \
+    1024 /* Offset of the locked byte, beyond the process ID stored in the file. */
 #define ATTEMPTS 5
-#define WAL_HEAD_BYTES 32 /* The header includes the salts, which change when the WAL is reset. */
-#define PIECE_BYTES MIB(1)
+#define WAL_HEADER_BYTES \
+    32 /* The header includes the salts, which change when the WAL is reset. \
+        */
+#define CHUNK_BYTES MIB(1)
 
 /* ---- Checkpoint lock ---- */
 
-static struct flock hold(short type)
+static struct flock checkpoint_lock(short type)
 {
-    return (struct flock){.l_type = type, .l_whence = SEEK_SET, .l_start = HOLD_AT, .l_len = 1};
+    return (struct flock){
+        .l_type = type, .l_whence = SEEK_SET, .l_start = CHECKPOINT_LOCK_OFFSET, .l_len = 1};
 }
 
-bool store_hold_keep_out(int lock_fd)
+bool store_checkpoint_trylock(int lock_fd)
 {
-    struct flock l = hold(F_WRLCK);
+    struct flock l = checkpoint_lock(F_WRLCK);
 
     /* If the file system does not support these locks, report success. No copy can be running,
-     * because take_hold fails on such a file system. */
+     * because checkpoint_lock_shared fails on such a file system. */
     return fcntl(lock_fd, F_OFD_SETLK, &l) == 0 || (errno != EAGAIN && errno != EACCES);
 }
 
-void store_hold_let_in(int lock_fd)
+void store_checkpoint_unlock(int lock_fd)
 {
-    struct flock l = hold(F_UNLCK);
+    struct flock l = checkpoint_lock(F_UNLCK);
 
     (void)fcntl(lock_fd, F_OFD_SETLK, &l);
 }
 
 /* Acquires the checkpoint lock in shared mode, waiting for a running checkpoint to finish. Closing
  * *ret_fd releases the lock. */
-static int take_hold(const char *folder, int *ret_fd, struct err *err)
+static int checkpoint_lock_shared(const char *directory, int *ret_fd, struct err *err)
 {
-    struct flock l = hold(F_RDLCK);
+    struct flock l = checkpoint_lock(F_RDLCK);
     char path[STORE_PATH_MAX];
     int fd, rc;
 
-    (void)snprintf(path, sizeof(path), "%s/lock", folder);
+    (void)snprintf(path, sizeof(path), "%s/lock", directory);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
@@ -61,17 +65,17 @@ static int take_hold(const char *folder, int *ret_fd, struct err *err)
 
 /* ---- Copying ---- */
 
-static int copy_bytes(int from, int to, char *piece)
+static int copy_bytes(int from, int to, char *chunk)
 {
     ssize_t n;
 
-    while ((n = read(from, piece, PIECE_BYTES)) != 0) {
+    while ((n = read(from, chunk, CHUNK_BYTES)) != 0) {
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
             return -errno;
         for (ssize_t done = 0; done < n;) {
-            ssize_t w = write(to, piece + done, (size_t)(n - done));
+            ssize_t w = write(to, chunk + done, (size_t)(n - done));
 
             if (w < 0 && errno != EINTR)
                 return -errno;
@@ -85,7 +89,7 @@ static int copy_bytes(int from, int to, char *piece)
 static int copy_file(const char *from, const char *to, struct err *err)
 {
     int in = open(from, O_RDONLY | O_CLOEXEC), out, rc;
-    char *piece;
+    char *chunk;
 
     (void)unlink(to);
     if (in < 0)
@@ -96,9 +100,9 @@ static int copy_file(const char *from, const char *to, struct err *err)
         close(in);
         return rc;
     }
-    piece = xmalloc(PIECE_BYTES);
-    rc = copy_bytes(in, out, piece);
-    free(piece);
+    chunk = xmalloc(CHUNK_BYTES);
+    rc = copy_bytes(in, out, chunk);
+    free(chunk);
     close(in);
     if (close(out) < 0 && rc == 0)
         rc = -errno;
@@ -106,77 +110,78 @@ static int copy_file(const char *from, const char *to, struct err *err)
 }
 
 /* File state that changes when the database file is written or the WAL is reset. */
-struct look {
+struct file_state {
     dev_t device;
     ino_t inode;
     off_t size;
     struct timespec changed;
-    uint8_t wal_head[WAL_HEAD_BYTES];
+    uint8_t wal_header[WAL_HEADER_BYTES];
 };
 
-static int take_look(const char *file, const char *wal, struct look *ret, struct err *err)
+static int read_file_state(const char *file, const char *wal, struct file_state *ret,
+                           struct err *err)
 {
     struct stat st;
     int fd;
 
     if (stat(file, &st) < 0)
         return err_set(err, -errno, "%s: %s", file, strerror(errno));
-    *ret = (struct look){
+    *ret = (struct file_state){
         .device = st.st_dev, .inode = st.st_ino, .size = st.st_size, .changed = st.st_mtim};
     fd = open(wal, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : err_set(err, -errno, "%s: %s", wal, strerror(errno));
-    if (pread(fd, ret->wal_head, WAL_HEAD_BYTES, 0) != WAL_HEAD_BYTES)
-        memset(ret->wal_head, 0, WAL_HEAD_BYTES); /* The WAL is empty. */
+    if (pread(fd, ret->wal_header, WAL_HEADER_BYTES, 0) != WAL_HEADER_BYTES)
+        memset(ret->wal_header, 0, WAL_HEADER_BYTES); /* The WAL is empty. */
     close(fd);
     return 0;
 }
 
-static bool looks_same(const struct look *a, const struct look *b)
+static bool file_state_eq(const struct file_state *a, const struct file_state *b)
 {
     return a->device == b->device && a->inode == b->inode && a->size == b->size &&
            a->changed.tv_sec == b->changed.tv_sec && a->changed.tv_nsec == b->changed.tv_nsec &&
-           memcmp(a->wal_head, b->wal_head, WAL_HEAD_BYTES) == 0;
+           memcmp(a->wal_header, b->wal_header, WAL_HEADER_BYTES) == 0;
 }
 
-/* Copies the database and its WAL, and sets *ret_whole to true if no checkpoint interfered. A
+/* Copies the database and its WAL, and sets *ret_consistent to true if no checkpoint interfered. A
  * partially copied commit is harmless, because WAL recovery ignores it. */
-static int copy_once(const char *file, const char *to, bool *ret_whole, struct err *err)
+static int copy_once(const char *file, const char *to, bool *ret_consistent, struct err *err)
 {
     char wal[STORE_PATH_MAX + 8], to_wal[STORE_PATH_MAX + 8];
-    struct look before, after;
+    struct file_state before, after;
     int rc;
 
     (void)snprintf(wal, sizeof(wal), "%s-wal", file);
     (void)snprintf(to_wal, sizeof(to_wal), "%s-wal", to);
-    rc = take_look(file, wal, &before, err);
+    rc = read_file_state(file, wal, &before, err);
     if (rc == 0)
         rc = copy_file(file, to, err);
     if (rc == 0)
         rc = copy_file(wal, to_wal, err);
     if (rc == 0)
-        rc = take_look(file, wal, &after, err);
-    *ret_whole = rc == 0 && looks_same(&before, &after);
+        rc = read_file_state(file, wal, &after, err);
+    *ret_consistent = rc == 0 && file_state_eq(&before, &after);
     return rc;
 }
 
-int store_copy(const char *folder, const char *to, struct err *err)
+int store_copy(const char *directory, const char *to, struct err *err)
 {
     char file[STORE_PATH_MAX];
-    bool whole = false;
+    bool consistent = false;
     int rc = 0, fd = -1;
 
-    (void)snprintf(file, sizeof(file), "%s/tocsin.db", folder);
+    (void)snprintf(file, sizeof(file), "%s/tocsin.db", directory);
     if (access(file, F_OK) < 0)
         return err_set(err, -errno, "%s: %s", file, strerror(errno));
-    for (int i = 0; i < ATTEMPTS && rc == 0 && !whole; i++) {
-        rc = take_hold(folder, &fd, err);
+    for (int i = 0; i < ATTEMPTS && rc == 0 && !consistent; i++) {
+        rc = checkpoint_lock_shared(directory, &fd, err);
         if (rc < 0)
             break;
-        rc = copy_once(file, to, &whole, err);
+        rc = copy_once(file, to, &consistent, err);
         close(fd);
     }
-    if (rc == 0 && !whole)
+    if (rc == 0 && !consistent)
         rc = err_set(err, -EBUSY, "%s changed while it was copied, %d times in a row", file,
                      ATTEMPTS);
     return rc;

@@ -6,19 +6,20 @@
  * daemon's flock, in shared mode. The writer needs that lock exclusively for a checkpoint, and
  * postpones the checkpoint while a copier holds it. Commits continue and the WAL grows.
  *
- * If the WAL reaches STORE_HELD_PAGES_MAX pages, or after a disk error, the writer checkpoints
- * anyway. The copier detects this from the file's modification time and starts again. */
+ * If the WAL reaches STORE_POSTPONED_WAL_PAGES_MAX pages, or after a disk error, the writer
+ * checkpoints anyway. The copier detects this from the file's modification time and starts again.
+ */
 #pragma once
 
 #include "common/base/err.h"
 #include "common/io/store/db.h"
 
-#define STORE_HELD_PAGES_MAX 65536 /* 256 MiB of WAL. */
+#define STORE_POSTPONED_WAL_PAGES_MAX 65536 /* 256 MiB of WAL. */
 
 /* Used by the writer to acquire and release the checkpoint lock, where lock_fd is the open file
  * `lock`. Acquiring does not block, and returns false while a copy is in progress. */
-bool store_hold_keep_out(int lock_fd);
-void store_hold_let_in(int lock_fd);
+bool store_checkpoint_trylock(int lock_fd);
+void store_checkpoint_unlock(int lock_fd);
 
 struct store_contents {
     uint8_t id[STORE_ID_BYTES];
@@ -35,4 +36,4 @@ MUST_CHECK int store_examine(const char *file, struct store_contents *ret,
 /* Copies the database in the given directory to the new file `to`, together with its WAL. The copy
  * contains everything committed before the call. It is not synced to disk. Returns -ENOENT if there
  * is no database. */
-MUST_CHECK int store_copy(const char *folder, const char *to, struct err *err);
+MUST_CHECK int store_copy(const char *directory, const char *to, struct err *err);

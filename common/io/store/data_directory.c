@@ -9,11 +9,11 @@ static const char *const names[STORE_FILES] = {"lock", "hwm", "tocsin.db", "tocs
 
 static const char *path_of(const struct store *s, size_t i, char *path, size_t size)
 {
-    (void)snprintf(path, size, "%s/%s", s->folder, names[i]);
+    (void)snprintf(path, size, "%s/%s", s->directory, names[i]);
     return path;
 }
 
-static int lock_folder(struct store *s, struct err *err)
+static int lock_directory(struct store *s, struct err *err)
 {
     char path[STORE_PATH_MAX];
     int fd, rc;
@@ -32,10 +32,10 @@ static int lock_folder(struct store *s, struct err *err)
     return 0;
 }
 
-int store_take_folder(struct store *s, struct err *err)
+int store_acquire_directory(struct store *s, struct err *err)
 {
     char path[STORE_PATH_MAX];
-    int rc = dir_make(s->folder, 0700, err);
+    int rc = dir_make(s->directory, 0700, err);
 
     if (rc < 0)
         return err_wrap(err, "storage path");
@@ -43,11 +43,11 @@ int store_take_folder(struct store *s, struct err *err)
      * directory is acceptable if all files already exist. */
     for (size_t i = 0; i < STORE_FILES && rc == 0; i++) {
         if (access(path_of(s, i, path, sizeof(path)), F_OK) < 0)
-            rc = dir_accessible(s->folder, err);
+            rc = dir_accessible(s->directory, err);
     }
     if (rc < 0)
         return rc;
-    rc = lock_folder(s, err);
+    rc = lock_directory(s, err);
     /* An unwritable file is an operator error, usually a backup restored by root. Fail here,
      * because otherwise it would be treated as corruption and the whole database would be set
      * aside. */

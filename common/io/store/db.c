@@ -14,8 +14,8 @@
 #define BUSY_MS 50 /* Retry interval while another program is reading the database. */
 #define CACHE_KIB 2048
 /* Size of a SQLite lookaside slot. Most rows fit, and larger ones are allocated separately. */
-#define SCRATCH_BYTES 4096
-#define SCRATCH_PIECES 64
+#define LOOKASIDE_SLOT_BYTES 4096
+#define LOOKASIDE_SLOTS 64
 #define WAL_KEEP_BYTES 8388608 /* Maximum size of the WAL file after it has been reset. */
 
 /* Classifies the errno behind an SQLITE_IOERR. Only -EIO indicates a disk problem. SQLite also
@@ -115,7 +115,7 @@ static int query_number(struct store_db *d, const char *sql, int64_t *ret, struc
                             : store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, sql, err);
 }
 
-static int newer(const struct store_db *d, int64_t version, struct err *err)
+static int newer_schema_error(const struct store_db *d, int64_t version, struct err *err)
 {
     return err_set(
         err, -ENOTSUP,
@@ -143,12 +143,12 @@ static int check_version_in_file(const struct store_db *d, struct err *err)
         return 0;
     version =
         (uint32_t)head[60] << 24 | (uint32_t)head[61] << 16 | (uint32_t)head[62] << 8 | head[63];
-    return version > STORE_SCHEMA ? newer(d, version, err) : 0;
+    return version > STORE_SCHEMA ? newer_schema_error(d, version, err) : 0;
 }
 
 /* Creates the database file with mode 0600, because SQLite would make it world-readable if the
  * umask allows. Errors are ignored here, and SQLite reports them when it opens the file. */
-static void make_file(const struct store_db *d)
+static void create_file(const struct store_db *d)
 {
     char *copy;
     int fd = open(d->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -284,7 +284,7 @@ static int prepare(struct store_db *d, struct err *err)
     return 0;
 }
 
-static int make_schema(struct store_db *d, struct err *err)
+static int create_schema(struct store_db *d, struct err *err)
 {
     char sql[1024];
     uint8_t seq[8] = {0};
@@ -336,7 +336,7 @@ static int read_state(struct store_db *d, struct err *err)
     return 0;
 }
 
-static int open_and_look(struct store_db *d, struct err *err)
+static int read_or_create_schema(struct store_db *d, struct err *err)
 {
     int64_t version = 0;
     int64_t application = 0;
@@ -359,24 +359,24 @@ static int open_and_look(struct store_db *d, struct err *err)
     d->version = version;
     d->keyed = indexes > 0;
     if (application == APPLICATION_ID && version > STORE_SCHEMA)
-        return newer(d, version, err);
+        return newer_schema_error(d, version, err);
     if (tables > 0 && application != APPLICATION_ID)
         return err_set(err, -EBADMSG, "%s is the database of another program", d->file);
     rc = use_wal(d, err);
     if (rc < 0)
         return rc;
     if (tables == 0)
-        return make_schema(d, err);
+        return create_schema(d, err);
     rc = prepare(d, err);
     return rc < 0 ? rc : read_state(d, err);
 }
 
 /* Configures SQLite for cheaper allocations in the whole process. This fails if SQLite is already
  * in use, which only makes it slightly slower. */
-static void spare_allocations(void)
+static void configure_allocator(void)
 {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* Memory statistics are not used. */
-    (void)sqlite3_config(SQLITE_CONFIG_LOOKASIDE, SCRATCH_BYTES, SCRATCH_PIECES);
+    (void)sqlite3_config(SQLITE_CONFIG_LOOKASIDE, LOOKASIDE_SLOT_BYTES, LOOKASIDE_SLOTS);
 }
 
 int store_db_open(struct store_db *d, struct err *err)
@@ -384,19 +384,19 @@ int store_db_open(struct store_db *d, struct err *err)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     int rc = check_version_in_file(d, err);
 
-    (void)pthread_once(&once, spare_allocations);
+    (void)pthread_once(&once, configure_allocator);
     if (rc < 0)
         return rc;
     d->seq = 0;
     d->wal_pages = 0;
     d->made = false;
     d->hash_seed = entropy_seed();
-    make_file(d);
+    create_file(d);
     rc = sqlite3_open_v2(
         d->file, &d->handle,
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
         !d->synchronous_off && store_gather_begin(&d->gather, d->vfs) ? d->gather.name : d->vfs);
-    rc = rc == SQLITE_OK ? open_and_look(d, err) : store_db_fail(d, rc, "open", err);
+    rc = rc == SQLITE_OK ? read_or_create_schema(d, err) : store_db_fail(d, rc, "open", err);
     if (rc < 0)
         store_db_close(d);
     return rc;
@@ -414,7 +414,7 @@ void store_db_close(struct store_db *d)
     sqlite3_close(d->handle);
     d->handle = NULL;
     store_gather_end(&d->gather);
-    store_db_forget_places(d);
+    store_db_clear_rowid_map(d);
 }
 
 static int past_deadline(void *arg)
@@ -436,10 +436,10 @@ int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err)
     if (rc == SQLITE_OK)
         rc = sqlite3_step(stmt);
     if (rc == SQLITE_ROW) {
-        const char *said = (const char *)sqlite3_column_text(stmt, 0);
+        const char *result = (const char *)sqlite3_column_text(stmt, 0);
 
-        if (said == NULL || strcmp(said, "ok") != 0)
-            code = err_set(err, -EBADMSG, "%s: %s", d->file, said != NULL ? said : "no answer");
+        if (result == NULL || strcmp(result, "ok") != 0)
+            code = err_set(err, -EBADMSG, "%s: %s", d->file, result != NULL ? result : "no answer");
     } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* A timeout is not an error, because loading
                                                      reads every row anyway. */
         code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);

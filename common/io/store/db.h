@@ -90,17 +90,17 @@ MUST_CHECK int store_db_scan(struct store_db *d, uint64_t any_order,
 
 /* Works like store_db_scan, but reads ahead on a second thread, which is faster on multiple CPUs.
  * on_row must not use the connection. */
-MUST_CHECK int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
-                                   void (*on_row)(const struct store_db_row *row, void *arg),
-                                   void *arg, struct err *err);
+MUST_CHECK int store_db_scan_prefetched(struct store_db *d, uint64_t any_order,
+                                        void (*on_row)(const struct store_db_row *row, void *arg),
+                                        void *arg, struct err *err);
 
 /* Returns false to stop the scan. */
 typedef bool (*store_on_row)(const struct store_db_row *row, void *arg);
 
 /* Calls on_row for the rows with a rowid greater than `after`, in ascending or (with `backwards`)
  * descending rowid order. Does not validate the order, so it can be used on a damaged file. */
-MUST_CHECK int store_db_scan_places(struct store_db *d, int64_t after, bool backwards,
-                                    store_on_row on_row, void *arg, struct err *err);
+MUST_CHECK int store_db_scan_by_rowid(struct store_db *d, int64_t after, bool backwards,
+                                      store_on_row on_row, void *arg, struct err *err);
 /* Moves a row that failed its CRC check to the bad_rows table for manual inspection. */
 MUST_CHECK int store_db_move_bad(struct store_db *d, int64_t place, struct err *err);
 

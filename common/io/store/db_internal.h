@@ -21,7 +21,7 @@ int store_db_run(struct store_db *d, const char *sql, struct err *err);
 int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, struct err *err);
 
 uint32_t store_row_crc(uint32_t kind, struct str key, uint64_t seq, struct str value);
-void store_db_forget_places(struct store_db *d);
+void store_db_clear_rowid_map(struct store_db *d);
 
 /* Upgrades the database to the current schema, if necessary. Must be called outside a
  * transaction. */

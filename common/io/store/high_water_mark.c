@@ -88,7 +88,7 @@ void hwm_open(struct hwm *h, const char *path, struct hwm_mark *ret_mark, bool *
     *ret_found = found;
 }
 
-void hwm_renew(struct hwm *h)
+void hwm_close_file(struct hwm *h)
 {
     if (h->fd >= 0)
         close(h->fd);
@@ -108,7 +108,7 @@ int hwm_write(struct hwm *h, const struct hwm_mark *mark)
     if (fdatasync(h->fd) < 0) {
         int error = errno;
 
-        hwm_renew(h); /* The next write reopens the file and retries the same slot. */
+        hwm_close_file(h); /* The next write reopens the file and retries the same slot. */
         return -error;
     }
     h->generation++;
@@ -117,7 +117,7 @@ int hwm_write(struct hwm *h, const struct hwm_mark *mark)
 
 void hwm_close(struct hwm *h)
 {
-    hwm_renew(h);
+    hwm_close_file(h);
     free(h->path);
     *h = (struct hwm){.fd = -1};
 }

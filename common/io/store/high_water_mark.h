@@ -27,5 +27,6 @@ struct hwm {
 void hwm_open(struct hwm *h, const char *path, struct hwm_mark *ret_mark, bool *ret_found);
 /* Writes and syncs the mark. Returns 0 or a negative errno. */
 MUST_CHECK int hwm_write(struct hwm *h, const struct hwm_mark *mark);
-void hwm_renew(struct hwm *h); /* Closes the file, so that the next write opens the path again. */
+void hwm_close_file(
+    struct hwm *h); /* Closes the file, so that the next write opens the path again. */
 void hwm_close(struct hwm *h);

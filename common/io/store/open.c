@@ -10,14 +10,15 @@
 
 #define LOAD_ATTEMPTS 3
 
-static int take_folder(struct store *s, struct hwm_mark *ret_mark, bool *ret_found, struct err *err)
+static int open_directory(struct store *s, struct hwm_mark *ret_mark, bool *ret_found,
+                          struct err *err)
 {
     struct buf name CLEARED = BUF_UP_TO(KIB(8));
-    int rc = store_take_folder(s, err);
+    int rc = store_acquire_directory(s, err);
 
     if (rc < 0)
         return rc;
-    buf_add_fmt(&name, "%s/hwm", s->folder);
+    buf_add_fmt(&name, "%s/hwm", s->directory);
     hwm_open(&s->hwm, name.p, ret_mark, ret_found);
     return 0;
 }
@@ -36,7 +37,7 @@ static int replace_at_start(struct store *s, int code, struct err *err,
     opening->regressed = s->missing = s->missing_reported = true;
     (void)snprintf(opening->reason, sizeof(opening->reason), "%s", err->text);
     rc = store_replace(s, &opening->salvaged, err);
-    if (rc < 0 && !s->aside_due)
+    if (rc < 0 && !s->salvage_pending)
         return rc;
     (void)snprintf(opening->set_aside, sizeof(opening->set_aside), "%s", s->aside);
     if (rc < 0)
@@ -47,11 +48,12 @@ static int replace_at_start(struct store *s, int code, struct err *err,
 /* Resumes an interrupted salvage. If the previous process set a damaged database aside and exited
  * before there was disk space for a new one, the high-water mark still has the damaged database's
  * ID. */
-static int take_up_aside(struct store *s, const struct hwm_mark *mark,
-                         struct store_opening *opening, struct err *err)
+static int resume_salvage(struct store *s, const struct hwm_mark *mark,
+                          struct store_opening *opening, struct err *err)
 {
-    s->aside_due = store_db_find_aside(s->file, s->vfs, mark->store_id, s->aside, sizeof(s->aside));
-    if (!s->aside_due)
+    s->salvage_pending =
+        store_db_find_aside(s->file, s->vfs, mark->store_id, s->aside, sizeof(s->aside));
+    if (!s->salvage_pending)
         return 0;
     opening->damaged = opening->regressed = true;
     (void)snprintf(opening->set_aside, sizeof(opening->set_aside), "%s", s->aside);
@@ -83,17 +85,17 @@ static int open_database(struct store *s, const struct hwm_mark *mark, bool foun
         if (!opening->clean && !opening->fresh)
             rc = store_db_check(&s->db, STORE_CHECK_LIMIT_MS, err);
         if (rc == 0 && found && !same && s->db.seq == 0)
-            rc = take_up_aside(s, mark, opening, err);
+            rc = resume_salvage(s, mark, opening, err);
     }
     if (rc == -EBADMSG || (rc == -EIO && !empty)) {
         opening->clean = false;
         return replace_at_start(s, rc, err, opening);
     }
-    if (rc < 0 && (empty || s->aside_due) && (rc == -ENOSPC || rc == -EIO)) {
+    if (rc < 0 && (empty || s->salvage_pending) && (rc == -ENOSPC || rc == -EIO)) {
         opening->fresh = true;
         opening->regressed = found && mark->seq > 0;
         store_start_failing(s, rc, err);
-        return found && !s->aside_due ? take_up_aside(s, mark, opening, err) : 0;
+        return found && !s->salvage_pending ? resume_salvage(s, mark, opening, err) : 0;
     }
     return rc;
 }
@@ -106,7 +108,7 @@ int store_open(struct store **ret, const struct store_options *options,
     struct hwm_mark mark = {0};
     struct err local = {0};
     bool found = false;
-    int rc = take_folder(s, &mark, &found, &local);
+    int rc = open_directory(s, &mark, &found, &local);
 
     if (rc == 0)
         rc = open_database(s, &mark, found, &opening, &local);
@@ -123,7 +125,7 @@ int store_open(struct store **ret, const struct store_options *options,
     if (s->db.handle != NULL)
         store_write_mark(s, false);     /* The mark stays unclean until store_close. */
     (void)store_check_files(s, &local); /* The first call only records the file IDs. */
-    s->db.patience_ms = STORE_PATIENCE_MS;
+    s->db.patience_ms = STORE_BUSY_TIMEOUT_MS;
     /* The callback is only for startup and must not run on the writer thread. */
     s->db.on_held = NULL;
     store_measure(s);
@@ -143,7 +145,7 @@ struct load {
         uint64_t *v; /* store_row_hash of each delivered row of the current kind. */
         size_t n, cap;
         size_t before; /* Number of leading hashes that predate the damage. They are sorted. */
-    } given;
+    } delivered;
     struct {
         int64_t *v; /* Rowids of corrupt rows, to be moved to bad_rows after the scan. */
         size_t n, cap;
@@ -159,12 +161,12 @@ static int compare_hashes(const void *a, const void *b)
 
 /* Prepares to restart the scan at the first row of a replacement database. Sorts the hashes of the
  * delivered rows so that load_row can skip those rows. */
-static void load_again(struct load *l)
+static void load_restart(struct load *l)
 {
     l->bad.n = 0;
-    l->given.before = l->given.n;
-    if (l->given.n > 0)
-        qsort(l->given.v, l->given.n, sizeof(*l->given.v), compare_hashes);
+    l->delivered.before = l->delivered.n;
+    if (l->delivered.n > 0)
+        qsort(l->delivered.v, l->delivered.n, sizeof(*l->delivered.v), compare_hashes);
 }
 
 static void load_row(const struct store_db_row *row, void *arg)
@@ -185,13 +187,13 @@ static void load_row(const struct store_db_row *row, void *arg)
     }
     if (row->kind > l->kind) {
         l->kind = row->kind;
-        l->given.n = l->given.before = 0;
+        l->delivered.n = l->delivered.before = 0;
     }
     if (row->kind < l->kind ||
-        (l->given.before > 0 &&
-         bsearch(&hash, l->given.v, l->given.before, sizeof(hash), compare_hashes) != NULL))
+        (l->delivered.before > 0 &&
+         bsearch(&hash, l->delivered.v, l->delivered.before, sizeof(hash), compare_hashes) != NULL))
         return;
-    *VEC_PUSH(&l->given) = hash;
+    *VEC_PUSH(&l->delivered) = hash;
     l->opening->rows++;
     l->on_row(row->kind, row->key, row->value, l->arg);
 }
@@ -220,7 +222,7 @@ static void move_bad_rows(struct load *l)
 struct rescued { /* Vector of rows, for the VEC_* macros. */
     struct store_db_row *v;
     size_t n, cap;
-    struct arena *texts;
+    struct arena *strings;
 };
 
 static bool rescue_row(const struct store_db_row *row, void *arg)
@@ -229,16 +231,16 @@ static bool rescue_row(const struct store_db_row *row, void *arg)
     struct store_db_row *copy = VEC_PUSH(r);
 
     *copy = *row;
-    copy->key = arena_str(r->texts, row->key);
-    copy->value = arena_str(r->texts, row->value);
+    copy->key = arena_str(r->strings, row->key);
+    copy->value = arena_str(r->strings, row->value);
     return true;
 }
 
 /* Delivers the readable rows directly from the database that was set aside. Once a new database can
  * be created, they are copied into it before any other write. */
-static void load_aside(struct load *l)
+static void load_from_damaged(struct load *l)
 {
-    struct rescued r = {.texts = arena_new(0)};
+    struct rescued r = {.strings = arena_new(0)};
 
     store_db_rescue(l->s->aside, l->s->vfs, rescue_row, &r);
     store_rows_sort(r.v, r.n);
@@ -246,7 +248,7 @@ static void load_aside(struct load *l)
         load_row(row, l);
     l->opening->salvaged = r.n;
     VEC_CLEAR(&r);
-    arena_free(r.texts);
+    arena_free(r.strings);
 }
 
 int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
@@ -259,20 +261,20 @@ int store_load(struct store *s, struct store_opening *opening, uint64_t any_orde
     int rc = -EIO;
 
     for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
-        rc = store_db_scan_ahead(&s->db, any_order, load_row, &l, &local);
+        rc = store_db_scan_prefetched(&s->db, any_order, load_row, &l, &local);
         if (rc == 0)
             break;
-        load_again(&l);
+        load_restart(&l);
         if (replace_at_start(s, rc, &local, opening) < 0)
             break;
     }
     /* The store started in the failing state and has no database yet. That is not a load error. */
     if (s->failing)
         rc = 0;
-    if (s->failing && s->aside_due)
-        load_aside(&l);
+    if (s->failing && s->salvage_pending)
+        load_from_damaged(&l);
     move_bad_rows(&l);
-    VEC_CLEAR(&l.given);
+    VEC_CLEAR(&l.delivered);
     VEC_CLEAR(&l.bad);
     return rc < 0 ? err_set(err, rc, "%s", local.text) : 0;
 }

@@ -11,90 +11,90 @@
 struct batch {
     struct store_db_row *v;
     size_t n, cap;
-    struct arena *texts;
+    struct arena *strings;
 };
 
-struct ahead {
+struct prefetch {
     struct store_db *d;
     uint64_t any_order;
     struct err *err;
     int rc;
     struct batch batches[BATCHES]; /* Ring buffer. */
     pthread_mutex_t mutex;
-    pthread_cond_t moved;
-    size_t filled, taken; /* Batches produced and consumed so far. Protected by the mutex. */
-    bool over;
+    pthread_cond_t progress;
+    size_t filled, consumed; /* Batches produced and consumed so far. Protected by the mutex. */
+    bool finished;
 };
 
-static void hand_over(struct ahead *a, bool over)
+static void publish_batch(struct prefetch *a, bool finished)
 {
     pthread_mutex_lock(&a->mutex);
     a->filled++;
-    a->over = over;
-    pthread_cond_signal(&a->moved);
-    while (!over && a->filled - a->taken == BATCHES)
-        pthread_cond_wait(&a->moved, &a->mutex);
+    a->finished = finished;
+    pthread_cond_signal(&a->progress);
+    while (!finished && a->filled - a->consumed == BATCHES)
+        pthread_cond_wait(&a->progress, &a->mutex);
     pthread_mutex_unlock(&a->mutex);
 }
 
-static void keep_row(const struct store_db_row *row, void *arg)
+static void buffer_row(const struct store_db_row *row, void *arg)
 {
-    struct ahead *a = arg;
+    struct prefetch *a = arg;
     struct batch *b = &a->batches[a->filled % BATCHES];
     struct store_db_row *copy = VEC_PUSH(b);
 
     *copy = *row;
-    copy->key = arena_str(b->texts, row->key);
-    copy->value = arena_str(b->texts, row->value);
-    if (arena_bytes(b->texts) >= BATCH_BYTES)
-        hand_over(a, false);
+    copy->key = arena_str(b->strings, row->key);
+    copy->value = arena_str(b->strings, row->value);
+    if (arena_bytes(b->strings) >= BATCH_BYTES)
+        publish_batch(a, false);
 }
 
 static void *read_rows(void *arg)
 {
-    struct ahead *a = arg;
+    struct prefetch *a = arg;
 
-    a->rc = store_db_scan(a->d, a->any_order, keep_row, a, a->err);
-    hand_over(a, true);
+    a->rc = store_db_scan(a->d, a->any_order, buffer_row, a, a->err);
+    publish_batch(a, true);
     return NULL;
 }
 
 /* Releases the batch `last`, unless it is NULL, and waits for the next one. Returns NULL at the end
  * of the scan. */
-static struct batch *next_batch(struct ahead *a, struct batch *last)
+static struct batch *next_batch(struct prefetch *a, struct batch *last)
 {
     bool more;
 
     if (last != NULL) {
         last->n = 0;
-        arena_reset(last->texts);
+        arena_reset(last->strings);
     }
     pthread_mutex_lock(&a->mutex);
-    a->taken += last != NULL;
+    a->consumed += last != NULL;
     /* Wake the reader only when at least half of the ring is free, because a wakeup costs as much
      * as reading a batch. */
-    if (a->filled - a->taken <= BATCHES / 2)
-        pthread_cond_signal(&a->moved);
-    while (!a->over && a->filled == a->taken)
-        pthread_cond_wait(&a->moved, &a->mutex);
-    more = a->taken < a->filled;
+    if (a->filled - a->consumed <= BATCHES / 2)
+        pthread_cond_signal(&a->progress);
+    while (!a->finished && a->filled == a->consumed)
+        pthread_cond_wait(&a->progress, &a->mutex);
+    more = a->consumed < a->filled;
     pthread_mutex_unlock(&a->mutex);
-    return more ? &a->batches[a->taken % BATCHES] : NULL;
+    return more ? &a->batches[a->consumed % BATCHES] : NULL;
 }
 
-int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
-                        void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
-                        struct err *err)
+int store_db_scan_prefetched(struct store_db *d, uint64_t any_order,
+                             void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
+                             struct err *err)
 {
-    struct ahead a = {.d = d,
-                      .any_order = any_order,
-                      .err = err,
-                      .mutex = PTHREAD_MUTEX_INITIALIZER,
-                      .moved = PTHREAD_COND_INITIALIZER};
+    struct prefetch a = {.d = d,
+                         .any_order = any_order,
+                         .err = err,
+                         .mutex = PTHREAD_MUTEX_INITIALIZER,
+                         .progress = PTHREAD_COND_INITIALIZER};
     pthread_t thread;
 
     for (size_t i = 0; i < BATCHES; i++)
-        a.batches[i].texts = arena_new(BATCH_BYTES + KIB(16));
+        a.batches[i].strings = arena_new(BATCH_BYTES + KIB(16));
     if (thread_start(&thread, read_rows, &a) < 0) {
         a.rc = store_db_scan(d, any_order, on_row, arg, err);
     } else {
@@ -106,7 +106,7 @@ int store_db_scan_ahead(struct store_db *d, uint64_t any_order,
     }
     for (size_t i = 0; i < BATCHES; i++) {
         VEC_CLEAR(&a.batches[i]);
-        arena_free(a.batches[i].texts);
+        arena_free(a.batches[i].strings);
     }
     return a.rc;
 }

@@ -38,14 +38,14 @@ static int64_t shelf_of(uint32_t kind)
     return min_i64(kind, STORE_SHELF_LAST);
 }
 
-void store_db_forget_places(struct store_db *d)
+void store_db_clear_rowid_map(struct store_db *d)
 {
     id_map_clear(&d->places);
     d->placed = false;
     d->last_number = 0;
 }
 
-static int misplaced(const struct store_db *d, struct err *err)
+static int misplaced_row_error(const struct store_db *d, struct err *err)
 {
     return err_set(err, -EBADMSG, "%s: a row is not where it belongs", d->file);
 }
@@ -74,7 +74,7 @@ static int write_at(struct store_db *d, sqlite3_stmt *stmt, int64_t rowid, const
 
 /* Checks that a rowid from `places` exists after a write did not match it. A row with a different
  * key is only a hash collision, but a missing row means corruption. */
-static int check_there(struct store_db *d, int64_t rowid, struct err *err)
+static int check_row_exists(struct store_db *d, int64_t rowid, struct err *err)
 {
     sqlite3_stmt *stmt = NULL;
     int rc = sqlite3_prepare_v2(d->handle, "SELECT 1 FROM rows WHERE rowid = ?1", -1, &stmt, NULL);
@@ -84,7 +84,8 @@ static int check_there(struct store_db *d, int64_t rowid, struct err *err)
     if (rc == SQLITE_OK)
         rc = sqlite3_step(stmt);
     if (rc != SQLITE_ROW)
-        rc = rc == SQLITE_DONE ? misplaced(d, err) : store_db_fail(d, rc, "find a row", err);
+        rc = rc == SQLITE_DONE ? misplaced_row_error(d, err)
+                               : store_db_fail(d, rc, "find a row", err);
     sqlite3_finalize(stmt);
     return rc < 0 ? rc : 0;
 }
@@ -103,7 +104,7 @@ int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq, st
                 id_map_remove(&d->places, p);
             return 0;
         }
-        if (rc < 0 || (rc = check_there(d, (int64_t)p->value, err)) < 0)
+        if (rc < 0 || (rc = check_row_exists(d, (int64_t)p->value, err)) < 0)
             return rc;
     }
     if (op->remove)
@@ -166,8 +167,8 @@ static int select_rows(struct store_db *d, const char *sql, int64_t place, store
     return code;
 }
 
-int store_db_scan_places(struct store_db *d, int64_t after, bool backwards, store_on_row on_row,
-                         void *arg, struct err *err)
+int store_db_scan_by_rowid(struct store_db *d, int64_t after, bool backwards, store_on_row on_row,
+                           void *arg, struct err *err)
 {
     return select_rows(d,
                        backwards ? SELECT_ROWS "NOT INDEXED WHERE rowid > ?1 ORDER BY rowid DESC"
@@ -188,7 +189,7 @@ struct scan {
         struct store_db_row *v;
         size_t n, cap;
         struct arena *keys;
-    } waiting;
+    } deferred;
     int rc;
     struct err *err;
 };
@@ -207,17 +208,17 @@ void store_rows_sort(struct store_db_row *v, size_t n)
 }
 
 /* Delivers the deferred rows in key order. On failure, returns false and sets s->rc. */
-static bool give_waiting(struct scan *s)
+static bool deliver_deferred(struct scan *s)
 {
     sqlite3_stmt *stmt = NULL;
     int rc;
 
-    if (s->waiting.n == 0)
+    if (s->deferred.n == 0)
         return true;
-    store_rows_sort(s->waiting.v, s->waiting.n);
+    store_rows_sort(s->deferred.v, s->deferred.n);
     rc = sqlite3_prepare_v2(s->d->handle, SELECT_ROWS "WHERE rowid = ?1", -1, &stmt, NULL);
-    for (size_t i = 0; i < s->waiting.n && rc == SQLITE_OK; i++) {
-        sqlite3_bind_int64(stmt, 1, s->waiting.v[i].place);
+    for (size_t i = 0; i < s->deferred.n && rc == SQLITE_OK; i++) {
+        sqlite3_bind_int64(stmt, 1, s->deferred.v[i].place);
         rc = sqlite3_step(stmt);
         if (rc == SQLITE_ROW) {
             struct store_db_row row = read_row(stmt);
@@ -227,17 +228,17 @@ static bool give_waiting(struct scan *s)
         }
     }
     if (rc != SQLITE_OK)
-        s->rc = rc == SQLITE_DONE ? misplaced(s->d, s->err)
+        s->rc = rc == SQLITE_DONE ? misplaced_row_error(s->d, s->err)
                                   : store_db_fail(s->d, rc, "read rows", s->err);
     sqlite3_finalize(stmt);
-    s->waiting.n = 0;
-    arena_reset(s->waiting.keys);
+    s->deferred.n = 0;
+    arena_reset(s->deferred.keys);
     return s->rc == 0;
 }
 
 /* Returns true if the rowid is in order and matches the row's kind. The checksum does not cover the
  * rowid, and a wrong rowid would make the next update miss the row. */
-static bool is_in_place(const struct scan *s, const struct store_db_row *row)
+static bool has_valid_rowid(const struct scan *s, const struct store_db_row *row)
 {
     return s->d->keyed || (row->place > s->last_place &&
                            (!row->good || row->place >> STORE_NUMBER_BITS == shelf_of(row->kind)));
@@ -248,11 +249,12 @@ static bool scan_row(const struct store_db_row *row, void *arg)
     struct scan *s = arg;
     struct store_db *d = s->d;
 
-    if (!is_in_place(s, row) || row->place <= 0) {
-        s->rc = misplaced(d, s->err);
+    if (!has_valid_rowid(s, row) || row->place <= 0) {
+        s->rc = misplaced_row_error(d, s->err);
         return false;
     }
-    if (row->place >> STORE_NUMBER_BITS != s->last_place >> STORE_NUMBER_BITS && !give_waiting(s))
+    if (row->place >> STORE_NUMBER_BITS != s->last_place >> STORE_NUMBER_BITS &&
+        !deliver_deferred(s))
         return false;
     s->last_place = row->place;
     d->last_number = max_i64(d->last_number, row->place & NUMBER_MASK);
@@ -264,8 +266,8 @@ static bool scan_row(const struct store_db_row *row, void *arg)
     if (d->keyed || !row->good || row_kinds_have(s->any_order, row->kind))
         s->on_row(row, s->arg);
     else
-        *VEC_PUSH(&s->waiting) = (struct store_db_row){
-            .kind = row->kind, .key = arena_str(s->waiting.keys, row->key), .place = row->place};
+        *VEC_PUSH(&s->deferred) = (struct store_db_row){
+            .kind = row->kind, .key = arena_str(s->deferred.keys, row->key), .place = row->place};
     return true;
 }
 
@@ -276,14 +278,14 @@ int store_db_scan(struct store_db *d, uint64_t any_order,
     struct scan s = {.d = d, .any_order = any_order, .on_row = on_row, .arg = arg, .err = err};
     int rc;
 
-    s.waiting.keys = arena_new(0);
-    store_db_forget_places(d);
+    s.deferred.keys = arena_new(0);
+    store_db_clear_rowid_map(d);
     rc = select_rows(d, d->keyed ? SELECT_ROWS "ORDER BY kind, key" : SELECT_ROWS "ORDER BY rowid",
                      0, scan_row, &s, err);
     if (rc == 0 && s.rc == 0)
-        (void)give_waiting(&s);
-    VEC_CLEAR(&s.waiting);
-    arena_free(s.waiting.keys);
+        (void)deliver_deferred(&s);
+    VEC_CLEAR(&s.deferred);
+    arena_free(s.deferred.keys);
     d->placed = rc == 0 && s.rc == 0;
     return rc < 0 ? rc : s.rc;
 }

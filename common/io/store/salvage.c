@@ -18,7 +18,7 @@ int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
         "DELETE FROM rows WHERE rowid = ?1",
     };
 
-    store_db_forget_places(d);
+    store_db_clear_rowid_map(d);
     for (size_t i = 0; i < ARRAY_SIZE(sql); i++) {
         sqlite3_stmt *stmt = NULL;
         int rc = sqlite3_prepare_v2(d->handle, sql[i], -1, &stmt, NULL);
@@ -34,7 +34,7 @@ int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
     return 0;
 }
 
-static int move(const char *from, const char *suffix, const char *to, struct err *err)
+static int rename_with_suffix(const char *from, const char *suffix, const char *to, struct err *err)
 {
     struct buf a CLEARED = BUF_UP_TO(KIB(8));
     struct buf b CLEARED = BUF_UP_TO(KIB(8));
@@ -62,13 +62,13 @@ int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err
             break;
     }
     /* Rename the WAL first, because a leftover WAL would be applied to the new database. */
-    rc = move(file, "-wal", ret_name, err);
+    rc = rename_with_suffix(file, "-wal", ret_name, err);
     if (rc == 0)
-        rc = move(file, "-shm", ret_name, err);
+        rc = rename_with_suffix(file, "-shm", ret_name, err);
     if (rc == 0)
-        rc = move(file, "-journal", ret_name, err);
+        rc = rename_with_suffix(file, "-journal", ret_name, err);
     if (rc == 0)
-        rc = move(file, "", ret_name, err);
+        rc = rename_with_suffix(file, "", ret_name, err);
     if (rc < 0)
         return rc;
     copy = xstrdup(file);
@@ -91,7 +91,7 @@ static bool pass_row(const struct store_db_row *row, const struct passes *p)
            p->on_row(row, p->arg);
 }
 
-static bool go_forwards(const struct store_db_row *row, void *arg)
+static bool on_forward_row(const struct store_db_row *row, void *arg)
 {
     struct passes *p = arg;
 
@@ -99,12 +99,12 @@ static bool go_forwards(const struct store_db_row *row, void *arg)
     return pass_row(row, p);
 }
 
-static bool go_backwards(const struct store_db_row *row, void *arg)
+static bool on_backward_row(const struct store_db_row *row, void *arg)
 {
     return pass_row(row, arg);
 }
 
-static bool open_aside(struct store_db *d, const char *vfs)
+static bool open_damaged(struct store_db *d, const char *vfs)
 {
     int rc = sqlite3_open_v2(d->file, &d->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, vfs);
 
@@ -132,10 +132,10 @@ void store_db_rescue(const char *damaged, const char *vfs,
     struct passes p = {.on_row = on_row, .arg = arg};
     struct err ignored;
 
-    if (!open_aside(&from, vfs))
+    if (!open_damaged(&from, vfs))
         return; /* Nothing can be read. */
-    if (store_db_scan_places(&from, 0, false, go_forwards, &p, &ignored) < 0)
-        (void)!store_db_scan_places(&from, p.last, true, go_backwards, &p, &ignored);
+    if (store_db_scan_by_rowid(&from, 0, false, on_forward_row, &p, &ignored) < 0)
+        (void)!store_db_scan_by_rowid(&from, p.last, true, on_backward_row, &p, &ignored);
     store_db_close(&from);
 }
 
@@ -188,7 +188,7 @@ bool store_db_find_aside(const char *file, const char *vfs, const uint8_t id[STO
            stat(ret_name, &st) == 0)
         n++;
     if (n == 0 || (size_t)snprintf(ret_name, size, "%s.damaged-%u", file, n) >= size ||
-        !open_aside(&d, vfs))
+        !open_damaged(&d, vfs))
         return false;
     found = store_db_read_id(&d) == 0 && memcmp(d.id, id, STORE_ID_BYTES) == 0;
     store_db_close(&d);

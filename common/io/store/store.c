@@ -20,7 +20,7 @@ void store_report_locked(struct store *s, struct store_report report)
     assert(report.txn >= s->reported_id);
     s->reported_id = report.txn;
     if (report.result < 0)
-        s->owed_id = report.txn;
+        s->recovery_target_id = report.txn;
     if (last != NULL && !report.recovered && !last->recovered && last->result == report.result)
         last->txn = report.txn;
     else
@@ -68,7 +68,7 @@ static void copy_ops(struct txn *t, const struct row_op *ops, size_t n)
     }
 }
 
-static int refuse_size(struct store *s)
+static int reject_oversized(struct store *s)
 {
     store_lock(s);
     s->stats.refused++;
@@ -85,7 +85,7 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
 
     for (size_t i = 0; i < n; i++) {
         if (ops[i].key.n > ROW_KEY_MAX || (!ops[i].remove && ops[i].value.n > ROW_VALUE_MAX))
-            return refuse_size(s);
+            return reject_oversized(s);
         bytes += ops[i].key.n + (ops[i].remove ? 0 : ops[i].value.n);
     }
     store_start_writer(s);
@@ -94,8 +94,8 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
     if (bytes > s->queue_bytes_max || s->queue_bytes > s->queue_bytes_max - bytes) {
         s->stats.refused++;
         s->lost++;
-        s->owes_recovered = true;
-        s->owed_id = s->put_id;
+        s->recovered_report_due = true;
+        s->recovery_target_id = s->put_id;
         pthread_cond_signal(&s->work_cond);
         store_unlock(s);
         return -ENOSPC;
@@ -112,17 +112,17 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
 
     store_lock(s);
     if (TAILQ_EMPTY(&s->queue))
-        s->wait_ms = s->soon_ms = TIME_NEVER;
+        s->wait_ms = s->batch_deadline_ms = TIME_NEVER;
     sooner = wait_ms > 0 && wait_ms < s->wait_ms;
     if (sooner) {
         s->wait_ms = wait_ms;
-        s->soon_ms = min_i64(s->soon_ms, clock_mono_ms() + wait_ms);
+        s->batch_deadline_ms = min_i64(s->batch_deadline_ms, clock_mono_ms() + wait_ms);
     }
     TAILQ_INSERT_TAIL(&s->queue, t, entry);
     s->queue_txns++;
     s->put_id = txn;
     if (wait_ms == 0)
-        s->awaited_id = txn;
+        s->urgent_id = txn;
     failing = s->failing;
     if (failing)
         store_report_failed_locked(s);
@@ -221,7 +221,7 @@ void store_free(struct store *s)
     pthread_mutex_destroy(&s->mutex);
     if (s->lock_fd >= 0)
         close(s->lock_fd);
-    free(s->folder);
+    free(s->directory);
     free(s->file);
     free(s->vfs);
     free(s);
@@ -229,16 +229,17 @@ void store_free(struct store *s)
 
 /* Checkpoints and truncates the WAL at shutdown. If a copy is in progress, the WAL is left in
  * place, which is safe because it is already on disk. Returns false if the checkpoint fails. */
-static bool end_wal(struct store *s)
+static bool final_checkpoint(struct store *s)
 {
     struct err ignored = {0};
 
-    return !store_hold_keep_out(s->lock_fd) || store_db_checkpoint(&s->db, true, &ignored) == 0;
+    return !store_checkpoint_trylock(s->lock_fd) ||
+           store_db_checkpoint(&s->db, true, &ignored) == 0;
 }
 
 int store_close(struct store *s)
 {
-    bool given_up;
+    bool discarded;
 
     if (s == NULL)
         return 0;
@@ -253,12 +254,12 @@ int store_close(struct store *s)
         do
             (void)store_work_round(s, true);
         while (s->queue_txns > 0 && s->db.handle != NULL);
-    given_up = s->queue_txns > 0;
-    if (s->db.handle != NULL && end_wal(s) && !given_up)
+    discarded = s->queue_txns > 0;
+    if (s->db.handle != NULL && final_checkpoint(s) && !discarded)
         store_write_mark(s, true);
     store_dispatch(s);
     store_free(s);
-    return given_up ? -EIO : 0;
+    return discarded ? -EIO : 0;
 }
 
 struct store *store_new(const struct store_options *options)
@@ -268,7 +269,7 @@ struct store *store_new(const struct store_options *options)
     struct buf name CLEARED = BUF_UP_TO(KIB(8));
 
     *s = (struct store){
-        .folder = xstrdup(options->path),
+        .directory = xstrdup(options->path),
         .vfs = options->vfs != NULL ? xstrdup(options->vfs) : NULL,
         .on_stored = options->on_stored,
         .wake = options->wake,
@@ -279,12 +280,12 @@ struct store *store_new(const struct store_options *options)
         .hwm = {.fd = -1},
         .lock_fd = -1,
     };
-    buf_add_fmt(&name, "%s/tocsin.db", s->folder);
+    buf_add_fmt(&name, "%s/tocsin.db", s->directory);
     s->file = xstrndup(name.p, name.n);
     s->db = (struct store_db){.file = s->file,
                               .vfs = s->vfs,
                               .synchronous_off = options->synchronous_off,
-                              .patience_ms = STORE_START_PATIENCE_MS,
+                              .patience_ms = STORE_START_BUSY_TIMEOUT_MS,
                               .on_held = options->on_held,
                               .arg = options->arg};
     TAILQ_INIT(&s->queue);

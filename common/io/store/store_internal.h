@@ -13,8 +13,8 @@
 #define STORE_CHECK_LIMIT_MS 5000
 /* How long to wait for another program that is reading the database. Startup can afford a long
  * wait. At run time the wait is short, because the writer retries anyway. */
-#define STORE_START_PATIENCE_MS 30000
-#define STORE_PATIENCE_MS 2000
+#define STORE_START_BUSY_TIMEOUT_MS 30000
+#define STORE_BUSY_TIMEOUT_MS 2000
 #define STORE_FILES 4 /* Number of files in the data directory while the store is open. */
 
 struct txn {
@@ -29,7 +29,7 @@ struct txn {
  * mutex. The members after them belong to the writer. The writer is the writer thread, or the
  * calling thread in `manual` mode and before the writer thread starts. */
 struct store {
-    char *folder, *file, *vfs;
+    char *directory, *file, *vfs;
     void (*on_stored)(const struct store_report *report, void *arg);
     void (*wake)(void *arg);
     void *arg;
@@ -43,18 +43,18 @@ struct store {
     pthread_cond_t reported_cond; /* Wakes store_wait when a report is queued. */
     TAILQ_HEAD(, txn) queue;      /* The writer frees each transaction once it is durable. */
     size_t queue_bytes, queue_txns;
-    uint64_t put_id;      /* Newest accepted transaction. */
-    uint64_t awaited_id;  /* Newest transaction that must be written without delay. */
-    int64_t soon_ms;      /* Deadline for writing the delayed transactions. */
-    int64_t wait_ms;      /* Shortest delay allowed by any delayed transaction. */
-    uint64_t reported_id; /* Newest transaction that has a report. */
+    uint64_t put_id;           /* Newest accepted transaction. */
+    uint64_t urgent_id;        /* Newest transaction that must be written without delay. */
+    int64_t batch_deadline_ms; /* Deadline for writing the delayed transactions. */
+    int64_t wait_ms;           /* Shortest delay allowed by any delayed transaction. */
+    uint64_t reported_id;      /* Newest transaction that has a report. */
     /* Newest transaction that failed or preceded a rejected one. It must be durable before
      * `recovered` is reported. */
-    uint64_t owed_id;
+    uint64_t recovery_target_id;
     uint64_t durable_id; /* Newest transaction on disk. */
     uint64_t lost;       /* Rejected transactions not yet counted in a `recovered` report. */
     bool failing;        /* True while the database is closed after an error. */
-    bool owes_recovered;
+    bool recovered_report_due;
     bool incomplete;
     bool stop;
     struct {
@@ -69,7 +69,7 @@ struct store {
     char aside[STORE_PATH_MAX]; /* Path of the last damaged database that was set aside. */
     /* True if the rows in `aside` still have to be copied to a new database, because the disk was
      * full. */
-    bool aside_due;
+    bool salvage_pending;
     struct hwm hwm;
     int lock_fd;
     /* IDs of the files when they were opened, or zero if not recorded yet. */
@@ -85,7 +85,7 @@ struct store {
     bool missing_reported;
     int64_t hwm_next_ms;
     int64_t retry_ms, retry_delay_ms;
-    unsigned found_damaged; /* Consecutive corruption errors since the last commit. */
+    unsigned corruption_errors; /* Consecutive corruption errors since the last commit. */
     int64_t measure_ms;
     bool idle_checkpointed;
 };
@@ -113,7 +113,7 @@ void store_wake(struct store *s); /* Calls the wake callback if reports are pend
 
 /* Creates and locks the data directory and checks that its files are writable. Can be called again,
  * for example after the directory has been emptied. */
-int store_take_folder(struct store *s, struct err *err);
+int store_acquire_directory(struct store *s, struct err *err);
 /* Returns -ENOENT if a file in the data directory has been deleted or replaced since this function
  * first saw it, because further writes would be lost. */
 int store_check_files(struct store *s, struct err *err);
@@ -130,9 +130,9 @@ void store_note_error(struct store *s, int code, const struct err *err);
 void store_write_mark(struct store *s, bool clean);
 void store_measure(struct store *s);
 /* Sets the damaged database aside and creates a new one from its readable rows. On failure, the
- * connection is closed. If `aside_due` is then set, the old database was renamed and only the new
- * one is missing. */
+ * connection is closed. If `salvage_pending` is then set, the old database was renamed and only the
+ * new one is missing. */
 int store_replace(struct store *s, uint64_t *ret_salvaged, struct err *err);
-/* If aside_due is set, copies the rows of the damaged database into the newly opened one. Closes
- * the connection on failure. */
+/* If salvage_pending is set, copies the rows of the damaged database into the newly opened one.
+ * Closes the connection on failure. */
 int store_salvage(struct store *s, uint64_t *ret_salvaged, struct err *err);

@@ -11,7 +11,7 @@
 
 /* Returns true if there is enough disk space for the conversion. The rows temporarily exist three
  * times, in the old table, in the WAL and in the new table. */
-static bool has_room(const struct store_db *d)
+static bool has_disk_space(const struct store_db *d)
 {
     struct statvfs vfs;
     struct stat st;
@@ -20,7 +20,7 @@ static bool has_room(const struct store_db *d)
            (uint64_t)vfs.f_bavail * vfs.f_frsize >= 2 * (uint64_t)st.st_size + SPARE_BYTES;
 }
 
-static int shelve_rows(struct store_db *d, struct err *err)
+static int convert_rows_table(struct store_db *d, struct err *err)
 {
     char sql[512];
     int rc;
@@ -38,7 +38,7 @@ static int shelve_rows(struct store_db *d, struct err *err)
         return rc;
     d->keyed = false;
     d->version = STORE_SCHEMA;
-    store_db_forget_places(d);
+    store_db_clear_rowid_map(d);
     return 0;
 }
 
@@ -50,8 +50,8 @@ int store_db_upgrade(struct store_db *d, struct err *err)
     if (d->keyed && !d->stays_keyed) {
         /* Try only once, so that a failing conversion does not block every commit. */
         d->stays_keyed = true;
-        if (has_room(d))
-            rc = shelve_rows(d, err);
+        if (has_disk_space(d))
+            rc = convert_rows_table(d, err);
     }
     if (rc < 0 || d->version == STORE_SCHEMA)
         return rc;
@@ -79,6 +79,6 @@ int store_db_downgrade(struct store_db *d, struct err *err)
         rc = store_db_run(d, "PRAGMA user_version=1", err);
     d->keyed = true;
     d->version = 1;
-    store_db_forget_places(d);
+    store_db_clear_rowid_map(d);
     return rc;
 }

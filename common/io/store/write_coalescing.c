@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GATHERED_MAX (KIB(128) - 1) /* Largest single write that SQLite's Unix VFS accepts. */
+#define BUFFER_MAX (KIB(128) - 1) /* Largest single write that SQLite's Unix VFS accepts. */
 
 struct file {
     sqlite3_file base;
     sqlite3_file *below; /* The wrapped file, stored directly after this struct. */
-    char *gathered;      /* Write buffer, allocated on the first write. */
+    char *buffer;        /* Write buffer, allocated on the first write. */
     size_t n;
     sqlite3_int64 at;
     int failed, failed_errno;
@@ -22,7 +22,7 @@ static int flush(sqlite3_file *file)
     struct file *f = (struct file *)file;
 
     if (f->n > 0) {
-        f->failed = f->below->pMethods->xWrite(f->below, f->gathered, (int)f->n, f->at);
+        f->failed = f->below->pMethods->xWrite(f->below, f->buffer, (int)f->n, f->at);
         f->failed_errno = errno;
         f->n = 0;
     }
@@ -34,17 +34,17 @@ static int flush(sqlite3_file *file)
 static int on_write(sqlite3_file *file, const void *p, int n, sqlite3_int64 at)
 {
     struct file *f = (struct file *)file;
-    bool follows = f->n > 0 && at == f->at + (sqlite3_int64)f->n && f->n + n <= GATHERED_MAX;
+    bool follows = f->n > 0 && at == f->at + (sqlite3_int64)f->n && f->n + n <= BUFFER_MAX;
 
     if (!follows && flush(file) != SQLITE_OK)
         return f->failed;
-    if ((size_t)n > GATHERED_MAX)
+    if ((size_t)n > BUFFER_MAX)
         return f->below->pMethods->xWrite(f->below, p, n, at);
-    if (f->gathered == NULL)
-        f->gathered = xmalloc(GATHERED_MAX);
+    if (f->buffer == NULL)
+        f->buffer = xmalloc(BUFFER_MAX);
     if (!follows)
         f->at = at;
-    memcpy(f->gathered + f->n, p, (size_t)n);
+    memcpy(f->buffer + f->n, p, (size_t)n);
     f->n += (size_t)n;
     return SQLITE_OK;
 }
@@ -61,7 +61,7 @@ static int on_close(sqlite3_file *file)
 {
     /* Errors can be ignored, because unsynced data has not been reported as durable. */
     (void)flush(file);
-    free(((struct file *)file)->gathered);
+    free(((struct file *)file)->buffer);
     return PASS(file, xClose);
 }
 

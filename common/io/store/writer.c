@@ -19,7 +19,7 @@
 #define IDLE_CHECKPOINT_PAGES 64
 #define FULL_CHECKPOINT_PAGES 1024 /* 4 MiB of WAL. */
 #define MEASURE_EVERY_MS 10000
-#define DAMAGED_MAX 3
+#define CORRUPTION_ERRORS_MAX 3
 
 static void set_busy(struct store *s, bool busy)
 {
@@ -45,13 +45,13 @@ void store_start_failing(struct store *s, int code, const struct err *err)
 
     store_db_close(&s->db);
     store_note_error(s, code, err);
-    s->found_damaged = code == -EBADMSG ? s->found_damaged + 1 : 0;
+    s->corruption_errors = code == -EBADMSG ? s->corruption_errors + 1 : 0;
     s->retry_delay_ms =
         s->retry_delay_ms == 0 ? RETRY_FIRST_MS : min_i64(2 * s->retry_delay_ms, RETRY_MAX_MS);
     s->retry_ms = now_ms + s->retry_delay_ms;
     store_lock(s);
     s->failing = true;
-    s->owes_recovered = true;
+    s->recovered_report_due = true;
     s->stats.failing = true;
     s->busy_since_ms = 0;
     store_report_failed_locked(s);
@@ -59,9 +59,9 @@ void store_start_failing(struct store *s, int code, const struct err *err)
 }
 
 /* Queues a `recovered` report if one is due, and returns true if it did. */
-static bool recovered_locked(struct store *s)
+static bool report_recovered_locked(struct store *s)
 {
-    if (!s->owes_recovered || s->failing || s->durable_id < s->owed_id)
+    if (!s->recovered_report_due || s->failing || s->durable_id < s->recovery_target_id)
         return false;
     if (s->lost > 0 && s->queue_bytes > s->queue_bytes_max / 2)
         return false; /* The queue does not yet have room for the rejected transactions. */
@@ -75,7 +75,7 @@ static bool recovered_locked(struct store *s)
         s->missing = true;
         s->missing_reported = s->seq_marked = false;
     }
-    s->owes_recovered = false;
+    s->recovered_report_due = false;
     s->incomplete = false;
     s->lost = 0;
     return true;
@@ -99,9 +99,9 @@ void store_write_mark(struct store *s, bool clean)
 
 int store_salvage(struct store *s, uint64_t *ret_salvaged, struct err *err)
 {
-    int rc = s->aside_due ? store_db_salvage(&s->db, s->aside, ret_salvaged, err) : 0;
+    int rc = s->salvage_pending ? store_db_salvage(&s->db, s->aside, ret_salvaged, err) : 0;
 
-    s->aside_due = rc < 0;
+    s->salvage_pending = rc < 0;
     if (rc < 0)
         store_db_close(&s->db);
     return rc;
@@ -113,7 +113,7 @@ int store_replace(struct store *s, uint64_t *ret_salvaged, struct err *err)
 
     store_db_close(&s->db);
     rc = store_db_set_aside(s->file, s->aside, sizeof(s->aside), err);
-    s->aside_due = rc == 0;
+    s->salvage_pending = rc == 0;
     if (rc < 0)
         return rc;
     store_lock(s);
@@ -135,15 +135,15 @@ static bool reopen(struct store *s)
     int rc;
 
     set_busy(s, true);
-    rc = store_take_folder(s, &err);
+    rc = store_acquire_directory(s, &err);
     if (rc == 0)
         rc = store_db_open(&s->db, &err);
     if (rc == 0)
         rc = store_salvage(s, &salvaged, &err);
     /* Repeated corruption errors indicate damage that store_db_check misses. */
-    if (rc == 0 && s->found_damaged >= DAMAGED_MAX)
+    if (rc == 0 && s->corruption_errors >= CORRUPTION_ERRORS_MAX)
         rc = err_set(&err, -EBADMSG, "%s", s->stats.last_error_text);
-    else if (rc == 0 && s->found_damaged > 0)
+    else if (rc == 0 && s->corruption_errors > 0)
         rc = store_db_check(&s->db, STORE_CHECK_LIMIT_MS, &err);
     if (rc == -EBADMSG) {
         store_note_error(s, rc, &err);
@@ -168,7 +168,7 @@ static bool reopen(struct store *s)
     if (s->db.seq > s->seq)
         s->seq = s->db.seq;
     s->seq_marked = false; /* Rewrite the mark, because the database may have been replaced. */
-    hwm_renew(&s->hwm);
+    hwm_close_file(&s->hwm);
     memset(s->files, 0, sizeof(s->files));
     (void)store_check_files(s, &err);
     store_lock(s);
@@ -217,7 +217,7 @@ static void batch_done(struct store *s, size_t txns, uint64_t ops, int64_t us)
     }
     s->busy_since_ms = 0;
     /* Set the deadline for transactions that were queued during the commit. */
-    s->soon_ms = clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS);
+    s->batch_deadline_ms = clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS);
     s->durable_id = last_id;
     s->stats.commits++;
     s->stats.txns += txns;
@@ -234,13 +234,13 @@ static void batch_done(struct store *s, size_t txns, uint64_t ops, int64_t us)
 bool store_is_due_locked(const struct store *s)
 {
     return !TAILQ_EMPTY(&s->queue) &&
-           (s->awaited_id > s->durable_id || s->owes_recovered ||
-            s->queue_bytes >= STORE_BATCH_BYTES || clock_mono_ms() >= s->soon_ms);
+           (s->urgent_id > s->durable_id || s->recovered_report_due ||
+            s->queue_bytes >= STORE_BATCH_BYTES || clock_mono_ms() >= s->batch_deadline_ms);
 }
 
 /* Performs one group commit. Returns false if the queue is empty, or if nothing is due and `now` is
  * false. */
-static bool commit_some(struct store *s, bool now)
+static bool commit_batch(struct store *s, bool now)
 {
     struct err err = {0};
     struct txn *first;
@@ -273,7 +273,7 @@ static bool commit_some(struct store *s, bool now)
         if (s->missing_reported && ops > 0)
             s->missing = s->missing_reported = false;
         s->retry_delay_ms = 0;
-        s->found_damaged = 0;
+        s->corruption_errors = 0;
         s->idle_checkpointed = false;
         batch_done(s, txns, ops, clock_mono_us() - start_us);
     }
@@ -288,12 +288,12 @@ static void checkpoint(struct store *s)
     struct err err = {0};
     int rc;
 
-    if (!store_hold_keep_out(s->lock_fd) && s->db.wal_pages < STORE_HELD_PAGES_MAX)
+    if (!store_checkpoint_trylock(s->lock_fd) && s->db.wal_pages < STORE_POSTPONED_WAL_PAGES_MAX)
         return;
     set_busy(s, true);
     rc = store_db_checkpoint(&s->db, false, &err);
     set_busy(s, false);
-    store_hold_let_in(s->lock_fd);
+    store_checkpoint_unlock(s->lock_fd);
     if (rc < 0) {
         store_start_failing(s, rc, &err);
         store_wake(s);
@@ -306,10 +306,11 @@ void store_measure(struct store *s)
     struct statvfs vfs;
     struct stat st;
     uint64_t db_bytes = stat(s->file, &st) == 0 ? (uint64_t)st.st_size : 0;
-    uint64_t free_bytes = statvfs(s->folder, &vfs) == 0 ? (uint64_t)vfs.f_bavail * vfs.f_frsize : 0;
+    uint64_t free_bytes =
+        statvfs(s->directory, &vfs) == 0 ? (uint64_t)vfs.f_bavail * vfs.f_frsize : 0;
     int64_t backup_ms;
 
-    (void)snprintf(backup, sizeof(backup), "%s/" STORE_BACKUP_FILE, s->folder);
+    (void)snprintf(backup, sizeof(backup), "%s/" STORE_BACKUP_FILE, s->directory);
     backup_ms = stat(backup, &st) == 0 ? (int64_t)st.st_mtim.tv_sec * MS_PER_S : 0;
     s->measure_ms = clock_mono_ms() + MEASURE_EVERY_MS;
     store_lock(s);
@@ -321,7 +322,7 @@ void store_measure(struct store *s)
 
 /* Checks that the files have not been replaced, and refreshes the disk statistics. Runs only
  * periodically because it accesses the disk. */
-static void look_around(struct store *s)
+static void check_disk(struct store *s)
 {
     struct err err = {0};
     int rc = s->db.handle != NULL ? store_check_files(s, &err) : 0;
@@ -337,10 +338,10 @@ bool store_work_round(struct store *s, bool now)
 {
     bool worked = false;
     bool failing;
-    bool told;
+    bool reported;
 
     if (s->manual || clock_mono_ms() >= s->measure_ms)
-        look_around(s);
+        check_disk(s);
     store_lock(s);
     failing = s->failing;
     store_unlock(s);
@@ -353,13 +354,13 @@ bool store_work_round(struct store *s, bool now)
         }
         worked = true;
     }
-    if (commit_some(s, now))
+    if (commit_batch(s, now))
         worked = true;
     store_lock(s);
-    told = recovered_locked(s);
+    reported = report_recovered_locked(s);
     failing = s->failing;
     store_unlock(s);
-    if (told)
+    if (reported)
         store_wake(s);
     if (failing)
         return true;
@@ -389,13 +390,14 @@ bool store_work_idle(struct store *s, bool long_idle)
     return false;
 }
 
-/* Returns true if new work has arrived during a wait. `queued` and `soon_ms` describe the queue at
- * the start of the wait. */
-static bool has_news_locked(const struct store *s, bool queued, int64_t soon_ms)
+/* Returns true if new work has arrived during a wait. `queued` and `batch_deadline_ms` describe the
+ * queue at the start of the wait. */
+static bool has_new_work_locked(const struct store *s, bool queued, int64_t batch_deadline_ms)
 {
     return !s->failing &&
-           (s->owes_recovered ||
-            (queued ? s->soon_ms < soon_ms || store_is_due_locked(s) : !TAILQ_EMPTY(&s->queue)));
+           (s->recovered_report_due ||
+            (queued ? s->batch_deadline_ms < batch_deadline_ms || store_is_due_locked(s)
+                    : !TAILQ_EMPTY(&s->queue)));
 }
 
 /* Waits for work. Returns true if the wait timed out after at least IDLE_CHECKPOINT_MS. */
@@ -405,7 +407,7 @@ static bool wait_for_work(struct store *s, bool *ret_stop)
                           ? MEASURE_EVERY_MS
                           : IDLE_CHECKPOINT_MS;
     struct timespec until;
-    int64_t until_ns, soon_ms;
+    int64_t until_ns, batch_deadline_ms;
     bool queued;
     int rc = 0;
 
@@ -415,14 +417,14 @@ static bool wait_for_work(struct store *s, bool *ret_stop)
         wait_ms = clamp_i64(s->hwm_next_ms - clock_mono_ms(), 1, HWM_EVERY_MS);
     store_lock(s);
     queued = !s->failing && !TAILQ_EMPTY(&s->queue);
-    soon_ms = s->soon_ms;
+    batch_deadline_ms = s->batch_deadline_ms;
     if (queued)
-        wait_ms = clamp_i64(soon_ms - clock_mono_ms(), 1, wait_ms);
+        wait_ms = clamp_i64(batch_deadline_ms - clock_mono_ms(), 1, wait_ms);
     clock_gettime(CLOCK_MONOTONIC, &until);
     until_ns = (int64_t)until.tv_nsec + wait_ms % MS_PER_S * 1000000;
     until.tv_sec += wait_ms / MS_PER_S + until_ns / 1000000000;
     until.tv_nsec = until_ns % 1000000000;
-    while (rc == 0 && !s->stop && !has_news_locked(s, queued, soon_ms))
+    while (rc == 0 && !s->stop && !has_new_work_locked(s, queued, batch_deadline_ms))
         rc = pthread_cond_timedwait(&s->work_cond, &s->mutex, &until);
     *ret_stop = s->stop;
     store_unlock(s);

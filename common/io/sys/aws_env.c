@@ -18,7 +18,7 @@ struct aws_env {
 
 /* Returns the value of the environment variable `name`, or the value of `other` if the first
  * variable is unset or empty. */
-static struct str variable(struct arena *a, const char *name, const char *other)
+static struct str getenv_either(struct arena *a, const char *name, const char *other)
 {
     const char *v = getenv(name);
 
@@ -27,7 +27,8 @@ static struct str variable(struct arena *a, const char *name, const char *other)
     return arena_str(a, str_from(v));
 }
 
-static struct str shared_file(struct arena *a, const char *variable_name, const char *usual)
+static struct str read_shared_file(struct arena *a, const char *variable_name,
+                                   const char *default_name)
 {
     const char *path = getenv(variable_name), *home = getenv("HOME");
     struct str ret = STR_EMPTY;
@@ -38,7 +39,7 @@ static struct str shared_file(struct arena *a, const char *variable_name, const 
     if (path == NULL || path[0] == '\0') {
         if (home == NULL || home[0] == '\0')
             return ret;
-        path = arena_fmt(a, "%s/.aws/%s", home, usual).p;
+        path = arena_fmt(a, "%s/.aws/%s", home, default_name).p;
     }
     r = file_read(path, AWS_FILE_BYTES_MAX, &b, &err);
     if (r == 0)
@@ -48,7 +49,7 @@ static struct str shared_file(struct arena *a, const char *variable_name, const 
     return ret;
 }
 
-static bool is_needed(const struct receivers *receivers)
+static bool has_sns_receiver(const struct receivers *receivers)
 {
     for (size_t i = 0; i < receivers->n; i++) {
         for (size_t j = 0; j < receivers->v[i].n; j++) {
@@ -65,18 +66,18 @@ void aws_env_read(struct aws_env *e, const struct receivers *receivers)
 
     arena_reset(a);
     e->environment = (struct aws_environment){0};
-    if (!is_needed(receivers))
+    if (!has_sns_receiver(receivers))
         return;
     e->environment = (struct aws_environment){
-        .keys = {.access_key = variable(a, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"),
-                 .secret_key = variable(a, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
-                 .session_token = variable(a, "AWS_SESSION_TOKEN", NULL)},
-        .region = variable(a, "AWS_REGION", "AWS_DEFAULT_REGION"),
-        .profile = variable(a, "AWS_PROFILE", "AWS_DEFAULT_PROFILE"),
-        .sns_url = variable(a, "AWS_ENDPOINT_URL_SNS", "AWS_ENDPOINT_URL"),
-        .sts_url = variable(a, "AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"),
-        .credentials = shared_file(a, "AWS_SHARED_CREDENTIALS_FILE", "credentials"),
-        .config = shared_file(a, "AWS_CONFIG_FILE", "config"),
+        .keys = {.access_key = getenv_either(a, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"),
+                 .secret_key = getenv_either(a, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
+                 .session_token = getenv_either(a, "AWS_SESSION_TOKEN", NULL)},
+        .region = getenv_either(a, "AWS_REGION", "AWS_DEFAULT_REGION"),
+        .profile = getenv_either(a, "AWS_PROFILE", "AWS_DEFAULT_PROFILE"),
+        .sns_url = getenv_either(a, "AWS_ENDPOINT_URL_SNS", "AWS_ENDPOINT_URL"),
+        .sts_url = getenv_either(a, "AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"),
+        .credentials = read_shared_file(a, "AWS_SHARED_CREDENTIALS_FILE", "credentials"),
+        .config = read_shared_file(a, "AWS_CONFIG_FILE", "config"),
     };
 }
 

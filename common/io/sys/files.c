@@ -78,9 +78,9 @@ static const char *user_name(uid_t uid, char *name, size_t size)
 
 /* Appends the file's owner and the process's user to the error message, because access usually
  * fails after root has copied the file. */
-static void add_owner(const char *path, struct err *err)
+static void append_owner_to_error(const char *path, struct err *err)
 {
-    char owner[64], us[64];
+    char owner[64], process_user[64];
     struct stat st;
     size_t n;
 
@@ -90,24 +90,24 @@ static void add_owner(const char *path, struct err *err)
     (void)snprintf(err->text + n, sizeof(err->text) - n,
                    "; it belongs to %s (mode %04o), and this process runs as %s",
                    user_name(st.st_uid, owner, sizeof(owner)), (unsigned)st.st_mode & 07777U,
-                   user_name(geteuid(), us, sizeof(us)));
+                   user_name(geteuid(), process_user, sizeof(process_user)));
 }
 
-static int refuse_access(const char *path, int error, struct err *err)
+static int access_error(const char *path, int error, struct err *err)
 {
     char text[128];
 
     err_set(err, -error, "%s can't be read and written: %s", path,
             strerror_r(error, text, sizeof(text)));
-    add_owner(path, err);
+    append_owner_to_error(path, err);
     return -error;
 }
 
-static int refuse_open(const char *path, int error, struct err *err)
+static int open_error(const char *path, int error, struct err *err)
 {
     (void)fail(err, error, "open", path);
     if (error == EACCES)
-        add_owner(path, err);
+        append_owner_to_error(path, err);
     return -error;
 }
 
@@ -118,17 +118,18 @@ int file_accessible(const char *path, struct err *err)
 
     if (fd >= 0)
         close(fd);
-    return fd >= 0 || error == ENOENT ? 0 : refuse_access(path, error, err);
+    return fd >= 0 || error == ENOENT ? 0 : access_error(path, error, err);
 }
 
 int dir_accessible(const char *path, struct err *err)
 {
     if (faccessat(AT_FDCWD, path, R_OK | W_OK | X_OK, AT_EACCESS) == 0)
         return 0;
-    return refuse_access(path, errno, err);
+    return access_error(path, errno, err);
 }
 
-static int read_open(int fd, const char *path, size_t max_bytes, struct buf *ret, struct err *err)
+static int read_and_close(int fd, const char *path, size_t max_bytes, struct buf *ret,
+                          struct err *err)
 {
     size_t before = ret->n;
     int error = read_up_to(fd, max_bytes, ret);
@@ -150,8 +151,8 @@ int file_read(const char *path, size_t max_bytes, struct buf *ret, struct err *e
     int fd = open(path, O_RDONLY | O_CLOEXEC);
 
     if (fd < 0)
-        return refuse_open(path, errno, err);
-    return read_open(fd, path, max_bytes, ret, err);
+        return open_error(path, errno, err);
+    return read_and_close(fd, path, max_bytes, ret, err);
 }
 
 int file_read_regular(const char *path, size_t max_bytes, struct buf *ret, struct err *err)
@@ -160,12 +161,12 @@ int file_read_regular(const char *path, size_t max_bytes, struct buf *ret, struc
     struct stat st;
 
     if (fd < 0)
-        return refuse_open(path, errno, err);
+        return open_error(path, errno, err);
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
         close(fd);
         return err_set(err, -EINVAL, "%s is no regular file", path);
     }
-    return read_open(fd, path, max_bytes, ret, err);
+    return read_and_close(fd, path, max_bytes, ret, err);
 }
 
 static int write_all(int fd, struct str content)
@@ -234,7 +235,7 @@ int file_write_atomic(const char *path, struct str content, mode_t mode, struct 
     return sync_parent(path, err);
 }
 
-static int refuse_mkdir(const char *path, int error, struct err *err)
+static int mkdir_error(const char *path, int error, struct err *err)
 {
     const char *slash = strrchr(path, '/');
     char *parent = slash == NULL   ? xstrdup(".")
@@ -252,7 +253,7 @@ static int refuse_mkdir(const char *path, int error, struct err *err)
 
 /* Creates one directory. Succeeds if it already exists, but fails if the path is not a
  * directory. */
-static int make_one(const char *path, mode_t mode, struct err *err)
+static int make_one_dir(const char *path, mode_t mode, struct err *err)
 {
     struct stat st;
 
@@ -263,7 +264,7 @@ static int make_one(const char *path, mode_t mode, struct err *err)
         return rc == -EACCES ? 0 : rc;
     }
     if (errno != EEXIST)
-        return refuse_mkdir(path, errno, err);
+        return mkdir_error(path, errno, err);
     if (stat(path, &st) < 0)
         return fail(err, errno, "stat", path);
     if (!S_ISDIR(st.st_mode))
@@ -282,11 +283,11 @@ int dir_make(const char *path, mode_t mode, struct err *err)
     for (char *slash = strchr(copy + 1, '/'); slash != NULL && rc == 0;
          slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        rc = make_one(copy, mode, err);
+        rc = make_one_dir(copy, mode, err);
         *slash = '/';
     }
     if (rc == 0)
-        rc = make_one(copy, mode, err);
+        rc = make_one_dir(copy, mode, err);
     free(copy);
     return rc;
 }

@@ -14,7 +14,7 @@ static void from_v4(struct ip *ret, const uint8_t bytes[4])
     memcpy(ret->bytes, memcmp(bytes, any, 4) == 0 ? loopback : bytes, 4);
 }
 
-static bool is_v4(const uint8_t bytes[16])
+static bool embeds_v4(const uint8_t bytes[16])
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     static const uint8_t nat64[12] = {0x00, 0x64, 0xff, 0x9b};
@@ -26,7 +26,7 @@ static void from_v6(struct ip *ret, const uint8_t bytes[16])
 {
     static const uint8_t any[16];
 
-    if (is_v4(bytes)) {
+    if (embeds_v4(bytes)) {
         from_v4(ret, bytes + 12);
         return;
     }
@@ -57,7 +57,7 @@ bool ip_from_sockaddr(struct ip *ret, const struct sockaddr *a)
 
 /* Parses an address literally, without normalizing embedded IPv4 or unspecified addresses. Networks
  * need the address as it was written. */
-static bool parse_plain(struct ip *ret, struct str text)
+static bool parse_literal(struct ip *ret, struct str text)
 {
     char s[IP_TEXT_BYTES];
 
@@ -77,7 +77,7 @@ bool ip_from_text(struct ip *ret, struct str text)
 
     if (text.n > 2 && text.p[0] == '[' && text.p[text.n - 1] == ']')
         text = str_sub(text, 1, text.n - 1);
-    if (!parse_plain(&plain, text))
+    if (!parse_literal(&plain, text))
         return false;
     if (plain.v4)
         from_v4(ret, plain.bytes);
@@ -105,7 +105,7 @@ bool network_parse(struct network *ret, struct str text)
     size_t slash = str_find_char(text, '/');
     uint64_t bits;
 
-    if (!parse_plain(&ret->base, str_sub(text, 0, slash)))
+    if (!parse_literal(&ret->base, str_sub(text, 0, slash)))
         return false;
     ret->bits = ret->base.v4 ? 32 : 128;
     if (slash == text.n)
@@ -113,7 +113,7 @@ bool network_parse(struct network *ret, struct str text)
     if (!str_to_u64(str_sub(text, slash + 1, text.n), &bits) || bits > ret->bits)
         return false;
     ret->bits = (unsigned)bits;
-    if (!ret->base.v4 && bits >= 96 && is_v4(ret->base.bytes)) {
+    if (!ret->base.v4 && bits >= 96 && embeds_v4(ret->base.bytes)) {
         struct ip v6 = ret->base;
 
         ret->base = (struct ip){.v4 = true};
@@ -155,7 +155,7 @@ void networks_clear(struct networks *n)
     VEC_CLEAR(n);
 }
 
-bool networks_have(const struct networks *n, const struct ip *ip)
+bool networks_contain(const struct networks *n, const struct ip *ip)
 {
     VEC_EACH (n, struct network, it) {
         if (network_has(it, ip))
@@ -174,10 +174,10 @@ int destinations_check(const struct destinations *d, const struct ip *ip, struct
 {
     char text[IP_TEXT_BYTES];
 
-    if (networks_have(&d->deny, ip))
+    if (networks_contain(&d->deny, ip))
         return err_set(err, -EACCES, "the destination %s is in --receivers.deny-networks",
                        ip_text(ip, text));
-    if (d->allow.n > 0 && !networks_have(&d->allow, ip))
+    if (d->allow.n > 0 && !networks_contain(&d->allow, ip))
         return err_set(err, -EACCES, "the destination %s is not in --receivers.allow-networks",
                        ip_text(ip, text));
     return 0;

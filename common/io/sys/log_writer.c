@@ -18,7 +18,7 @@ static struct {
     enum log_out_format format;
     int fd;
     struct buf waiting; /* Buffered lines. The first may be partially written. */
-    uint64_t dropped_unsaid;
+    uint64_t dropped_unreported;
     struct log_out_stats stats;
 } out = {.mutex = PTHREAD_MUTEX_INITIALIZER,
          .level = LOG_INFO,
@@ -65,7 +65,7 @@ void log_out_set_fd(int fd)
     unlock();
 }
 
-bool log_out_wants(enum log_level level)
+bool log_out_enabled(enum log_level level)
 {
     return (int)level >= out.level;
 }
@@ -79,7 +79,7 @@ static void format(struct buf *line, const struct log_record *record)
 }
 
 /* Makes sure that a truncated line still ends with a newline. */
-static void end_line(struct buf *line)
+static void terminate_truncated_line(struct buf *line)
 {
     if (!line->overflow || line->n == 0)
         return;
@@ -93,7 +93,7 @@ static bool append(const struct log_record *record)
 
     buf_reserve(&line, 512);
     format(&line, record);
-    end_line(&line);
+    terminate_truncated_line(&line);
     /* Reserve 1 KiB for the "log records dropped" message. */
     fits = out.waiting.n + line.n <= LOG_OUT_BUFFER_MAX - KIB(1);
     if (fits)
@@ -118,18 +118,18 @@ static void flush_locked(void)
     }
 }
 
-static void say_dropped(void)
+static void report_dropped(void)
 {
-    struct kv kv = KV("records", (unsigned long)out.dropped_unsaid);
+    struct kv kv = KV("records", (unsigned long)out.dropped_unreported);
 
-    if (out.dropped_unsaid == 0 || out.waiting.n > LOG_OUT_BUFFER_MAX / 2)
+    if (out.dropped_unreported == 0 || out.waiting.n > LOG_OUT_BUFFER_MAX / 2)
         return;
     if (append(&(struct log_record){.level = LOG_WARN,
                                     .component = "log",
                                     .msg = "log records dropped",
                                     .kv = &kv,
                                     .kv_n = 1}))
-        out.dropped_unsaid = 0;
+        out.dropped_unreported = 0;
 }
 
 void log_out_all(const struct log_record *v, size_t n)
@@ -137,7 +137,7 @@ void log_out_all(const struct log_record *v, size_t n)
     bool locked = false;
 
     for (const struct log_record *record = v; n > 0; n--, record++) {
-        if (!log_out_wants(record->level))
+        if (!log_out_enabled(record->level))
             continue;
         if (!locked)
             lock();
@@ -146,12 +146,12 @@ void log_out_all(const struct log_record *v, size_t n)
         if (!locked || out.waiting.n >= PIPE_BUF - KIB(1))
             flush_locked();
         locked = true;
-        say_dropped();
+        report_dropped();
         if (append(record)) {
             out.stats.written++;
         } else {
             out.stats.dropped++;
-            out.dropped_unsaid++;
+            out.dropped_unreported++;
         }
     }
     if (!locked)
@@ -169,7 +169,7 @@ void log_out_flush(void)
 {
     lock();
     flush_locked();
-    say_dropped();
+    report_dropped();
     flush_locked();
     unlock();
 }

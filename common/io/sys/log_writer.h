@@ -19,7 +19,7 @@ bool log_out_format_parse(struct str text, enum log_out_format *ret);
 /* Sets the minimum level and the output format. The defaults are info and logfmt. */
 void log_out_setup(enum log_level level, enum log_out_format format);
 void log_out_set_fd(int fd); /* Redirects the output, for tests. The default is stderr. */
-bool log_out_wants(enum log_level level);
+bool log_out_enabled(enum log_level level);
 
 /* Writes the record with the current time, unless its level is below the configured level. */
 void log_out(const struct log_record *record);
@@ -46,7 +46,7 @@ bool log_every(struct log_every *e, int64_t mono_ms, int64_t interval_ms, uint64
 
 #define LOG_OUT(lvl, text, ...) \
     do { \
-        if (log_out_wants(lvl)) { \
+        if (log_out_enabled(lvl)) { \
             const struct kv log_kvs_[] = {{0}, ##__VA_ARGS__}; \
             log_out(&(struct log_record){.level = (lvl), \
                                          .component = LOG_COMPONENT, \

@@ -4,12 +4,12 @@
 
 bool load_state_failed(struct load_state *s, const char *reason)
 {
-    bool news = !load_state_fails(s) || strncmp(s->reason, reason, sizeof(s->reason) - 1) != 0;
+    bool changed = !load_state_fails(s) || strncmp(s->reason, reason, sizeof(s->reason) - 1) != 0;
 
     if (!load_state_fails(s))
         s->failing_wall_ms = max_i64(clock_wall_ms(), 1);
     (void)snprintf(s->reason, sizeof(s->reason), "%s", reason);
-    return news;
+    return changed;
 }
 
 void load_state_taken(struct load_state *s)

@@ -29,7 +29,8 @@ static struct {
     struct sockaddr_un to;
     socklen_t to_n;
     bool running;
-} late = {.lock = PTHREAD_MUTEX_INITIALIZER, .messages = STAILQ_HEAD_INITIALIZER(late.messages)};
+} backlog = {.lock = PTHREAD_MUTEX_INITIALIZER,
+             .messages = STAILQ_HEAD_INITIALIZER(backlog.messages)};
 
 static int send_state(const char *state, const struct sockaddr_un *to, socklen_t to_n, int flags)
 {
@@ -45,40 +46,40 @@ static int send_state(const char *state, const struct sockaddr_un *to, socklen_t
     return r;
 }
 
-static void *send_late(void *arg UNUSED)
+static void *backlog_thread_main(void *arg UNUSED)
 {
     struct message *m;
 
-    pthread_mutex_lock(&late.lock);
-    while ((m = STAILQ_FIRST(&late.messages)) != NULL) {
-        STAILQ_REMOVE_HEAD(&late.messages, link);
-        pthread_mutex_unlock(&late.lock);
-        while (send_state(m->text, &late.to, late.to_n, 0) == -EINTR)
+    pthread_mutex_lock(&backlog.lock);
+    while ((m = STAILQ_FIRST(&backlog.messages)) != NULL) {
+        STAILQ_REMOVE_HEAD(&backlog.messages, link);
+        pthread_mutex_unlock(&backlog.lock);
+        while (send_state(m->text, &backlog.to, backlog.to_n, 0) == -EINTR)
             continue;
         free(m);
-        pthread_mutex_lock(&late.lock);
+        pthread_mutex_lock(&backlog.lock);
     }
-    late.running = false;
-    pthread_mutex_unlock(&late.lock);
+    backlog.running = false;
+    pthread_mutex_unlock(&backlog.lock);
     return NULL;
 }
 
-/* Appends a message to the backlog. The caller must hold late.lock. */
-static void keep(const char *state)
+/* Appends a message to the backlog. The caller must hold backlog.lock. */
+static void backlog_append(const char *state)
 {
     struct message *m = xmalloc(sizeof(*m) + strlen(state) + 1);
 
     memcpy(m->text, state, strlen(state) + 1);
-    STAILQ_INSERT_TAIL(&late.messages, m, link);
+    STAILQ_INSERT_TAIL(&backlog.messages, m, link);
 }
 
-/* Starts the thread that sends the backlog. The caller must hold late.lock. */
-static void start_late(void)
+/* Starts the thread that sends the backlog. The caller must hold backlog.lock. */
+static void backlog_start_thread(void)
 {
     pthread_t thread;
 
-    late.running = thread_start(&thread, send_late, NULL) == 0;
-    if (late.running)
+    backlog.running = thread_start(&thread, backlog_thread_main, NULL) == 0;
+    if (backlog.running)
         (void)pthread_detach(thread);
 }
 
@@ -94,18 +95,18 @@ void service_notify(const char *state)
     memcpy(to.sun_path, path, n);
     if (path[0] == '@')
         to.sun_path[0] = '\0';
-    pthread_mutex_lock(&late.lock);
-    if (late.running) {
+    pthread_mutex_lock(&backlog.lock);
+    if (backlog.running) {
         /* Do not queue watchdog pings, because the next ping serves the same purpose. */
         if (strcmp(state, "WATCHDOG=1") != 0)
-            keep(state);
+            backlog_append(state);
     } else if (send_state(state, &to, to_n, SOCK_NONBLOCK) == -EAGAIN) {
-        late.to = to;
-        late.to_n = to_n;
-        keep(state);
-        start_late();
+        backlog.to = to;
+        backlog.to_n = to_n;
+        backlog_append(state);
+        backlog_start_thread();
     }
-    pthread_mutex_unlock(&late.lock);
+    pthread_mutex_unlock(&backlog.lock);
 }
 
 void service_notify_reloading(void)
@@ -120,13 +121,14 @@ void service_notify_reloading(void)
 }
 
 /* Parses the environment variable `name` as a number. Returns false if the variable pid_name
- * contains the ID of another process, or if it is unset and pid_needed is true. */
-static bool number_for_us(const char *name, const char *pid_name, bool pid_needed, uint64_t *ret)
+ * contains the ID of another process, or if it is unset and pid_required is true. */
+static bool env_number_for_process(const char *name, const char *pid_name, bool pid_required,
+                                   uint64_t *ret)
 {
     const char *pid = getenv(pid_name), *value = getenv(name);
     uint64_t n;
 
-    if (value == NULL || (pid == NULL && pid_needed))
+    if (value == NULL || (pid == NULL && pid_required))
         return false;
     if (pid != NULL && (!str_to_u64(str_from(pid), &n) || n != (uint64_t)getpid()))
         return false;
@@ -137,7 +139,7 @@ int64_t service_watchdog_ms(void)
 {
     uint64_t us;
 
-    if (!number_for_us("WATCHDOG_USEC", "WATCHDOG_PID", false, &us) || us == 0 ||
+    if (!env_number_for_process("WATCHDOG_USEC", "WATCHDOG_PID", false, &us) || us == 0 ||
         us / 1000 > INT64_MAX / 1000)
         return 0;
     return us < 2000 ? 1 : (int64_t)(us / 1000);
@@ -147,7 +149,7 @@ int service_listen_fds(int *ret_n, struct err *err)
 {
     uint64_t n;
 
-    if (!number_for_us("LISTEN_FDS", "LISTEN_PID", true, &n) || n == 0)
+    if (!env_number_for_process("LISTEN_FDS", "LISTEN_PID", true, &n) || n == 0)
         return err_set(err, -EINVAL, "no socket activation file descriptors found");
     if (n > LISTEN_FDS_MAX)
         return err_set(err, -EINVAL, "more than %d sockets were handed over", LISTEN_FDS_MAX);

@@ -14,16 +14,16 @@
 #include <unistd.h>
 
 #define BLOCK 512
-#define PIECE_BYTES MIB(1) /* Must be a multiple of BLOCK. */
+#define CHUNK_BYTES MIB(1) /* Must be a multiple of BLOCK. */
 #define SUMS "SHA256SUMS"
 #define SUM_CHARS 64
 #define SUMS_BYTES_MAX (BUNDLE_MEMBERS_MAX * (SUM_CHARS + 2 + BUNDLE_NAME_MAX + 1))
 
-struct head {
+struct tar_header {
     char name[100], mode[8], uid[8], gid[8], size[12], time[12], sum[8], type, link[100], magic[6],
         version[2], user[32], group[32], major[8], minor[8], prefix[155], rest[12];
 };
-_Static_assert(sizeof(struct head) == BLOCK, "a tar header is one block");
+_Static_assert(sizeof(struct tar_header) == BLOCK, "a tar header is one block");
 
 struct bundle {
     FILE *file;
@@ -31,7 +31,7 @@ struct bundle {
     struct buf sums; /* Content of SHA256SUMS, with one line per member processed so far. */
     size_t members;
     EVP_MD_CTX *digest;
-    char *piece;
+    char *chunk;
 };
 
 static int fail(const struct bundle *b, int code, const char *what, struct err *err)
@@ -39,12 +39,12 @@ static int fail(const struct bundle *b, int code, const char *what, struct err *
     return err_set(err, code, "%s: %s: %s", b->path, what, strerror(-code));
 }
 
-static int damaged(const struct bundle *b, const char *what, struct err *err)
+static int corrupt_error(const struct bundle *b, const char *what, struct err *err)
 {
     return err_set(err, -EBADMSG, "%s: %s", b->path, what);
 }
 
-static struct bundle *make(const char *path, FILE *file)
+static struct bundle *bundle_alloc(const char *path, FILE *file)
 {
     struct bundle *b = xcalloc(1, sizeof(*b));
 
@@ -52,7 +52,7 @@ static struct bundle *make(const char *path, FILE *file)
                          .path = xstrdup(path),
                          .sums = BUF_UP_TO(SUMS_BYTES_MAX),
                          .digest = EVP_MD_CTX_new(),
-                         .piece = xmalloc(PIECE_BYTES)};
+                         .chunk = xmalloc(CHUNK_BYTES)};
     if (b->digest == NULL)
         abort(); /* Out of memory. */
     return b;
@@ -66,7 +66,7 @@ void bundle_free(struct bundle *b)
         (void)fclose(b->file);
     EVP_MD_CTX_free(b->digest);
     buf_clear(&b->sums);
-    free(b->piece);
+    free(b->chunk);
     free(b->path);
     free(b);
 }
@@ -101,33 +101,34 @@ static void digest_end(struct bundle *b, const char *name)
 
 /* ---- Tar headers ---- */
 
-static bool is_name(const char *name)
+static bool is_valid_name(const char *name)
 {
-    static const char letters[] =
+    static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    size_t n = strspn(name, letters);
+    size_t n = strspn(name, allowed);
 
     return n > 0 && n <= BUNDLE_NAME_MAX && name[n] == '\0' && name[0] != '.';
 }
 
-static unsigned sum_of(const struct head *h)
+static unsigned header_checksum(const struct tar_header *h)
 {
     const unsigned char *p = (const unsigned char *)h;
     unsigned sum = 0;
 
     for (size_t i = 0; i < BLOCK; i++)
-        sum += i >= offsetof(struct head, sum) && i < offsetof(struct head, sum) + sizeof(h->sum)
+        sum += i >= offsetof(struct tar_header, sum) &&
+                       i < offsetof(struct tar_header, sum) + sizeof(h->sum)
                    ? ' '
                    : p[i];
     return sum;
 }
 
-static int put_head(struct bundle *b, const char *name, int64_t size, int64_t time_s,
-                    struct err *err)
+static int write_header(struct bundle *b, const char *name, int64_t size, int64_t time_s,
+                        struct err *err)
 {
-    struct head h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
+    struct tar_header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
 
-    if (!is_name(name) || b->members >= BUNDLE_MEMBERS_MAX)
+    if (!is_valid_name(name) || b->members >= BUNDLE_MEMBERS_MAX)
         return err_set(err, -EINVAL, "%s: \"%s\" cannot be packed", b->path, name);
     if (size >= (int64_t)1 << 33) /* The size field has 11 octal digits. */
         return err_set(err, -EFBIG, "%s: %s has 8 GiB or more", b->path, name);
@@ -137,23 +138,23 @@ static int put_head(struct bundle *b, const char *name, int64_t size, int64_t ti
     (void)snprintf(h.gid, sizeof(h.gid), "%07o", 0U);
     (void)snprintf(h.size, sizeof(h.size), "%011llo", (unsigned long long)size);
     (void)snprintf(h.time, sizeof(h.time), "%011llo", (unsigned long long)max_i64(time_s, 0));
-    (void)snprintf(h.sum, sizeof(h.sum), "%06o", sum_of(&h));
+    (void)snprintf(h.sum, sizeof(h.sum), "%06o", header_checksum(&h));
     h.sum[7] = ' ';
     errno = EIO;
     return fwrite(&h, BLOCK, 1, b->file) == 1 ? 0 : fail(b, -errno, "write", err);
 }
 
-static int put(struct bundle *b, const void *p, size_t n, struct err *err)
+static int write_bytes(struct bundle *b, const void *p, size_t n, struct err *err)
 {
     errno = EIO;
     return n == 0 || fwrite(p, n, 1, b->file) == 1 ? 0 : fail(b, -errno, "write", err);
 }
 
-static int put_filling(struct bundle *b, int64_t size, struct err *err)
+static int write_padding(struct bundle *b, int64_t size, struct err *err)
 {
     static const char zeros[BLOCK];
 
-    return put(b, zeros, (size_t)(BLOCK - size % BLOCK) % BLOCK, err);
+    return write_bytes(b, zeros, (size_t)(BLOCK - size % BLOCK) % BLOCK, err);
 }
 
 /* ---- Writing ---- */
@@ -170,17 +171,17 @@ int bundle_new(const char *path, struct bundle **ret, struct err *err)
             close(fd);
         return err_set(err, code, "%s: %s", path, strerror(-code));
     }
-    *ret = make(path, file);
+    *ret = bundle_alloc(path, file);
     return 0;
 }
 
 static int add_text(struct bundle *b, const char *name, struct str text, struct err *err)
 {
-    int rc = put_head(b, name, (int64_t)text.n, clock_wall_ms() / MS_PER_S, err);
+    int rc = write_header(b, name, (int64_t)text.n, clock_wall_ms() / MS_PER_S, err);
 
     if (rc == 0)
-        rc = put(b, text.p, text.n, err);
-    return rc == 0 ? put_filling(b, (int64_t)text.n, err) : rc;
+        rc = write_bytes(b, text.p, text.n, err);
+    return rc == 0 ? write_padding(b, (int64_t)text.n, err) : rc;
 }
 
 int bundle_add_text(struct bundle *b, const char *name, struct str text, struct err *err)
@@ -199,18 +200,18 @@ static int add_content(struct bundle *b, FILE *from, const char *path, int64_t s
                        struct err *err)
 {
     for (int64_t left = size; left > 0;) {
-        size_t n = (size_t)min_i64(left, PIECE_BYTES);
+        size_t n = (size_t)min_i64(left, CHUNK_BYTES);
 
         errno = EIO;
-        if (fread(b->piece, 1, n, from) != n)
+        if (fread(b->chunk, 1, n, from) != n)
             return err_set(err, -errno, "%s: cannot be read, or has changed: %s", path,
                            strerror(errno));
-        digest_add(b, b->piece, n);
-        if (put(b, b->piece, n, err) < 0)
+        digest_add(b, b->chunk, n);
+        if (write_bytes(b, b->chunk, n, err) < 0)
             return -EIO;
         left -= (int64_t)n;
     }
-    return put_filling(b, size, err);
+    return write_padding(b, size, err);
 }
 
 int bundle_add_file(struct bundle *b, const char *name, const char *path, struct err *err)
@@ -225,7 +226,7 @@ int bundle_add_file(struct bundle *b, const char *name, const char *path, struct
             (void)fclose(from);
         return rc;
     }
-    rc = put_head(b, name, st.st_size, st.st_mtim.tv_sec, err);
+    rc = write_header(b, name, st.st_size, st.st_mtim.tv_sec, err);
     digest_begin(b);
     if (rc == 0)
         rc = add_content(b, from, path, st.st_size, err);
@@ -241,7 +242,7 @@ int bundle_finish(struct bundle *b, struct err *err)
     int rc = add_text(b, SUMS, buf_str(&b->sums), err);
 
     if (rc == 0)
-        rc = put(b, end, sizeof(end), err);
+        rc = write_bytes(b, end, sizeof(end), err);
     if (rc == 0 && (fflush(b->file) != 0 || fsync(fileno(b->file)) < 0))
         rc = fail(b, -errno, "write", err);
     return rc;
@@ -263,62 +264,63 @@ static bool read_octal(const char *p, size_t n, int64_t *ret)
 }
 
 /* Reads a member header. Returns 1 on success, 0 at the end of the archive, or a negative errno.
- * Accepts only the kind of header that put_head writes. */
-static int get_head(struct bundle *b, char ret_name[BUNDLE_NAME_MAX + 1], int64_t *ret_size,
-                    struct err *err)
+ * Accepts only the kind of header that write_header writes. */
+static int read_header(struct bundle *b, char ret_name[BUNDLE_NAME_MAX + 1], int64_t *ret_size,
+                       struct err *err)
 {
-    static const struct head zeros;
+    static const struct tar_header zeros;
     char sum[sizeof(zeros.sum)];
-    struct head h;
+    struct tar_header h;
 
     if (fread(&h, BLOCK, 1, b->file) != 1)
-        return damaged(b, "its end is missing", err);
+        return corrupt_error(b, "its end is missing", err);
     if (memcmp(&h, &zeros, BLOCK) == 0)
         return 0;
-    (void)snprintf(sum, sizeof(sum), "%06o", sum_of(&h));
+    (void)snprintf(sum, sizeof(sum), "%06o", header_checksum(&h));
     sum[7] = ' ';
     if (memcmp(h.magic, "ustar", sizeof(h.magic)) != 0)
-        return damaged(b, "is no backup of tocsin", err);
+        return corrupt_error(b, "is no backup of tocsin", err);
     if (memcmp(sum, h.sum, sizeof(sum)) != 0 || h.type != '0' ||
         !read_octal(h.size, sizeof(h.size), ret_size) || h.name[BUNDLE_NAME_MAX] != '\0' ||
-        !is_name(h.name) || b->members > BUNDLE_MEMBERS_MAX)
-        return damaged(b, "is damaged", err);
+        !is_valid_name(h.name) || b->members > BUNDLE_MEMBERS_MAX)
+        return corrupt_error(b, "is damaged", err);
     memcpy(ret_name, h.name, BUNDLE_NAME_MAX + 1);
     return 1;
 }
 
-static int get_content(struct bundle *b, int64_t size, FILE *to, const char *name, struct err *err)
+static int extract_content(struct bundle *b, int64_t size, FILE *to, const char *name,
+                           struct err *err)
 {
-    size_t filling = (size_t)(BLOCK - size % BLOCK) % BLOCK;
+    size_t padding = (size_t)(BLOCK - size % BLOCK) % BLOCK;
 
     for (int64_t left = size; left > 0;) {
-        size_t n = (size_t)min_i64(left, PIECE_BYTES);
+        size_t n = (size_t)min_i64(left, CHUNK_BYTES);
 
-        if (fread(b->piece, 1, n, b->file) != n)
-            return damaged(b, "its end is missing", err);
-        digest_add(b, b->piece, n);
+        if (fread(b->chunk, 1, n, b->file) != n)
+            return corrupt_error(b, "its end is missing", err);
+        digest_add(b, b->chunk, n);
         errno = EIO;
-        if (fwrite(b->piece, 1, n, to) != n)
+        if (fwrite(b->chunk, 1, n, to) != n)
             return err_set(err, -errno, "unpack %s: %s", name, strerror(errno));
         left -= (int64_t)n;
     }
-    if (fread(b->piece, 1, filling, b->file) != filling)
-        return damaged(b, "its end is missing", err);
-    for (size_t i = 0; i < filling; i++) {
-        if (b->piece[i] != '\0')
-            return damaged(b, "is damaged", err);
+    if (fread(b->chunk, 1, padding, b->file) != padding)
+        return corrupt_error(b, "its end is missing", err);
+    for (size_t i = 0; i < padding; i++) {
+        if (b->chunk[i] != '\0')
+            return corrupt_error(b, "is damaged", err);
     }
     return 0;
 }
 
-static int unpack_member(struct bundle *b, const char *folder, const char *name, int64_t size,
+static int unpack_member(struct bundle *b, const char *directory, const char *name, int64_t size,
                          struct err *err)
 {
     struct buf path CLEARED = BUF_EMPTY;
     FILE *to = NULL;
     int fd, rc;
 
-    buf_add_fmt(&path, "%s/%s", folder, name);
+    buf_add_fmt(&path, "%s/%s", directory, name);
     fd = open(path.p, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0)
         to = fdopen(fd, "w");
@@ -329,7 +331,7 @@ static int unpack_member(struct bundle *b, const char *folder, const char *name,
         return rc;
     }
     digest_begin(b);
-    rc = get_content(b, size, to, path.p, err);
+    rc = extract_content(b, size, to, path.p, err);
     if (rc == 0 && (fflush(to) != 0 || fsync(fileno(to)) < 0))
         rc = err_set(err, -errno, "%s: %s", path.p, strerror(errno));
     (void)fclose(to);
@@ -346,22 +348,22 @@ static int check_sums(struct bundle *b, int64_t size, struct err *err)
     size_t blocks = (size_t)(size + BLOCK - 1) / BLOCK * BLOCK;
     int rc;
 
-    if ((size_t)size != b->sums.n || fread(b->piece, 1, blocks, b->file) != blocks ||
-        memcmp(b->piece, b->sums.p, b->sums.n) != 0)
-        return damaged(b, "is damaged: a checksum does not fit", err);
+    if ((size_t)size != b->sums.n || fread(b->chunk, 1, blocks, b->file) != blocks ||
+        memcmp(b->chunk, b->sums.p, b->sums.n) != 0)
+        return corrupt_error(b, "is damaged: a checksum does not fit", err);
     for (size_t i = (size_t)size; i < blocks; i++) {
-        if (b->piece[i] != '\0')
-            return damaged(b, "is damaged", err);
+        if (b->chunk[i] != '\0')
+            return corrupt_error(b, "is damaged", err);
     }
     for (int i = 0; i < 2; i++) {
-        rc = get_head(b, name, &size, err);
+        rc = read_header(b, name, &size, err);
         if (rc != 0)
-            return rc < 0 ? rc : damaged(b, "is damaged", err);
+            return rc < 0 ? rc : corrupt_error(b, "is damaged", err);
     }
-    return fgetc(b->file) == EOF ? 0 : damaged(b, "has more behind its end", err);
+    return fgetc(b->file) == EOF ? 0 : corrupt_error(b, "has more behind its end", err);
 }
 
-int bundle_unpack(const char *path, const char *folder, struct err *err)
+int bundle_unpack(const char *path, const char *directory, struct err *err)
 {
     FILE *file = fopen(path, "re");
     char name[BUNDLE_NAME_MAX + 1] = "";
@@ -371,14 +373,14 @@ int bundle_unpack(const char *path, const char *folder, struct err *err)
 
     if (file == NULL)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
-    b = make(path, file);
-    while ((rc = get_head(b, name, &size, err)) > 0 && strcmp(name, SUMS) != 0) {
-        rc = unpack_member(b, folder, name, size, err);
+    b = bundle_alloc(path, file);
+    while ((rc = read_header(b, name, &size, err)) > 0 && strcmp(name, SUMS) != 0) {
+        rc = unpack_member(b, directory, name, size, err);
         if (rc < 0)
             break;
     }
     if (rc == 0)
-        rc = damaged(b, "has no checksums", err);
+        rc = corrupt_error(b, "has no checksums", err);
     else if (rc > 0)
         rc = check_sums(b, size, err);
     bundle_free(b);

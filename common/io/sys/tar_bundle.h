@@ -30,4 +30,4 @@ void bundle_free(struct bundle *b); /* Frees b. An unfinished bundle file is lef
 /* Unpacks a bundle into a directory, which must not already contain any of the members. The files
  * get mode 0600. Returns -EBADMSG if the file is corrupt, truncated or not a bundle. In that case,
  * do not use the files that were already unpacked. */
-MUST_CHECK int bundle_unpack(const char *path, const char *folder, struct err *err);
+MUST_CHECK int bundle_unpack(const char *path, const char *directory, struct err *err);

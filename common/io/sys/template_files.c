@@ -8,38 +8,40 @@
 #include <glob.h>
 #include <unistd.h>
 
-struct found {
+struct template_files {
     struct template_file *v;
     size_t n, cap;
     struct {
         struct template_doubt *v;
         size_t n, cap;
-    } doubts;
+    } warnings;
     size_t pattern; /* Index of the pattern being expanded. */
 };
 
-static void doubt(struct found *f, int kind, struct str text)
+static void add_warning(struct template_files *f, int kind, struct str text)
 {
-    *VEC_PUSH(&f->doubts) =
+    *VEC_PUSH(&f->warnings) =
         (struct template_doubt){.kind = kind, .pattern = f->pattern, .text = text};
 }
 
 /* Returns the file's content as UTF-8. Content in an unsupported encoding is returned unchanged, as
  * in Alertmanager. */
-static struct str decode(struct found *f, struct arena *a, const char *path, struct str bytes)
+static struct str decode(struct template_files *f, struct arena *a, const char *path,
+                         struct str bytes)
 {
     struct str text = bytes;
     struct err err;
     int line;
 
     if (text_file_decode(bytes, a, &text, &line, &err) < 0)
-        doubt(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s:%d: %s", path, line, err.text));
+        add_warning(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s:%d: %s", path, line, err.text));
     else if (str_trim(text).n == 0)
-        doubt(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s: the file is empty", path));
+        add_warning(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s: the file is empty", path));
     return arena_str(a, text);
 }
 
-static void add_file(struct found *f, struct arena *a, const char *path, struct mistakes *m)
+static void add_file(struct template_files *f, struct arena *a, const char *path,
+                     struct mistakes *m)
 {
     struct err err;
     struct buf text CLEARED = BUF_EMPTY;
@@ -53,7 +55,7 @@ static void add_file(struct found *f, struct arena *a, const char *path, struct 
 
 /* Returns true if the last path component is "." or "..". As in Go, the pattern `*` matches hidden
  * files, but it must not match these two entries. */
-static bool is_dots(const char *path)
+static bool is_dot_or_dotdot(const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
 
@@ -66,13 +68,14 @@ static bool is_dots(const char *path)
 static bool may_have_files(const char *pattern, struct arena *a)
 {
     const char *slash = strrchr(pattern, '/'), *name = slash != NULL ? slash + 1 : pattern;
-    struct str folder = {.p = pattern, .n = (size_t)(name - pattern)};
+    struct str directory = {.p = pattern, .n = (size_t)(name - pattern)};
 
     return strpbrk(name, "*?[") != NULL &&
-           (folder.n == 0 || access(arena_str(a, folder).p, F_OK) == 0);
+           (directory.n == 0 || access(arena_str(a, directory).p, F_OK) == 0);
 }
 
-static void add_pattern(struct found *f, struct arena *a, const char *pattern, struct mistakes *m)
+static void add_pattern(struct template_files *f, struct arena *a, const char *pattern,
+                        struct mistakes *m)
 {
     glob_t names = {0};
     int rc = glob(pattern, GLOB_PERIOD, NULL, &names);
@@ -81,20 +84,20 @@ static void add_pattern(struct found *f, struct arena *a, const char *pattern, s
     if (rc != 0 && rc != GLOB_NOMATCH)
         mistakes_add(m, 0, "templates: %s cannot be expanded", pattern);
     for (size_t i = 0; rc == 0 && i < names.gl_pathc && f->n <= TEMPLATE_FILES_MAX; i++) {
-        if (!is_dots(names.gl_pathv[i]))
+        if (!is_dot_or_dotdot(names.gl_pathv[i]))
             add_file(f, a, names.gl_pathv[i], m);
     }
     globfree(&names);
     if (f->n + m->n + m->left_out == before)
-        doubt(f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_IDLE : TEMPLATE_PATTERN_WRONG,
-              arena_fmt(a, "templates: no file matches %s", pattern));
+        add_warning(f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_IDLE : TEMPLATE_PATTERN_WRONG,
+                    arena_fmt(a, "templates: no file matches %s", pattern));
 }
 
 int template_files_load(struct str_list patterns, struct template_set **ret, struct mistakes *m)
 {
     struct arena *a = arena_new(0);
     size_t before = m->n + m->left_out;
-    struct found f = {0};
+    struct template_files f = {0};
     struct template_set *set;
 
     for (size_t i = 0; i < patterns.n; i++) {
@@ -106,10 +109,10 @@ int template_files_load(struct str_list patterns, struct template_set **ret, str
         template_set_free(set);
         set = NULL;
     } else {
-        VEC_EACH (&f.doubts, const struct template_doubt, it)
+        VEC_EACH (&f.warnings, const struct template_doubt, it)
             template_set_add_doubt(set, it);
     }
-    VEC_CLEAR(&f.doubts);
+    VEC_CLEAR(&f.warnings);
     VEC_CLEAR(&f);
     arena_free(a);
     if (set == NULL)

@@ -40,7 +40,7 @@ void form_set(struct form *f, struct str name, struct str value)
     f->n++;
 }
 
-static struct str take(struct buf *b, struct arena *a)
+static struct str move_to_arena(struct buf *b, struct arena *a)
 {
     struct str s = arena_str(a, buf_str(b));
 
@@ -53,7 +53,7 @@ struct str form_escape(struct str s, struct arena *a)
     struct buf b = BUF_EMPTY;
 
     url_escape(&b, s, " ");
-    return take(&b, a);
+    return move_to_arena(&b, a);
 }
 
 struct str form_text(struct form *f)
@@ -67,7 +67,7 @@ struct str form_text(struct form *f)
         buf_add_char(&b, '=');
         url_escape(&b, f->v[i].value, " ");
     }
-    return take(&b, f->arena);
+    return move_to_arena(&b, f->arena);
 }
 
 struct str form_find(struct str text, struct str name, struct arena *a)

@@ -16,11 +16,11 @@ struct job {
 
 struct worker_pool {
     struct loop *loop;
-    pthread_mutex_t lock; /* Protects the queue and `ending`. */
+    pthread_mutex_t lock; /* Protects the queue and `stopping`. */
     pthread_cond_t wake;
     STAILQ_HEAD(, job) waiting;
     size_t waiting_n, waiting_max;
-    bool ending;
+    bool stopping;
     /* Number of jobs whose `done` has not run. Used only on the loop's thread. */
     size_t unfinished;
     unsigned threads_n;
@@ -43,7 +43,7 @@ static void *worker_main(void *arg)
 
     for (;;) {
         pthread_mutex_lock(&pool->lock);
-        while (pool->waiting_n == 0 && !pool->ending)
+        while (pool->waiting_n == 0 && !pool->stopping)
             pthread_cond_wait(&pool->wake, &pool->lock);
         if (pool->waiting_n == 0) {
             pthread_mutex_unlock(&pool->lock);
@@ -106,7 +106,7 @@ void worker_pool_free(struct worker_pool *pool)
     if (pool == NULL)
         return;
     pthread_mutex_lock(&pool->lock);
-    pool->ending = true;
+    pool->stopping = true;
     pthread_cond_broadcast(&pool->wake);
     pthread_mutex_unlock(&pool->lock);
     for (unsigned i = 0; i < pool->threads_n; i++)

@@ -12,8 +12,8 @@
 #define ZIP_BYTES_MAX MIB(16)
 
 /* The standard time zone directories, the same ones that Go searches. */
-static const char *const usual[] = {ZONEINFO_DIR, "/usr/share/lib/zoneinfo", "/usr/lib/locale/TZ",
-                                    "/etc/zoneinfo"};
+static const char *const standard_dirs[] = {ZONEINFO_DIR, "/usr/share/lib/zoneinfo",
+                                            "/usr/lib/locale/TZ", "/etc/zoneinfo"};
 
 struct zone {
     struct str name;
@@ -39,7 +39,7 @@ struct zoneinfo *zoneinfo_new(const char *dir)
     return z;
 }
 
-static void forget(struct zoneinfo *z)
+static void clear_cache(struct zoneinfo *z)
 {
     HASH_CLEAR(hh, z->zones);
     arena_reset(z->arena);
@@ -49,7 +49,7 @@ void zoneinfo_free(struct zoneinfo *z)
 {
     if (z == NULL)
         return;
-    forget(z);
+    clear_cache(z);
     arena_free(z->arena);
     free(z->first);
     free(z);
@@ -96,14 +96,14 @@ static const struct tzif *read_from(struct zoneinfo *z, const char *where, struc
 
 static const struct tzif *read_named(struct zoneinfo *z, struct str name)
 {
-    bool can_be = name.n > 0 && name.n <= 255 && name.p[0] != '/' &&
-                  !str_contains(name, STR("..")) && strnlen(name.p, name.n) == name.n;
+    bool valid_name = name.n > 0 && name.n <= 255 && name.p[0] != '/' &&
+                      !str_contains(name, STR("..")) && strnlen(name.p, name.n) == name.n;
     const struct tzif *data = NULL;
 
-    if (can_be && z->first != NULL)
+    if (valid_name && z->first != NULL)
         data = read_from(z, z->first, name);
-    for (size_t i = 0; can_be && !z->only && data == NULL && i < ARRAY_SIZE(usual); i++)
-        data = read_from(z, usual[i], name);
+    for (size_t i = 0; valid_name && !z->only && data == NULL && i < ARRAY_SIZE(standard_dirs); i++)
+        data = read_from(z, standard_dirs[i], name);
     return data;
 }
 
@@ -127,7 +127,7 @@ static const struct tzif *find(struct zoneinfo *z, struct str name)
         return zone->data;
     /* Only about 600 zones exist, so a full cache must contain invalid names. */
     if (HASH_COUNT(z->zones) >= ZONEINFO_ZONES_MAX)
-        forget(z);
+        clear_cache(z);
     zone = ARENA_NEW(z->arena, struct zone);
     zone->name = arena_str(z->arena, name);
     zone->data = str_eq(name, STR("Local")) ? read_local(z) : read_named(z, zone->name);

@@ -11,7 +11,7 @@
 
 /* Reads a little-endian integer. Returns 0 if it is out of bounds, which never matches a
  * signature. */
-static size_t number(struct str s, size_t at, size_t bytes)
+static size_t read_le(struct str s, size_t at, size_t bytes)
 {
     size_t n = 0;
 
@@ -22,11 +22,11 @@ static size_t number(struct str s, size_t at, size_t bytes)
     return n;
 }
 
-static bool member(struct str archive, size_t at, size_t size, struct str *ret)
+static bool read_member(struct str archive, size_t at, size_t size, struct str *ret)
 {
-    size_t from = at + LOCAL_BYTES + number(archive, at + 26, 2) + number(archive, at + 28, 2);
+    size_t from = at + LOCAL_BYTES + read_le(archive, at + 26, 2) + read_le(archive, at + 28, 2);
 
-    if (number(archive, at, 4) != LOCAL_MAGIC || from > archive.n || archive.n - from < size)
+    if (read_le(archive, at, 4) != LOCAL_MAGIC || from > archive.n || archive.n - from < size)
         return false;
     *ret = str_sub(archive, from, from + size);
     return true;
@@ -35,19 +35,19 @@ static bool member(struct str archive, size_t at, size_t size, struct str *ret)
 bool zoneinfo_zip_find(struct str archive, struct str name, struct str *ret)
 {
     size_t end = archive.n >= END_BYTES ? archive.n - END_BYTES : archive.n;
-    size_t at = number(archive, end + 16, 4);
+    size_t at = read_le(archive, end + 16, 4);
 
-    if (number(archive, end, 4) != END_MAGIC)
+    if (read_le(archive, end, 4) != END_MAGIC)
         return false;
-    for (size_t left = number(archive, end + 10, 2); left > 0; left--) {
-        size_t name_n = number(archive, at + 28, 2), method = number(archive, at + 10, 2);
+    for (size_t left = read_le(archive, end + 10, 2); left > 0; left--) {
+        size_t name_n = read_le(archive, at + 28, 2), method = read_le(archive, at + 10, 2);
 
-        if (number(archive, at, 4) != ENTRY_MAGIC)
+        if (read_le(archive, at, 4) != ENTRY_MAGIC)
             return false;
         if (str_eq(str_sub(archive, at + ENTRY_BYTES, at + ENTRY_BYTES + name_n), name))
-            return method == 0 &&
-                   member(archive, number(archive, at + 42, 4), number(archive, at + 24, 4), ret);
-        at += ENTRY_BYTES + name_n + number(archive, at + 30, 2) + number(archive, at + 32, 2);
+            return method == 0 && read_member(archive, read_le(archive, at + 42, 4),
+                                              read_le(archive, at + 24, 4), ret);
+        at += ENTRY_BYTES + name_n + read_le(archive, at + 30, 2) + read_le(archive, at + 32, 2);
     }
     return false;
 }

@@ -5,10 +5,10 @@
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
-#define JWT_LIFE_S 600
+#define JWT_LIFETIME_S 600
 /* Tokens are backdated by this much to allow for clock skew, because servers reject tokens issued
  * in the future. */
-#define JWT_EARLIER_S 60
+#define JWT_BACKDATE_S 60
 
 struct jwt {
     struct str algorithm; /* "RS256", "RS384" or "RS512". An empty string means RS256. */

@@ -119,19 +119,19 @@ static void add_file_name(struct buf *b, const char *uri, const char *trust_doma
 /* Corrects e->file if the CA directory has moved or is accessed through a different path. A
  * certificate with the default file name is looked up in `dir`. The recorded path is kept if that
  * file exists outside any CA directory, because the user chose that location. */
-static void find_file(const char *dir, const char *trust_domain, struct pki_entry *e)
+static void relocate_file(const char *dir, const char *trust_domain, struct pki_entry *e)
 {
     const char *slash = strrchr(e->file, '/');
-    int folder = slash != NULL ? (int)(slash + 1 - e->file) : 0;
+    int dir_len = slash != NULL ? (int)(slash + 1 - e->file) : 0;
     struct buf uri CLEARED = BUF_EMPTY, name CLEARED = BUF_EMPTY, other CLEARED = BUF_EMPTY;
     char *here;
 
     identity_format(&e->identity, str_from(trust_domain), &uri);
     add_file_name(&name, uri.p, trust_domain);
     buf_add_fmt(&name, ".pem");
-    if (strcmp(e->file + folder, name.p) != 0)
+    if (strcmp(e->file + dir_len, name.p) != 0)
         return;
-    buf_add_fmt(&other, "%.*sindex.tsv", folder, e->file);
+    buf_add_fmt(&other, "%.*sindex.tsv", dir_len, e->file);
     here = path_in(dir, name.p);
     if (access(here, F_OK) == 0 && (access(e->file, F_OK) < 0 || access(other.p, F_OK) == 0)) {
         free(e->file);
@@ -154,7 +154,7 @@ int pki_index_read(const char *dir, struct pki_index *ret, struct err *err)
     if (rc == 0 && parse_index(buf_str(&text), &x, err) < 0)
         rc = err_wrap(err, "%s", path);
     VEC_EACH (&x, struct pki_entry, e)
-        find_file(dir, x.trust_domain, e);
+        relocate_file(dir, x.trust_domain, e);
     if (rc < 0)
         pki_index_clear(&x);
     else
@@ -289,7 +289,7 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_term *te
 
 /* ---- Issuing certificates ---- */
 
-static int check_term(const struct pki_ca *ca, const struct pki_term *term, struct err *err)
+static int check_validity(const struct pki_ca *ca, const struct pki_term *term, struct err *err)
 {
     time_t from = (time_t)(term->from_wall_ms / MS_PER_S);
     time_t until = (time_t)(term->until_wall_ms / MS_PER_S);
@@ -324,7 +324,7 @@ static int issue(const char *dir, const struct pki_request *r, struct pki_index 
     if (rc == 0)
         rc = ca_open(dir, &ca, err);
     if (rc == 0) {
-        rc = check_term(&ca, &r->term, err);
+        rc = check_validity(&ca, &r->term, err);
         if (rc == 0)
             rc = pki_leaf_make(&ca, e->serial, uri, r, &cert, &key, err);
         pki_ca_clear(&ca);

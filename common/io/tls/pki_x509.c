@@ -104,7 +104,7 @@ static ASN1_TIME *make_time(int64_t wall_ms)
     return ASN1_TIME_adj(NULL, (time_t)(wall_ms / MS_PER_S), 0, 0);
 }
 
-static bool set_term(X509 *x, const struct pki_term *term)
+static bool set_validity(X509 *x, const struct pki_term *term)
 {
     ASN1_TIME *from = make_time(term->from_wall_ms), *until = make_time(term->until_wall_ms);
     bool ok = from != NULL && until != NULL && X509_set1_notBefore(x, from) == 1 &&
@@ -115,11 +115,11 @@ static bool set_term(X509 *x, const struct pki_term *term)
     return ok;
 }
 
-static bool set_subject(X509 *x, const char *organisation, const char *name)
+static bool set_subject(X509 *x, const char *organization, const char *name)
 {
     X509_NAME *n = X509_get_subject_name(x);
 
-    return X509_NAME_add_entry_by_txt(n, "O", MBSTRING_UTF8, (const unsigned char *)organisation,
+    return X509_NAME_add_entry_by_txt(n, "O", MBSTRING_UTF8, (const unsigned char *)organization,
                                       -1, -1, 0) == 1 &&
            X509_NAME_add_entry_by_txt(n, "CN", MBSTRING_UTF8, (const unsigned char *)name, -1, -1,
                                       0) == 1;
@@ -178,7 +178,7 @@ int pki_ca_make(struct str trust_domain, const struct pki_term *term, struct buf
     buf_add_str(&text, trust_domain);
     if (rc == 0 &&
         !(key != NULL && x != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
-          set_serial(X509_get_serialNumber(x), serial) && set_term(x, term) &&
+          set_serial(X509_get_serialNumber(x), serial) && set_validity(x, term) &&
           set_subject(x, text.p, "tocsin CA") &&
           X509_set_issuer_name(x, X509_get_subject_name(x)) == 1 && X509_set_pubkey(x, key) == 1 &&
           add_extension(x, x, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
@@ -228,11 +228,11 @@ static int make_sans(const char *uri, const struct pki_request *r, struct buf *r
  * trust domain. */
 static bool set_leaf_subject(X509 *x, const struct pki_ca *ca, const char *name)
 {
-    char organisation[256] = "";
+    char organization[256] = "";
 
-    X509_NAME_get_text_by_NID(X509_get_subject_name(ca->cert), NID_organizationName, organisation,
-                              sizeof(organisation));
-    return set_subject(x, organisation, name);
+    X509_NAME_get_text_by_NID(X509_get_subject_name(ca->cert), NID_organizationName, organization,
+                              sizeof(organization));
+    return set_subject(x, organization, name);
 }
 
 int pki_leaf_make(const struct pki_ca *ca, const char *serial, const char *uri,
@@ -247,7 +247,7 @@ int pki_leaf_make(const struct pki_ca *ca, const char *serial, const char *uri,
     int rc = make_sans(uri, r, &sans, err);
 
     if (rc == 0 && !(key != NULL && x != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
-                     set_serial(X509_get_serialNumber(x), serial) && set_term(x, &r->term) &&
+                     set_serial(X509_get_serialNumber(x), serial) && set_validity(x, &r->term) &&
                      set_leaf_subject(x, ca, r->identity.node) &&
                      X509_set_issuer_name(x, X509_get_subject_name(ca->cert)) == 1 &&
                      X509_set_pubkey(x, key) == 1 &&

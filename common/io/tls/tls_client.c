@@ -19,7 +19,7 @@
 #define LOG_COMPONENT "tls"
 
 /* One consistent set of parsed credential files. Immutable after loading. */
-struct material {
+struct credentials {
     X509 *cert;
     STACK_OF(X509) * chain; /* Intermediate certificates sent to the server. */
     EVP_PKEY *key;
@@ -45,19 +45,19 @@ struct tls_client {
     char *files[FILES]; /* files[FILE_CRL] may be NULL. */
     /* State of the files at the last load attempt, successful or not. */
     struct stamp stamps[FILES];
-    struct material *now;
+    struct credentials *active;
     uint64_t generation, reloads, reloads_failed;
     struct load_state load;
-    bool news; /* True if the last reload succeeded or failed with a new error. */
+    bool result_changed; /* True if the last reload succeeded or failed with a new error. */
     /* Time to retry a failed reload, or TIME_NEVER if the last one succeeded. */
-    int64_t again_mono_ms;
+    int64_t retry_mono_ms;
     tls_client_on_reload on_reload;
     void *arg;
 };
 
 /* ---- Loading ---- */
 
-static void material_free(struct material *m)
+static void credentials_free(struct credentials *m)
 {
     if (m == NULL)
         return;
@@ -103,7 +103,7 @@ static int open_file(const char *what, const char *file, BIO **ret, struct err *
 
 /* Returns true if reading stopped at the end of the PEM file, which OpenSSL reports as "no start
  * line". Any other error means that the file is corrupt. */
-static bool pem_ended(void)
+static bool pem_at_eof(void)
 {
     unsigned long code = ERR_peek_last_error();
     bool ended = ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE;
@@ -113,7 +113,7 @@ static bool pem_ended(void)
     return ended;
 }
 
-static int load_cert(struct material *m, const char *file, struct err *err)
+static int load_cert(struct credentials *m, const char *file, struct err *err)
 {
     BIO *bio;
     X509 *more;
@@ -134,7 +134,7 @@ static int load_cert(struct material *m, const char *file, struct err *err)
         }
     }
     BIO_free(bio);
-    if (!pem_ended())
+    if (!pem_at_eof())
         return openssl_failed(err, "certificate", file);
     m->cert_ends_wall_ms = asn1_wall_ms(X509_get0_notAfter(m->cert));
     return 0;
@@ -145,7 +145,7 @@ static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, vo
     return -1; /* A daemon cannot prompt for a passphrase. */
 }
 
-static int load_key(struct material *m, const char *file, struct err *err)
+static int load_key(struct credentials *m, const char *file, struct err *err)
 {
     BIO *bio;
     int rc = open_file("key", file, &bio, err);
@@ -163,7 +163,7 @@ static int load_key(struct material *m, const char *file, struct err *err)
     return 0;
 }
 
-static int load_ca(struct material *m, const char *file, struct err *err)
+static int load_ca(struct credentials *m, const char *file, struct err *err)
 {
     size_t n = 0;
     BIO *bio;
@@ -187,12 +187,12 @@ static int load_ca(struct material *m, const char *file, struct err *err)
             break;
     }
     BIO_free(bio);
-    if (rc < 0 || !pem_ended())
+    if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CA", file);
     return n > 0 ? 0 : err_set(err, -EINVAL, "CA %s: holds no certificate", file);
 }
 
-static int load_crl(struct material *m, const char *file, struct err *err)
+static int load_crl(struct credentials *m, const char *file, struct err *err)
 {
     size_t n = 0;
     BIO *bio;
@@ -210,7 +210,7 @@ static int load_crl(struct material *m, const char *file, struct err *err)
             break;
     }
     BIO_free(bio);
-    if (rc < 0 || !pem_ended())
+    if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CRL", file);
     if (n == 0)
         return err_set(err, -EINVAL, "CRL %s: holds no CRL", file);
@@ -219,10 +219,10 @@ static int load_crl(struct material *m, const char *file, struct err *err)
     return 0;
 }
 
-static int material_load(const struct tls_client *t, bool take_expired, struct material **ret,
-                         struct err *err)
+static int credentials_load(const struct tls_client *t, bool allow_expired,
+                            struct credentials **ret, struct err *err)
 {
-    struct material *m = xcalloc(1, sizeof(*m));
+    struct credentials *m = xcalloc(1, sizeof(*m));
     int rc;
 
     ERR_clear_error();
@@ -242,12 +242,12 @@ static int material_load(const struct tls_client *t, bool take_expired, struct m
         if (rc < 0)
             err_wrap(err, "certificate %s", t->files[FILE_CERT]);
     }
-    if (rc == 0 && !take_expired && X509_cmp_current_time(X509_get0_notAfter(m->cert)) < 0)
+    if (rc == 0 && !allow_expired && X509_cmp_current_time(X509_get0_notAfter(m->cert)) < 0)
         rc = err_set(err, -EKEYEXPIRED, "certificate %s: has expired", t->files[FILE_CERT]);
     if (rc == 0 && X509_cmp_current_time(X509_get0_notBefore(m->cert)) > 0)
         rc = err_set(err, -EINVAL, "certificate %s: is not valid yet", t->files[FILE_CERT]);
     if (rc < 0) {
-        material_free(m);
+        credentials_free(m);
         return rc;
     }
     *ret = m;
@@ -257,7 +257,7 @@ static int material_load(const struct tls_client *t, bool take_expired, struct m
 /* ---- Reloading ---- */
 
 /* Updates the file stamps. Returns true if any file has changed since the previous call. */
-static bool take_stamps(struct tls_client *t)
+static bool update_stamps(struct tls_client *t)
 {
     bool changed = false;
 
@@ -277,23 +277,23 @@ static bool take_stamps(struct tls_client *t)
 
 static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
 {
-    struct material *m;
+    struct credentials *m;
     struct err e = {0};
-    int rc = material_load(t, false, &m, &e);
+    int rc = credentials_load(t, false, &m, &e);
 
     if (rc < 0) {
         if (err != NULL)
             *err = e;
-        t->news = load_state_failed(&t->load, e.text);
+        t->result_changed = load_state_failed(&t->load, e.text);
         t->reloads_failed++;
-        t->again_mono_ms = mono_ms + TLS_CLIENT_RETRY_MS;
+        t->retry_mono_ms = mono_ms + TLS_CLIENT_RETRY_MS;
         return rc;
     }
     load_state_taken(&t->load);
-    t->news = true;
-    t->again_mono_ms = TIME_NEVER;
-    material_free(t->now);
-    t->now = m;
+    t->result_changed = true;
+    t->retry_mono_ms = TIME_NEVER;
+    credentials_free(t->active);
+    t->active = m;
     t->generation++;
     t->reloads++;
     return 0;
@@ -302,7 +302,7 @@ static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
 int tls_client_reload(struct tls_client *t, struct err *err)
 {
     /* Update the stamps before reading, so that the next poll detects any later change. */
-    take_stamps(t);
+    update_stamps(t);
     return reload(t, clock_mono_ms(), err);
 }
 
@@ -310,7 +310,7 @@ int tls_client_poll(struct tls_client *t, int64_t mono_ms, struct err *err)
 {
     int rc;
 
-    if (!take_stamps(t) && mono_ms < t->again_mono_ms)
+    if (!update_stamps(t) && mono_ms < t->retry_mono_ms)
         return 0;
     rc = reload(t, mono_ms, err);
     return rc < 0 ? rc : 1;
@@ -324,7 +324,7 @@ static void on_poll(void *arg)
     int rc = tls_client_poll(t, now_ms, &err);
 
     loop_timer_set(&t->poll, now_ms + TLS_CLIENT_POLL_MS);
-    if (rc != 0 && t->news && t->on_reload != NULL)
+    if (rc != 0 && t->result_changed && t->on_reload != NULL)
         t->on_reload(rc < 0 ? &err : NULL, t->arg);
 }
 
@@ -344,9 +344,9 @@ int tls_client_new(struct loop *loop, const struct tls_client_files *files, stru
     t->files[FILE_CRL] = files->crl_file != NULL ? xstrdup(files->crl_file) : NULL;
     t->on_reload = on_reload;
     t->arg = arg;
-    t->again_mono_ms = TIME_NEVER;
-    take_stamps(t);
-    rc = material_load(t, true, &t->now, err);
+    t->retry_mono_ms = TIME_NEVER;
+    update_stamps(t);
+    rc = credentials_load(t, true, &t->active, err);
     if (rc < 0) {
         tls_client_free(t);
         return rc;
@@ -373,7 +373,7 @@ void tls_client_free(struct tls_client *t)
         return;
     if (t->loop != NULL)
         loop_timer_cancel(&t->poll);
-    material_free(t->now);
+    credentials_free(t->active);
     for (size_t i = 0; i < FILES; i++)
         free(t->files[i]);
     free(t->trust_domain);
@@ -384,13 +384,13 @@ void tls_client_info_get(const struct tls_client *t, struct tls_client_info *ret
 {
     *ret = (struct tls_client_info){
         .generation = t->generation,
-        .cert_ends_wall_ms = t->now->cert_ends_wall_ms,
-        .ca_ends_wall_ms = t->now->ca_ends_wall_ms,
-        .crl_ends_wall_ms = t->now->crl_ends_wall_ms,
+        .cert_ends_wall_ms = t->active->cert_ends_wall_ms,
+        .ca_ends_wall_ms = t->active->ca_ends_wall_ms,
+        .crl_ends_wall_ms = t->active->crl_ends_wall_ms,
         .reloads = t->reloads,
         .reloads_failed = t->reloads_failed,
         .load = t->load,
-        .identity = t->now->identity,
+        .identity = t->active->identity,
     };
 }
 
@@ -467,7 +467,7 @@ static int on_verify(X509_STORE_CTX *ctx, void *arg)
 
 int tls_client_apply(SSL_CTX *ctx, struct tls_client_check *check)
 {
-    const struct material *m = check->tls->now;
+    const struct credentials *m = check->tls->active;
 
     SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);

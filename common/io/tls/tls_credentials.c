@@ -88,12 +88,12 @@ static int no_passphrase(char *p UNUSED, int n UNUSED, int writing UNUSED, void 
 /* ---- Server certificate and key ---- */
 
 static int leaf_check(const struct tls_server_options *o, X509 *leaf, int64_t wall_ms,
-                      struct tls_set *set, struct err *err)
+                      struct tls_credentials *set, struct err *err)
 {
     struct identity id;
 
     set->cert_ends_wall_ms = asn1_wall_ms(X509_get0_notAfter(leaf));
-    set->cert_in_time =
+    set->cert_valid_now =
         asn1_wall_ms(X509_get0_notBefore(leaf)) <= wall_ms && wall_ms <= set->cert_ends_wall_ms;
     if (o->trust_domain == NULL)
         return 0;
@@ -102,8 +102,8 @@ static int leaf_check(const struct tls_server_options *o, X509 *leaf, int64_t wa
     return 0;
 }
 
-static int chain_use(struct tls_set *set, const struct tls_server_options *o, struct pem *pem,
-                     int64_t wall_ms, struct err *err)
+static int chain_use(struct tls_credentials *set, const struct tls_server_options *o,
+                     struct pem *pem, int64_t wall_ms, struct err *err)
 {
     int found = 0, r = 0;
     X509 *cert;
@@ -122,7 +122,7 @@ static int chain_use(struct tls_set *set, const struct tls_server_options *o, st
     return r < 0 ? r : pem_end(pem, found, "certificate", err);
 }
 
-static int key_use(struct tls_set *set, const struct pem *pem, struct err *err)
+static int key_use(struct tls_credentials *set, const struct pem *pem, struct err *err)
 {
     EVP_PKEY *key = PEM_read_bio_PrivateKey(pem->bio, NULL, no_passphrase, NULL);
     int r = 0;
@@ -137,8 +137,8 @@ static int key_use(struct tls_set *set, const struct pem *pem, struct err *err)
     return r;
 }
 
-static int load_own(struct tls_set *set, const struct tls_server_options *o, int64_t wall_ms,
-                    struct err *err)
+static int load_server_cert(struct tls_credentials *set, const struct tls_server_options *o,
+                            int64_t wall_ms, struct err *err)
 {
     struct pem pem;
     int r;
@@ -163,7 +163,7 @@ static int load_own(struct tls_set *set, const struct tls_server_options *o, int
 
 /* ---- CA and CRL for verifying clients ---- */
 
-static int ca_add(struct tls_set *set, struct pem *pem, struct err *err)
+static int ca_add(struct tls_credentials *set, struct pem *pem, struct err *err)
 {
     STACK_OF(X509_NAME) *names = sk_X509_NAME_new_null();
     int found = 0, r = 0;
@@ -206,7 +206,7 @@ int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct err *err)
     return r;
 }
 
-static int crl_add(struct tls_set *set, const char *file, struct err *err)
+static int crl_add(struct tls_credentials *set, const char *file, struct err *err)
 {
     STACK_OF(X509_CRL) *lists = NULL;
     int r = tls_crls_read(file, &lists, err);
@@ -237,30 +237,31 @@ static int on_verify(int ok, X509_STORE_CTX *ctx)
         return 1;
     if (X509_STORE_CTX_get_error(ctx) != X509_V_ERR_CRL_HAS_EXPIRED || crl == NULL ||
         wall_ms > asn1_wall_ms(X509_CRL_get0_nextUpdate(crl)) + TLS_SERVER_CRL_GRACE_MS) {
-        tls_refused_keep(ctx);
+        tls_save_rejected_cert(ctx);
         return 0;
     }
     X509_STORE_CTX_set_error(ctx, X509_V_OK);
     return 1;
 }
 
-static int on_verify_not(int ok UNUSED, X509_STORE_CTX *ctx)
+static int on_verify_accept_any(int ok UNUSED, X509_STORE_CTX *ctx)
 {
     X509_STORE_CTX_set_error(ctx, X509_V_OK);
     return 1;
 }
 
-static bool verifies(enum tls_client_auth auth)
+static bool verifies_clients(enum tls_client_auth auth)
 {
     return auth == TLS_VERIFY_CLIENT_CERT_IF_GIVEN || auth == TLS_REQUIRE_AND_VERIFY_CLIENT_CERT;
 }
 
-static int load_clients(struct tls_set *set, const struct tls_server_options *o, struct err *err)
+static int load_client_ca(struct tls_credentials *set, const struct tls_server_options *o,
+                          struct err *err)
 {
     struct pem pem;
     int r;
 
-    if (!verifies(o->client_auth))
+    if (!verifies_clients(o->client_auth))
         return 0;
     if (o->ca_file == NULL && o->ca_pem == NULL)
         return err_set(err, -EINVAL, "a CA is required to verify client certificates");
@@ -286,10 +287,11 @@ static void client_auth_set(SSL_CTX *ctx, enum tls_client_auth auth)
         SSL_CTX_set_verify(ctx, SSL_VERIFY_NONE, NULL);
         break;
     case TLS_REQUEST_CLIENT_CERT:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, on_verify_not);
+        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, on_verify_accept_any);
         break;
     case TLS_REQUIRE_ANY_CLIENT_CERT:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verify_not);
+        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                           on_verify_accept_any);
         break;
     case TLS_VERIFY_CLIENT_CERT_IF_GIVEN:
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, on_verify);
@@ -302,7 +304,7 @@ static void client_auth_set(SSL_CTX *ctx, enum tls_client_auth auth)
 
 /* Disables all forms of session resumption, because a resumed session skips the certificate and CRL
  * checks. */
-static void no_resumption(SSL_CTX *ctx)
+static void disable_resumption(SSL_CTX *ctx)
 {
     SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                  SSL_OP_IGNORE_UNEXPECTED_EOF);
@@ -327,7 +329,7 @@ static int ctx_setup(SSL_CTX *ctx, const struct tls_server_options *o, struct er
     int low = federation ? TLS1_3_VERSION : o->version_min;
     const char *ciphers = o->ciphers != NULL ? o->ciphers : "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-    no_resumption(ctx);
+    disable_resumption(ctx);
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
     if (federation)
         SSL_CTX_set_security_level(ctx, 2);
@@ -342,12 +344,12 @@ static int ctx_setup(SSL_CTX *ctx, const struct tls_server_options *o, struct er
     return 0;
 }
 
-int tls_set_load(const struct tls_server_options *o, int64_t wall_ms, struct tls_set *ret,
-                 struct err *err)
+int tls_credentials_load(const struct tls_server_options *o, int64_t wall_ms,
+                         struct tls_credentials *ret, struct err *err)
 {
-    struct tls_set set = {.cert_ends_wall_ms = TIME_NEVER,
-                          .ca_ends_wall_ms = TIME_NEVER,
-                          .crl_ends_wall_ms = TIME_NEVER};
+    struct tls_credentials set = {.cert_ends_wall_ms = TIME_NEVER,
+                                  .ca_ends_wall_ms = TIME_NEVER,
+                                  .crl_ends_wall_ms = TIME_NEVER};
     int r;
 
     ERR_clear_error();
@@ -356,19 +358,19 @@ int tls_set_load(const struct tls_server_options *o, int64_t wall_ms, struct tls
         return err_set(err, -ENOMEM, "TLS: %s", tls_error_text());
     r = ctx_setup(set.ctx, o, err);
     if (r == 0)
-        r = load_own(&set, o, wall_ms, err);
+        r = load_server_cert(&set, o, wall_ms, err);
     if (r == 0)
-        r = load_clients(&set, o, err);
+        r = load_client_ca(&set, o, err);
     if (r < 0) {
-        tls_set_clear(&set);
+        tls_credentials_clear(&set);
         return r;
     }
     *ret = set;
     return 0;
 }
 
-void tls_set_clear(struct tls_set *set)
+void tls_credentials_clear(struct tls_credentials *set)
 {
     SSL_CTX_free(set->ctx);
-    *set = (struct tls_set){0};
+    *set = (struct tls_credentials){0};
 }

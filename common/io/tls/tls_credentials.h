@@ -4,26 +4,26 @@
 
 #include "common/io/tls/tls_server.h"
 
-struct tls_set {
+struct tls_credentials {
     SSL_CTX *ctx;
     /* CAs and CRLs for verifying clients, owned by ctx. NULL if clients are not verified. */
     X509_STORE *clients;
     int64_t cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
-    bool cert_in_time;
+    bool cert_valid_now;
 };
 
 /* Loads the credentials into a new SSL_CTX. The strings in `options` are not used after the
  * call. */
-MUST_CHECK int tls_set_load(const struct tls_server_options *options, int64_t wall_ms,
-                            struct tls_set *ret, struct err *err);
-void tls_set_clear(struct tls_set *set);
+MUST_CHECK int tls_credentials_load(const struct tls_server_options *options, int64_t wall_ms,
+                                    struct tls_credentials *ret, struct err *err);
+void tls_credentials_clear(struct tls_credentials *set);
 
 /* Reads all CRLs in a PEM file. Fails if the file contains no CRL. The caller owns the stack. */
 MUST_CHECK int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct err *err);
 
 /* Saves the certificate that failed verification for tls_server_shown, because OpenSSL discards it.
  * Call this from the verify callback. */
-void tls_refused_keep(X509_STORE_CTX *ctx);
+void tls_save_rejected_cert(X509_STORE_CTX *ctx);
 
 int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or invalid. */
 /* Returns the oldest error in OpenSSL's queue and clears the queue. */
@@ -32,7 +32,7 @@ const char *tls_error_text(void);
 struct tls_server {
     struct loop *loop;
     struct tls_server_options o; /* The server owns copies of the strings. */
-    struct tls_set set;
+    struct tls_credentials set;
     struct tls_server_info info;
     struct tls_watch *watch;
     const struct revocations *revocations; /* Borrowed, and may be NULL. */

@@ -27,7 +27,7 @@ static void text_copy(char *ret, size_t ret_n, const unsigned char *p, int n)
     ret[n] = '\0';
 }
 
-static void common_name_take(struct tls_peer *peer, X509 *cert)
+static void read_common_name(struct tls_peer *peer, X509 *cert)
 {
     const X509_NAME *subject = X509_get_subject_name(cert);
     int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
@@ -43,7 +43,7 @@ static void common_name_take(struct tls_peer *peer, X509 *cert)
     OPENSSL_free(text);
 }
 
-static void serial_take(char ret[48], X509 *cert)
+static void read_serial(char ret[48], X509 *cert)
 {
     BIGNUM *number = ASN1_INTEGER_to_BN(X509_get0_serialNumber(cert), NULL);
     char *text = number != NULL ? BN_bn2hex(number) : NULL;
@@ -94,8 +94,8 @@ static bool san_allowed(const struct tls_server_options *o, const char *text)
     return o->allowed_sans_n == 0;
 }
 
-static int sans_take(const struct tls_server_options *o, struct tls_peer *peer, X509 *cert,
-                     struct err *err)
+static int read_and_check_sans(const struct tls_server_options *o, struct tls_peer *peer,
+                               X509 *cert, struct err *err)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
     bool allowed = o->allowed_sans_n == 0;
@@ -118,7 +118,7 @@ static int sans_take(const struct tls_server_options *o, struct tls_peer *peer, 
 }
 
 /* Returns the earliest expiry time of any certificate in the verified chain. */
-static int64_t chain_ends_ms(SSL *ssl, X509 *cert)
+static int64_t chain_expiry_ms(SSL *ssl, X509 *cert)
 {
     STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
     int64_t ends_ms = asn1_wall_ms(X509_get0_notAfter(cert));
@@ -135,11 +135,11 @@ static int peer_fill(struct tls_server *t, SSL *ssl, struct tls_peer *peer, X509
     int r;
 
     peer->verified = t->set.clients != NULL;
-    peer->ends_wall_ms = peer->verified ? chain_ends_ms(ssl, cert) : TIME_NEVER;
+    peer->ends_wall_ms = peer->verified ? chain_expiry_ms(ssl, cert) : TIME_NEVER;
     peer->state->chain = sent != NULL ? X509_chain_up_ref(sent) : NULL;
-    common_name_take(peer, cert);
-    serial_take(peer->serial, cert);
-    r = sans_take(&t->o, peer, cert, err);
+    read_common_name(peer, cert);
+    read_serial(peer->serial, cert);
+    r = read_and_check_sans(&t->o, peer, cert, err);
     if (r == 0 && t->o.trust_domain != NULL)
         r = identity_from_x509(cert, str_from(t->o.trust_domain), &peer->identity, err);
     return r;
@@ -194,7 +194,7 @@ static void free_cert(void *parent UNUSED, void *cert, CRYPTO_EX_DATA *data UNUS
     X509_free(cert);
 }
 
-static int refused_index(void)
+static int rejected_cert_index(void)
 {
     static int index = -1;
 
@@ -203,19 +203,19 @@ static int refused_index(void)
     return index;
 }
 
-void tls_refused_keep(X509_STORE_CTX *ctx)
+void tls_save_rejected_cert(X509_STORE_CTX *ctx)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(ctx, SSL_get_ex_data_X509_STORE_CTX_idx());
     X509 *cert = X509_STORE_CTX_get0_cert(ctx);
 
-    if (ssl == NULL || cert == NULL || SSL_get_ex_data(ssl, refused_index()) != NULL)
+    if (ssl == NULL || cert == NULL || SSL_get_ex_data(ssl, rejected_cert_index()) != NULL)
         return;
     X509_up_ref(cert);
-    if (SSL_set_ex_data(ssl, refused_index(), cert) != 1)
+    if (SSL_set_ex_data(ssl, rejected_cert_index(), cert) != 1)
         X509_free(cert);
 }
 
-static void name_take(char *ret, size_t ret_n, const X509_NAME *name)
+static void format_name(char *ret, size_t ret_n, const X509_NAME *name)
 {
     BIO *bio = BIO_new(BIO_s_mem());
     char *text;
@@ -229,7 +229,7 @@ static void name_take(char *ret, size_t ret_n, const X509_NAME *name)
     BIO_free(bio);
 }
 
-static void uri_take(char *ret, size_t ret_n, X509 *cert)
+static void read_first_uri(char *ret, size_t ret_n, X509 *cert)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
 
@@ -245,20 +245,20 @@ static void uri_take(char *ret, size_t ret_n, X509 *cert)
 
 bool tls_server_shown(const SSL *ssl, struct tls_shown *ret)
 {
-    long verdict = SSL_get_verify_result(ssl);
-    X509 *cert = SSL_get_ex_data(ssl, refused_index());
+    long verify_result = SSL_get_verify_result(ssl);
+    X509 *cert = SSL_get_ex_data(ssl, rejected_cert_index());
 
     if (cert == NULL)
         cert = SSL_get0_peer_certificate(ssl);
     if (cert == NULL)
         return false;
-    *ret = (struct tls_shown){.why = verdict != X509_V_OK ? X509_verify_cert_error_string(verdict)
-                                                          : NULL};
-    uri_take(ret->subject, sizeof(ret->subject), cert);
+    *ret = (struct tls_shown){
+        .why = verify_result != X509_V_OK ? X509_verify_cert_error_string(verify_result) : NULL};
+    read_first_uri(ret->subject, sizeof(ret->subject), cert);
     if (ret->subject[0] == '\0')
-        name_take(ret->subject, sizeof(ret->subject), X509_get_subject_name(cert));
-    name_take(ret->issuer, sizeof(ret->issuer), X509_get_issuer_name(cert));
-    serial_take(ret->serial, cert);
+        format_name(ret->subject, sizeof(ret->subject), X509_get_subject_name(cert));
+    format_name(ret->issuer, sizeof(ret->issuer), X509_get_issuer_name(cert));
+    read_serial(ret->serial, cert);
     return true;
 }
 
@@ -311,7 +311,7 @@ int tls_peer_check(struct tls_server *t, struct tls_peer *peer, int64_t wall_ms,
         return r;
     r = verify_again(t, peer, wall_ms, err);
     if (r == 0)
-        r = sans_take(&t->o, peer, peer->state->cert, err);
+        r = read_and_check_sans(&t->o, peer, peer->state->cert, err);
     if (r == 0)
         peer->state->generation = t->info.generation;
     return r;

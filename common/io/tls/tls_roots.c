@@ -58,7 +58,7 @@ static void anchors_clear(struct anchors *a)
     free(a->v);
 }
 
-static bool has(const struct anchors *a, const struct der *der)
+static bool anchors_contain(const struct anchors *a, const struct der *der)
 {
     VEC_EACH (a, struct der, it) {
         if (it->n == der->n && memcmp(it->p, der->p, (size_t)der->n) == 0)
@@ -74,7 +74,7 @@ static bool add_one(struct anchors *a, const char *type, struct der der)
     const unsigned char *p = der.p;
     X509 *cert = NULL;
 
-    if (has(a, &der)) {
+    if (anchors_contain(a, &der)) {
         OPENSSL_free(der.p);
         return true;
     }
@@ -91,7 +91,7 @@ static bool add_one(struct anchors *a, const char *type, struct der der)
     return added;
 }
 
-static size_t add_text(struct anchors *a, struct str pem)
+static size_t add_pem(struct anchors *a, struct str pem)
 {
     BIO *bio = BIO_new_mem_buf(pem.p, (int)pem.n);
     size_t n = 0;
@@ -118,7 +118,7 @@ static size_t add_text(struct anchors *a, struct str pem)
 size_t tls_anchors_add(X509_STORE *store, struct str pem)
 {
     struct anchors a = {.store = store};
-    size_t n = add_text(&a, pem);
+    size_t n = add_pem(&a, pem);
 
     anchors_clear(&a);
     return n;
@@ -126,7 +126,7 @@ size_t tls_anchors_add(X509_STORE *store, struct str pem)
 
 /* ---- System certificate files ---- */
 
-static const char *setting(const char *name)
+static const char *getenv_nonempty(const char *name)
 {
     const char *value = getenv(name);
 
@@ -137,7 +137,7 @@ static const char *setting(const char *name)
  * set. */
 static void each_directory(void (*fn)(const char *path, void *arg), void *arg)
 {
-    const char *list = setting("SSL_CERT_DIR");
+    const char *list = getenv_nonempty("SSL_CERT_DIR");
     struct str rest = str_from(list != NULL ? list : directories);
 
     for (;;) {
@@ -158,7 +158,7 @@ static size_t add_file(struct anchors *a, const char *path, struct err *err)
     size_t n = 0;
 
     if (file_read_regular(path, PEM_BYTES_MAX, &text, err) == 0) {
-        n = add_text(a, buf_str(&text));
+        n = add_pem(a, buf_str(&text));
         if (n == 0)
             err_set(err, -EINVAL, "%s: holds no certificate", path);
     }
@@ -168,7 +168,7 @@ static size_t add_file(struct anchors *a, const char *path, struct err *err)
 
 static void add_bundle(struct anchors *a)
 {
-    const char *path = setting("SSL_CERT_FILE");
+    const char *path = getenv_nonempty("SSL_CERT_FILE");
     struct err err = {0};
 
     if (path != NULL) {
@@ -185,7 +185,7 @@ static void add_bundle(struct anchors *a)
 
 /* Returns true for a symbolic link to a file in the same directory. c_rehash creates such a link
  * for every certificate. */
-static bool is_second_name(const char *path)
+static bool is_rehash_link(const char *path)
 {
     char to[4096];
     ssize_t n = readlink(path, to, sizeof(to));
@@ -200,7 +200,7 @@ static void add_directory(const char *path, void *arg)
     struct err err;
 
     if (dir == NULL) {
-        if (setting("SSL_CERT_DIR") != NULL)
+        if (getenv_nonempty("SSL_CERT_DIR") != NULL)
             log_warn("a directory of SSL_CERT_DIR can't be read", KV("directory", path),
                      KV("err", strerror(errno)));
         return;
@@ -209,7 +209,7 @@ static void add_directory(const char *path, void *arg)
         struct buf file CLEARED = BUF_EMPTY;
 
         buf_add_fmt(&file, "%s/%s", path, entry->d_name);
-        if (entry->d_name[0] != '.' && !is_second_name(file.p))
+        if (entry->d_name[0] != '.' && !is_rehash_link(file.p))
             (void)add_file(arg, file.p, &err);
     }
     closedir(dir);
@@ -217,7 +217,7 @@ static void add_directory(const char *path, void *arg)
 
 /* ---- Caching ---- */
 
-static void add_mark(const char *path, void *key)
+static void append_stamp(const char *path, void *key)
 {
     struct file_mark m;
 
@@ -226,15 +226,15 @@ static void add_mark(const char *path, void *key)
                 (intmax_t)m.size, (intmax_t)m.modified.tv_sec, m.modified.tv_nsec);
 }
 
-static void state_take(struct buf *key)
+static void build_cache_key(struct buf *key)
 {
-    const char *file = setting("SSL_CERT_FILE");
+    const char *file = getenv_nonempty("SSL_CERT_FILE");
 
     if (file != NULL)
-        add_mark(file, key);
+        append_stamp(file, key);
     for (size_t i = 0; file == NULL && i < ARRAY_SIZE(bundles); i++)
-        add_mark(bundles[i], key);
-    each_directory(add_mark, key);
+        append_stamp(bundles[i], key);
+    each_directory(append_stamp, key);
 }
 
 X509_STORE *tls_roots(void)
@@ -244,7 +244,7 @@ X509_STORE *tls_roots(void)
     struct anchors a = {0};
     struct buf now = BUF_EMPTY;
 
-    state_take(&now);
+    build_cache_key(&now);
     if (store != NULL && str_eq(buf_str(&now), buf_str(&state))) {
         buf_clear(&now);
         return store;

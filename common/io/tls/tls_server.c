@@ -20,7 +20,7 @@ struct tls_watch {
     int64_t failed_mono_ms;       /* Time of the last failed reload. */
 };
 
-static void marks_take(const struct tls_server *t, struct file_mark ret[FILES])
+static void stamps_read(const struct tls_server *t, struct file_mark ret[FILES])
 {
     const char *const names[FILES] = {t->o.cert_file, t->o.key_file, t->o.ca_file, t->o.crl_file};
 
@@ -28,7 +28,7 @@ static void marks_take(const struct tls_server *t, struct file_mark ret[FILES])
         file_mark_take(names[i], &ret[i]);
 }
 
-static bool marks_eq(const struct file_mark a[FILES], const struct file_mark b[FILES])
+static bool stamps_eq(const struct file_mark a[FILES], const struct file_mark b[FILES])
 {
     for (size_t i = 0; i < FILES; i++)
         if (!file_mark_eq(&a[i], &b[i]))
@@ -36,9 +36,10 @@ static bool marks_eq(const struct file_mark a[FILES], const struct file_mark b[F
     return true;
 }
 
-static void set_swap(struct tls_server *t, struct tls_set *set)
+static void credentials_activate(struct tls_server *t, struct tls_credentials *set)
 {
-    tls_set_clear(&t->set); /* Open connections keep their own references to the old SSL_CTX. */
+    tls_credentials_clear(
+        &t->set); /* Open connections keep their own references to the old SSL_CTX. */
     t->set = *set;
     t->info.generation++;
     t->info.client_auth = t->o.client_auth;
@@ -47,13 +48,13 @@ static void set_swap(struct tls_server *t, struct tls_set *set)
     t->info.crl_ends_wall_ms = set->crl_ends_wall_ms;
 }
 
-static int set_try(struct tls_server *t, const struct tls_server_options *o, struct tls_set *ret,
-                   struct err *err)
+static int credentials_load(struct tls_server *t, const struct tls_server_options *o,
+                            struct tls_credentials *ret, struct err *err)
 {
-    int r = tls_set_load(o, clock_wall_ms(), ret, err);
+    int r = tls_credentials_load(o, clock_wall_ms(), ret, err);
 
-    if (r == 0 && !ret->cert_in_time && t->info.generation > 0) {
-        tls_set_clear(ret);
+    if (r == 0 && !ret->cert_valid_now && t->info.generation > 0) {
+        tls_credentials_clear(ret);
         r = err_set(err, -EKEYEXPIRED, "our own certificate is expired or not valid yet");
     }
     return r;
@@ -70,13 +71,13 @@ static void reload_failed(struct tls_server *t, const struct err *err)
 
 int tls_server_reload(struct tls_server *t, struct err *err)
 {
-    struct tls_set set;
+    struct tls_credentials set;
     struct err e;
     int r;
 
-    marks_take(t, t->watch->seen);
+    stamps_read(t, t->watch->seen);
     t->info.reloads++;
-    r = set_try(t, &t->o, &set, &e);
+    r = credentials_load(t, &t->o, &set, &e);
     if (r < 0) {
         reload_failed(t, &e);
         if (err != NULL)
@@ -84,7 +85,7 @@ int tls_server_reload(struct tls_server *t, struct err *err)
         return r;
     }
     load_state_taken(&t->info.load);
-    set_swap(t, &set);
+    credentials_activate(t, &set);
     log_info("certificates reloaded", KV("ends_ms", t->info.cert_ends_wall_ms),
              KV("generation", t->info.generation));
     return 0;
@@ -92,11 +93,11 @@ int tls_server_reload(struct tls_server *t, struct err *err)
 
 int tls_server_poll(struct tls_server *t, struct err *err)
 {
-    struct file_mark marks[FILES];
+    struct file_mark stamps[FILES];
     int r;
 
-    marks_take(t, marks);
-    if (marks_eq(marks, t->watch->seen) &&
+    stamps_read(t, stamps);
+    if (stamps_eq(stamps, t->watch->seen) &&
         (!load_state_fails(&t->info.load) || clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
         return 0;
     r = tls_server_reload(t, err);
@@ -114,12 +115,12 @@ static void on_poll(void *arg)
 
 /* ---- Options ---- */
 
-static const char *copy(const char *s)
+static const char *strdup_or_null(const char *s)
 {
     return s != NULL ? xstrdup(s) : NULL;
 }
 
-static void give(const char *s)
+static void free_const(const char *s)
 {
     union {
         const char *from;
@@ -136,16 +137,16 @@ static void options_copy(struct tls_server_options *to, const struct tls_server_
     for (size_t i = 0; i < o->allowed_sans_n; i++)
         sans[i] = xstrdup(o->allowed_sans[i]);
     *to = *o;
-    to->trust_domain = copy(o->trust_domain);
-    to->cert_file = copy(o->cert_file);
-    to->key_file = copy(o->key_file);
-    to->ca_file = copy(o->ca_file);
-    to->cert_pem = copy(o->cert_pem);
-    to->key_pem = copy(o->key_pem);
-    to->ca_pem = copy(o->ca_pem);
-    to->crl_file = copy(o->crl_file);
-    to->ciphers = copy(o->ciphers);
-    to->groups = copy(o->groups);
+    to->trust_domain = strdup_or_null(o->trust_domain);
+    to->cert_file = strdup_or_null(o->cert_file);
+    to->key_file = strdup_or_null(o->key_file);
+    to->ca_file = strdup_or_null(o->ca_file);
+    to->cert_pem = strdup_or_null(o->cert_pem);
+    to->key_pem = strdup_or_null(o->key_pem);
+    to->ca_pem = strdup_or_null(o->ca_pem);
+    to->crl_file = strdup_or_null(o->crl_file);
+    to->ciphers = strdup_or_null(o->ciphers);
+    to->groups = strdup_or_null(o->groups);
     to->allowed_sans = sans;
     if (to->trust_domain != NULL)
         to->client_auth = TLS_REQUIRE_AND_VERIFY_CLIENT_CERT;
@@ -159,18 +160,18 @@ static void options_clear(struct tls_server_options *o)
     } sans = {o->allowed_sans};
 
     for (size_t i = 0; i < o->allowed_sans_n; i++)
-        give(o->allowed_sans[i]);
+        free_const(o->allowed_sans[i]);
     free(sans.to);
-    give(o->trust_domain);
-    give(o->cert_file);
-    give(o->key_file);
-    give(o->ca_file);
-    give(o->cert_pem);
-    give(o->key_pem);
-    give(o->ca_pem);
-    give(o->crl_file);
-    give(o->ciphers);
-    give(o->groups);
+    free_const(o->trust_domain);
+    free_const(o->cert_file);
+    free_const(o->key_file);
+    free_const(o->ca_file);
+    free_const(o->cert_pem);
+    free_const(o->key_pem);
+    free_const(o->ca_pem);
+    free_const(o->crl_file);
+    free_const(o->ciphers);
+    free_const(o->groups);
     *o = (struct tls_server_options){0};
 }
 
@@ -178,13 +179,13 @@ int tls_server_change(struct tls_server *t, const struct tls_server_options *opt
                       struct err *err)
 {
     struct tls_server_options o, old = t->o, wanted = *options;
-    struct tls_set set;
+    struct tls_credentials set;
     int r;
 
     wanted.trust_domain = t->o.trust_domain;
     options_copy(&o, &wanted);
     t->info.reloads++;
-    r = set_try(t, &o, &set, err);
+    r = credentials_load(t, &o, &set, err);
     if (r < 0) {
         t->info.reloads_failed++;
         options_clear(&o);
@@ -192,9 +193,9 @@ int tls_server_change(struct tls_server *t, const struct tls_server_options *opt
     }
     t->o = o;
     options_clear(&old);
-    marks_take(t, t->watch->seen);
+    stamps_read(t, t->watch->seen);
     load_state_taken(&t->info.load);
-    set_swap(t, &set);
+    credentials_activate(t, &set);
     return 0;
 }
 
@@ -204,7 +205,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
                    struct tls_server **ret, struct err *err)
 {
     struct tls_server *t;
-    struct tls_set set;
+    struct tls_credentials set;
     int r;
 
     if (options->trust_domain != NULL && !trust_domain_valid(str_from(options->trust_domain)))
@@ -215,18 +216,18 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
     t->watch = xcalloc(1, sizeof(*t->watch));
     loop_timer_init(&t->watch->timer, loop, on_poll, t);
     options_copy(&t->o, options);
-    marks_take(t, t->watch->seen);
-    r = set_try(t, &t->o, &set, err);
+    stamps_read(t, t->watch->seen);
+    r = credentials_load(t, &t->o, &set, err);
     if (r < 0) {
         tls_server_free(t);
         return r;
     }
     /* Only log the error, because the daemon must start as long as it can still page. */
-    if (!set.cert_in_time)
+    if (!set.cert_valid_now)
         log_error("our own certificate is expired or not valid yet",
                   KV("file", t->o.cert_file != NULL ? t->o.cert_file : "inline"),
                   KV("ends_ms", set.cert_ends_wall_ms));
-    set_swap(t, &set);
+    credentials_activate(t, &set);
     if (loop != NULL)
         loop_timer_set(&t->watch->timer, loop_enter(loop).mono_ms + TLS_SERVER_POLL_MS);
     *ret = t;
@@ -238,7 +239,7 @@ void tls_server_free(struct tls_server *t)
     if (t == NULL)
         return;
     loop_timer_cancel(&t->watch->timer);
-    tls_set_clear(&t->set);
+    tls_credentials_clear(&t->set);
     options_clear(&t->o);
     free(t->watch);
     free(t);
