@@ -1,7 +1,14 @@
-/* config_probe [-c|-u] FILE…: what we say of configuration files, for test_config_conformance.py.
- * For each file a line "FILE valid" or "FILE invalid: first mistake | next …"; with -t the
- * configuration in force follows. With -m N, N mutants of each file are judged instead: they may be
- * good or bad, but nothing may crash, refuse without a word, or read back as something else. */
+/* Validates configuration files for test_config_conformance.py.
+ *
+ *     config_probe [-c|-u] [-t] [-m N] FILE...
+ *
+ * For each file, it prints "FILE valid" or "FILE invalid: first error | next error". -c and -u
+ * select the classic and the UTF-8 matcher syntax. With -t, it also prints the effective
+ * configuration.
+ *
+ * With -m N, it checks N random mutations of each file instead. A mutation may be valid or invalid,
+ * but it must not cause a crash, be rejected without an error message, or change when it is printed
+ * and parsed again. */
 #include "common/core/config/am_config.h"
 #include "tests/lib/config_again.h"
 
@@ -59,11 +66,12 @@ static bool judge(const char *path, struct str text, enum matcher_mode mode, boo
     return good;
 }
 
-/* ---- mutants ---- */
+/* ---- Mutations ---- */
 
 static uint64_t seed;
 
-static size_t below(size_t n) /* xorshift: the same mutants everywhere */
+/* Returns a random number below n. Uses xorshift to get the same mutations on every platform. */
+static size_t below(size_t n)
 {
     seed ^= seed << 13;
     seed ^= seed >> 7;
@@ -71,8 +79,8 @@ static size_t below(size_t n) /* xorshift: the same mutants everywhere */
     return n > 0 ? (size_t)(seed % n) : 0;
 }
 
-/* What people get wrong: a line lost, doubled, indented anew; a value emptied, quoted or replaced.
- */
+/* Copies the text to `to` with a typical editing error in one random line. The line is deleted,
+ * indented, duplicated or truncated, or its value is replaced. */
 static void mutate(struct buf *to, struct str text)
 {
     static const char *const values[] = {"null",       "''",

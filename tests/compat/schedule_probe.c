@@ -1,7 +1,11 @@
-/* schedule_probe GLOBAL.YML OVERRIDES FROM TO: who is on call by each schedule in [FROM, TO),
- * minutes since the epoch; for test_schedules.py. Prints "SCHEDULE FROM UNTIL USER" for each time
- * that one answer speaks of, "-" for nobody. Each line of OVERRIDES is "FROM TO USER INSTEAD
- * SWAP", with - for whoever it is, and 1 or 0. */
+/* Prints who is on call in each schedule during [FROM, TO), for test_schedules.py. All times are in
+ * minutes since the Unix epoch.
+ *
+ *     schedule_probe GLOBAL.YML OVERRIDES FROM TO
+ *
+ * The output has one line "SCHEDULE FROM UNTIL USER" per shift, where USER is "-" if no user is on
+ * call. Each line of the OVERRIDES file has the form "FROM TO USER INSTEAD SWAP". INSTEAD is the
+ * user to replace, or "-" for any user, and SWAP is 1 or 0. */
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/config/config.h"

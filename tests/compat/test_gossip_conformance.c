@@ -1,6 +1,7 @@
-/* Reads every datagram and conversation of the folder gossip/ in the one that TOCSIN_CONFORMANCE
- * names, and writes it again: to the same bytes, compression included, where a real node made it.
- * Passes without the folder. */
+/* Tests the gossip wire format against the test vectors in $TOCSIN_CONFORMANCE/gossip. Each
+ * datagram and TCP conversation is decoded and encoded again. If it was captured from a real node,
+ * the result must be identical, including compression. The test is skipped if the variable is not
+ * set. */
 #include "tests/lib/test.h"
 
 #include "common/base/err.h"
@@ -79,7 +80,7 @@ static void add_compressed(struct buf *b, struct str plain)
     buf_clear(&packed);
 }
 
-/* ---- datagrams ---- */
+/* ---- Datagrams ---- */
 
 static struct str label_of(struct str datagram)
 {
@@ -138,7 +139,7 @@ static void check_datagram(const char *name, struct str bytes, bool exact)
     assert_bytes(name, write_again(name, label_of(bytes), &once_more), again);
 }
 
-/* ---- conversations ---- */
+/* ---- TCP conversations ---- */
 
 static struct str write_message(const char *name, const struct conn_message *m)
 {
@@ -204,10 +205,10 @@ static void check_conversation(const char *name, struct str bytes, bool from_dia
     }
 }
 
-/* ---- TLS: the same in frames, of which only the message matters here ---- */
+/* ---- TLS captures, where datagrams are wrapped in frames ---- */
 
-static struct str
-message_of(struct str frame) /* field 4 of a MemberlistMessage; its lengths < 2^14 */
+/* Returns the payload (field 4) of a MemberlistMessage frame. Lengths must be below 2^14. */
+static struct str message_of(struct str frame)
 {
     for (size_t at = 0; at + 1 < frame.n;) {
         uint8_t tag = (uint8_t)frame.p[at++];
@@ -234,7 +235,8 @@ static size_t check_tls_side(const char *name, struct str bytes, bool from_diall
         struct str message = message_of(str_sub(bytes, at + 4, at + 4 + n));
 
         at += 4 + n;
-        if (message.n == 0) /* STREAM: the rest is a conversation */
+        /* A frame without a payload has type STREAM, and the remaining bytes are a conversation. */
+        if (message.n == 0)
             break;
         check_datagram(name, message, true);
         packets++;
@@ -262,7 +264,7 @@ static void check_tls(const char *name)
     buf_clear(&sides[1]);
 }
 
-/* ---- all of them ---- */
+/* ---- Running all test vectors ---- */
 
 static const struct {
     const char *name, *why;
@@ -271,7 +273,8 @@ static const struct {
     {"n10-compress-in-compress.hex", "an envelope within another, out of order"},
     {"t08-errmsg.c2s.hex", "the other side encrypts, which this one does not"},
 };
-/* Made by hand, in forms that we read but do not write. */
+/* Name prefixes of handwritten vectors that use encodings that tocsin accepts but never produces,
+ * so they do not round-trip byte for byte. */
 static const char *const inexact[] = {"n02-", "n03-", "t11-v2-integer-forms-accepted.c2s",
                                       "t15-version-mismatch.c2s"};
 

@@ -1,6 +1,7 @@
-/* What real Alertmanagers gossiped, from the folder that TOCSIN_CONFORMANCE names (passes without
- * it): every silence and every notification log entry in gossip/ is read and written again, byte
- * for byte. The envelopes around them are peeled off here, as far as the captures need it. */
+/* Tests the record formats against gossip traffic captured from real Alertmanagers. Every silence
+ * and notification log entry in $TOCSIN_CONFORMANCE/gossip is decoded and encoded again, and the
+ * bytes must match. This file has a minimal decoder for the envelopes that occur in the captures.
+ * The test is skipped if the variable is not set. */
 #include "tests/lib/test.h"
 
 #include "common/core/gossip/wire/nflog_record.h"
@@ -15,7 +16,7 @@ enum { COMPOUND = 7, USER = 8, COMPRESS = 9, CRC = 12, PUSH_PULL = 6, LABEL = 24
 
 static struct {
     struct arena *arena;
-    const char *name; /* of the file at hand */
+    const char *name; /* Name of the file being checked. */
     size_t silences, entries, sorted, refused;
 } run;
 
@@ -24,7 +25,7 @@ static unsigned byte_at(struct str s, size_t i)
     return i < s.n ? (uint8_t)s.p[i] : 0;
 }
 
-/* ---- LZW: least significant bit first, eight-bit literals ---- */
+/* ---- LZW decoder (least significant bit first, 8-bit literals) ---- */
 
 struct lzw {
     uint16_t prefix[4096];
@@ -68,7 +69,9 @@ static void lzw_decode(struct str in, struct buf *out)
         }
         if (last < 4096 && next < 4096)
             z.prefix[next] = (uint16_t)last;
-        if (code == next && last < 4096) { /* its first byte is its last one, too */
+        if (code == next && last < 4096) {
+            /* The code is not in the table yet. It stands for the previous string plus that
+             * string's first byte. */
             lzw_put(&z, last, out);
             z.suffix[next] = (uint8_t)out->p[at];
             buf_add_char(out, out->p[at]);
@@ -84,7 +87,7 @@ static void lzw_decode(struct str in, struct buf *out)
     }
 }
 
-/* ---- records ---- */
+/* ---- Records ---- */
 
 static bool one_annotation_at_most(const struct silence *s)
 {
@@ -147,10 +150,10 @@ static void check_part(const struct part *p)
     assert_null(fault.why);
 }
 
-/* ---- envelopes ---- */
+/* ---- Envelopes ---- */
 
-/* The unsigned number, or the length of the text, that stands behind this key of a msgpack map; *at
- * moves behind it. */
+/* Finds `key` in a msgpack map and returns its value if that is an unsigned integer, or its length
+ * if it is a string. Sets *at to the offset just after the integer or length. */
 static size_t msgpack_number(struct str s, const char *key, size_t *at)
 {
     size_t n = strlen(key), size = 0, value = 0;
@@ -229,7 +232,7 @@ static void check_push_pull(struct str s)
     struct err err = {0};
 
     assert_true(n <= s.n);
-    full_state_begin(&f, str_sub(s, s.n - n, s.n)); /* the state is the end of the message */
+    full_state_begin(&f, str_sub(s, s.n - n, s.n)); /* The state is at the end of the message. */
     while (full_state_next(&f, &p))
         check_part(&p);
     if (full_state_result(&f, &err) < 0)
@@ -254,7 +257,8 @@ static void peel(struct str s, unsigned depth)
         peel_compound(s, depth);
         break;
     case USER:
-        if (byte_at(s, 1) == 0x81) { /* in a stream, with its length before it */
+        if (byte_at(s, 1) == 0x81) {
+            /* In a TCP stream, a user message is preceded by its length. */
             size_t at, n = msgpack_number(s, "UserMsgLen", &at);
 
             check_user(str_sub(s, at, at + n));
@@ -324,7 +328,8 @@ static void every_record_is_written_as_it_was_read(void **state)
     printf(
         "%zu silences, %zu of them with annotations in another order; %zu entries; %zu refused\n",
         run.silences, run.sorted, run.entries, run.refused);
-    assert_int_equal(run.refused, 1); /* the one whose comment is no UTF-8 */
+    /* One captured silence has a comment that is invalid UTF-8. */
+    assert_int_equal(run.refused, 1);
     assert_true(run.silences > 60 && run.entries >= 4);
 }
 

@@ -1,5 +1,5 @@
-/* Runs the cases of templates.json in the folder that TOCSIN_CONFORMANCE names, and passes without
- * it. All must pass. */
+/* Tests the template engine against the cases in $TOCSIN_CONFORMANCE/templates.json, all of which
+ * must pass. The test is skipped if the variable is not set. */
 #include "tests/lib/test.h"
 
 #include "common/base/hash.h"
@@ -185,7 +185,8 @@ static bool judge(struct json_object *datasets, struct json_object *c)
     struct err err = {0};
     int rc = render(a, datasets, c, &got, &err);
 
-    if (str_eq_c(text_of(c, "id"), "am-join-any")) /* an error before Alertmanager 0.35 */
+    /* The case expects an error, but this template is valid since Alertmanager 0.35. */
+    if (str_eq_c(text_of(c, "id"), "am-join-any"))
         good = rc == 0 && str_eq_c(got, "a,b");
     else if (want_error)
         good = rc < 0 && str_contains(str_from(err.text), text_of(c, "error_contains"));

@@ -1,6 +1,10 @@
-/* Copies a folder's history.db into PostgreSQL as tocsin-global does, for tests that kill it often.
- * usage: copy_history FOLDER NODE DSN_FILE [RETENTION_S]. For each line on stdin it prints its
- * metrics and an empty line; it ends with stdin. */
+/* Copies the history.db in a directory to PostgreSQL in the same way as tocsin-global. Tests use
+ * this program to kill the copying process repeatedly.
+ *
+ *     copy_history DIRECTORY NODE DSN_FILE [RETENTION_S]
+ *
+ * For each newline on stdin, it prints its metrics followed by an empty line. It exits when stdin
+ * is closed. */
 #include "common/io/sys/log_writer.h"
 #include "global/io/history_copy.h"
 

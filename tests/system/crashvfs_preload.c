@@ -1,14 +1,16 @@
-/* libcrashvfs.so: preloaded into a daemon it makes tests/lib/crash_vfs.h SQLite's default VFS, so
- * that kill -9 does to the database what a power failure would: unsynced writes are gone.
+/* Builds libcrashvfs.so. When preloaded into a daemon, it makes the VFS in tests/lib/crash_vfs.h
+ * SQLite's default, so that kill -9 discards unsynced writes like a power failure. It is configured
+ * with environment variables:
  *
- *     CRASHVFS_SEED=7            draws repeat; otherwise a new seed each time
- *     CRASHVFS_CRASH_AFTER=500   kills the process within one of the next 500 writes and syncs
- *     CRASHVFS_WRITEBACK=1000    chance in 10000 that a write has some sector reach the file early
- *     CRASHVFS_IGNORE_SYNC=1     syncs do nothing, as with PRAGMA synchronous=OFF
- *     CRASHVFS_FULL_WHILE=PATH   writes fail as on a full disk while PATH exists
- *     CRASHVFS_STALL_WHILE=PATH  syncs hang while PATH exists
+ *     CRASHVFS_SEED=7            Makes the run reproducible. The default is a random seed.
+ *     CRASHVFS_CRASH_AFTER=500   Kills the process during one of the next 500 writes and syncs.
+ *     CRASHVFS_WRITEBACK=1000    Chance in 10,000 that a write flushes a sector before the sync.
+ *     CRASHVFS_IGNORE_SYNC=1     Ignores syncs, like PRAGMA synchronous=OFF.
+ *     CRASHVFS_FULL_WHILE=PATH   Writes fail as on a full disk while PATH exists.
+ *     CRASHVFS_STALL_WHILE=PATH  Syncs hang while PATH exists.
  *
- * Into a program built with AddressSanitizer it goes with ASAN_OPTIONS=verify_asan_link_order=0. */
+ * To preload it into a program built with AddressSanitizer, set
+ * ASAN_OPTIONS=verify_asan_link_order=0. */
 #include "tests/lib/crash_vfs.h"
 
 #include <signal.h>
@@ -46,7 +48,8 @@ __attribute__((constructor)) static void take_over(void)
     crash_vfs_full_while(getenv("CRASHVFS_FULL_WHILE"));
     crash_vfs_stall_while(getenv("CRASHVFS_STALL_WHILE"));
     crash_vfs_ignore_sync(env_number("CRASHVFS_IGNORE_SYNC", 0) != 0);
-    if (most > 0) /* splitmix64, so that neighbouring seeds die at different moments */
+    /* Mix the seed as in splitmix64, so that consecutive seeds crash at different points. */
+    if (most > 0)
         crash_vfs_crash_after(
             1 + ((seed + UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9) >> 20) % most,
             die);

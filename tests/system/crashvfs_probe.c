@@ -1,5 +1,8 @@
-/* Does libcrashvfs.so do what the tests with kill -9 rely on? A child with it preloaded commits
- * rows and is killed; the parent, without it, counts what is left. crashvfs_probe LIBRARY */
+/* Checks that libcrashvfs.so keeps synced writes and discards unsynced ones, which the kill -9
+ * tests rely on. A child process with the library preloaded commits rows and is killed. The parent,
+ * which runs without the library, counts the remaining rows.
+ *
+ *     crashvfs_probe LIBRARY */
 #include <signal.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -50,7 +53,8 @@ static int count(const char *path)
     return n;
 }
 
-/* Returns the rows left after the kill, or -1. */
+/* Runs the child on a new database. Returns the number of rows that survive the kill, or -1 on
+ * error. */
 static int run(const char *self, const char *library, const char *synchronous, const char *env)
 {
     char folder[] = "/tmp/tocsin-crashvfs-XXXXXX";

@@ -1,17 +1,20 @@
-/* A quiet time in the simulator's world, for the rules of deploy/monitoring: alerts come and go,
- * people acknowledge, and every node is upgraded once, one after the other. Nothing is wrong.
+/* Simulates a period of normal operation to produce metrics for testing the alerting rules in
+ * deploy/monitoring. Alerts fire and resolve, users acknowledge incidents, and the nodes are
+ * upgraded one at a time. No faults are injected.
  *
- *   quiet_week HOURS METRIC… writes what Prometheus would have scraped of these metrics, once a
- * minute: SERIES<tab>VALUE VALUE…, `_` while the node was down. Only the engines' own: the
- * simulator has no processes. `up` is there, too. */
+ *     quiet_week HOURS METRIC...
+ *
+ * It prints the samples that Prometheus would scrape once a minute, one series per line, as
+ * "SERIES<tab>VALUE VALUE ...". The value is `_` while the node is down. The output includes `up`
+ * and the requested engine metrics. Process metrics are not available in the simulator. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define START_MS (2 * MS_PER_MIN) /* the nodes have met */
-#define DOWN_MS (2 * MS_PER_MIN)  /* an upgrade, and a slow one */
-#define ALERTS 6                  /* a site */
+#define START_MS (2 * MS_PER_MIN) /* Time by which the nodes have found each other. */
+#define DOWN_MS (2 * MS_PER_MIN)  /* Downtime of a node during a slow upgrade. */
+#define ALERTS 6                  /* Number of alerts per site. */
 
 struct series {
     char *name;
@@ -57,7 +60,7 @@ static void add(const char *name, struct str value)
     }
 }
 
-/* The series' name with the labels that the target has in Prometheus. */
+/* Records a sample from a node, adding the target labels that Prometheus would attach. */
 static void add_of_node(const struct sim_node *n, struct str metric, struct str labels,
                         struct str value)
 {
@@ -83,7 +86,9 @@ static void on_metrics(struct sim *s, struct sim_call *c, enum send_outcome outc
 
         if (!is_wanted(metric))
             continue;
-        if (brace < line.n) { /* a label's value has no such brace here, but may have spaces */
+        if (brace < line.n) {
+            /* Label values can contain spaces but never a brace here, so look for the closing
+             * brace. */
             size_t end = str_find_char(line, '}');
 
             labels = str_sub(line, brace + 1, end);
@@ -109,7 +114,8 @@ static void on_scrape(struct sim *s, struct sim_event *e)
     sim_file(s, s->now + MS_PER_MIN, on_scrape);
 }
 
-/* Ends within minutes, which is before the policy does. */
+/* Fires an alert and schedules its next occurrence. The alert resolves within 8 minutes, before the
+ * escalation policy is exhausted. */
 static void on_alert(struct sim *s, struct sim_event *e)
 {
     struct sim_alert *a = &s->alerts.v[e->a];

@@ -1,3 +1,4 @@
+/* Tests authenticated encryption of short secrets. */
 #include "tests/lib/test.h"
 
 #include "common/base/aead.h"

@@ -1,3 +1,4 @@
+/* Tests ASCII character classes, base64, base62 and URL escaping. */
 #include "common/base/ascii.h"
 
 #include "common/base/rand.h"
@@ -25,7 +26,7 @@ static void base64_is_read_as_go_reads_it(void **state UNUSED)
     static const struct {
         const char *text;
         bool for_url;
-        const char *want; /* NULL: wrong at that place */
+        const char *want; /* NULL if decoding must fail at the offset in the next member. */
         size_t wrong;
     } cases[] = {
         {"", false, "", 0},

@@ -1,3 +1,5 @@
+/* Tests the hash functions, checksums and random number generator, mostly against published test
+ * vectors. */
 #include "tests/lib/test.h"
 
 #include "common/base/hash.h"
@@ -5,7 +7,8 @@
 #include "common/base/rand.h"
 #include "common/base/utf8.h"
 
-/* Label sets as Prometheus hashes them: name 0xFF value 0xFF, names in byte order. */
+/* The inputs are label sets serialized as Prometheus does for hashing. Labels are sorted by name,
+ * and each name and value is followed by the byte 0xFF. */
 static void label_hashes_agree_with_the_ecosystem(void **state UNUSED)
 {
     static const struct {
@@ -39,8 +42,7 @@ static void label_hashes_agree_with_the_ecosystem(void **state UNUSED)
     }
 }
 
-/* xxhash's own sanity buffer: bytes 56..63 of a product chain; figures from its xsum_sanity_check.
- */
+/* The input buffer and the expected hashes come from xxHash's own self-test, xsum_sanity_check. */
 static void xxh64_agrees_with_its_own_vectors(void **state UNUSED)
 {
     static const struct {
@@ -94,7 +96,7 @@ static void crc32c_agrees_with_rfc_3720_and_chains(void **state UNUSED)
 
 static void sha256_and_hmac_agree_with_the_standards(void **state UNUSED)
 {
-    /* FIPS 180-2 appendix B.1; RFC 4231 case 2 */
+    /* The expected values are from FIPS 180-2 appendix B.1 and RFC 4231 test case 2. */
     static const uint8_t want[SHA256_BYTES] = {0x5b, 0xdc, 0xc1, 0x46, 0xbf, 0x60, 0x75, 0x4e,
                                                0x6a, 0x04, 0x24, 0x26, 0x08, 0x95, 0x75, 0xc7,
                                                0x5a, 0x00, 0x3f, 0x08, 0x9d, 0x27, 0x39, 0x83,
@@ -111,11 +113,12 @@ static void sha256_and_hmac_agree_with_the_standards(void **state UNUSED)
     assert_true(bytes_eq_const_time(mac, want, sizeof(mac)));
     mac[31] ^= 1;
     assert_false(bytes_eq_const_time(mac, want, sizeof(mac)));
-    hmac_sha256((struct str){0}, (struct str){0}, mac); /* an empty key is a key */
+    hmac_sha256((struct str){0}, (struct str){0}, mac); /* An empty key is valid. */
     assert_int_equal(mac[0], 0xb6);
 }
 
-/* RFC 1321: MD5("abc") = 900150983cd24fb0… */
+/* According to RFC 1321, MD5("abc") starts with 900150983cd2. md5_48 reads these six bytes as a
+ * little-endian number. */
 static void md5_48_takes_six_bytes(void **state)
 {
     (void)state;
@@ -144,7 +147,8 @@ static void rendezvous_spreads_keys_and_moves_few(void **state UNUSED)
 
 static void random_numbers_repeat_by_seed(void **state UNUSED)
 {
-    /* splitmix64 from 0 gives the state; xoshiro256** then these (reference implementation) */
+    /* The expected values come from the reference implementations of splitmix64, which expands seed
+     * 0 into the state, and xoshiro256**, which produces the output. */
     struct rand a, b;
     char one[37], two[37];
 

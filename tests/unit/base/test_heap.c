@@ -1,3 +1,4 @@
+/* Tests the heap that orders items by deadline. */
 #include "tests/lib/test.h"
 
 #include "common/base/heap.h"
@@ -7,11 +8,11 @@
 struct item {
     struct heap_node node;
     int64_t want_ms;
-    size_t put; /* when it was put in last */
+    size_t put; /* Step at which the item was last inserted. */
     bool in;
 };
 
-/* The next item as a plain search finds it. */
+/* Finds the item that should be at the top of the heap by linear search. */
 static struct item *expected_first(struct item *items, size_t n)
 {
     struct item *first = NULL;
@@ -70,7 +71,7 @@ static void equal_deadlines_come_in_the_order_they_were_put_in(void **state UNUS
         heap_remove(&h, &nodes[i]);
     }
     assert_true(heap_next_ms(&h) == TIME_NEVER);
-    heap_remove(&h, &nodes[0]); /* not in it: nothing happens */
+    heap_remove(&h, &nodes[0]); /* Removing a node that is not in the heap has no effect. */
     heap_clear(&h);
 }
 

@@ -1,3 +1,4 @@
+/* Tests the ID map with random insertions and removals. */
 #include "common/base/id_map.h"
 
 #include "common/base/rand.h"
@@ -14,7 +15,8 @@ static struct id_slot *find(const struct id_map *t, uint64_t id, uint64_t value)
     return p;
 }
 
-/* Three values have each id, and many begin at the table's end. */
+/* Returns the ID for a value. Three values share each ID, and many IDs map to the last slots of the
+ * table so that probing wraps around. */
 static uint64_t id_of(uint64_t value)
 {
     return value % 30 < 3 ? UINT32_MAX - value / 30 : value / 3 * 2654435761U;

@@ -1,4 +1,5 @@
-/* Arenas, buffers, vectors and errors: what is bounded, aligned, terminated. */
+/* Tests size limits, alignment and NUL termination in arenas, buffers, vectors and error
+ * messages. */
 #include "tests/lib/test.h"
 
 #include "common/base/arena.h"
@@ -66,7 +67,8 @@ static void a_buffer_keeps_a_prefix_when_it_overflows(void **state UNUSED)
     assert_str_eq(buf_str(&b), "123456abcd");
     assert_int_equal(b.p[b.n], '\0');
     buf_drop_front(&b, 3);
-    buf_add_char(&b, 'x'); /* what is behind a gap would mislead */
+    /* Appends are ignored after an overflow, because the content would have a hidden gap. */
+    buf_add_char(&b, 'x');
     assert_str_eq(buf_str(&b), "456abcd");
     buf_reset(&b);
     assert_false(b.overflow);
@@ -161,7 +163,8 @@ static void errors_say_where_they_went_wrong(void **state UNUSED)
     assert_int_equal(err_wrap(NULL, "unseen"), -EINVAL);
 }
 
-/* Every cut of a text of wide runes, and wraps that push its end out. */
+/* Uses a long message of 4-byte characters, shifted so that truncation hits every offset within a
+ * character. Adding a prefix with err_wrap truncates it again. */
 static void a_cut_error_is_valid_utf8(void **state UNUSED)
 {
     char text[1400];

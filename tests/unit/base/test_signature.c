@@ -1,3 +1,4 @@
+/* Tests Ed25519 signing and verification. */
 #include "tests/lib/test.h"
 
 #include "common/base/arena.h"
@@ -12,7 +13,7 @@ static struct str bytes(struct arena *a, const char *hex)
     return ret;
 }
 
-/* RFC 8032 §7.1, the second and third test. */
+/* Uses test vectors 2 and 3 from RFC 8032 §7.1. */
 static void signatures_are_those_of_the_rfc(void **state UNUSED)
 {
     static const struct {

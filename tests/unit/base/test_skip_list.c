@@ -1,4 +1,4 @@
-/* The skip list against a sorted array. */
+/* Tests the skip list by comparing it with a sorted array. */
 #include "common/base/skip_list.h"
 
 #include "common/base/rand.h"
@@ -13,7 +13,7 @@ struct item {
 
 static unsigned value_of(const struct skip_node *n)
 {
-    return ((const struct item *)(const void *)n)->value; /* the first member */
+    return ((const struct item *)(const void *)n)->value; /* The node is the first member. */
 }
 
 static int compare(const struct skip_node *a, const struct skip_node *b)

@@ -1,3 +1,4 @@
+/* Tests number parsing, comparison, searching and splitting of struct str. */
 #include "tests/lib/test.h"
 
 static void conversions_take_whole_numbers_only(void **state UNUSED)
@@ -82,8 +83,9 @@ static void comparison_is_by_bytes_and_shorter_first(void **state UNUSED)
     }
     assert_true(str_eq_nocase(STR("AbC9_"), STR("aBc9_")));
     assert_false(str_eq_nocase(STR("ab"), STR("abc")));
-    assert_false(str_eq_nocase(STR("\xC3\x84"), STR("\xC3\xA4"))); /* ASCII only */
-    assert_false(str_eq_nocase(STR("@"), STR("`")));               /* 0x40, 0x60: no letters */
+    assert_false(str_eq_nocase(STR("\xC3\x84"), STR("\xC3\xA4"))); /* Only ASCII is folded. */
+    /* '@' and '`' differ only in the case bit, but are not letters. */
+    assert_false(str_eq_nocase(STR("@"), STR("`")));
 }
 
 static void searches_know_the_empty_string(void **state UNUSED)
@@ -114,7 +116,7 @@ static void searches_know_the_empty_string(void **state UNUSED)
 static void split_gives_every_part_once(void **state UNUSED)
 {
     static const struct {
-        const char *text, *want; /* parts joined by '|' */
+        const char *text, *want; /* `want` has each expected part followed by '|'. */
     } cases[] = {{"a,b,c", "a|b|c|"}, {"", "|"}, {",", "||"}, {"a,", "a||"}, {",a", "|a|"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

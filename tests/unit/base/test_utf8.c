@@ -1,3 +1,4 @@
+/* Tests UTF-8 decoding, encoding, repair and truncation, and Go-style quoting. */
 #include "tests/lib/test.h"
 
 #include "common/base/utf8.h"
@@ -6,9 +7,9 @@ static void decoding_agrees_with_the_unicode_table(void **state UNUSED)
 {
     static const struct {
         struct str bytes;
-        uint32_t rune; /* of the first */
+        uint32_t rune; /* First decoded code point. */
         size_t length;
-        bool valid; /* the whole */
+        bool valid; /* True if the whole string is valid UTF-8. */
         const char *repaired;
     } cases[] = {
         {STR_INIT("a"), 'a', 1, true, "a"},
@@ -20,18 +21,18 @@ static void decoding_agrees_with_the_unicode_table(void **state UNUSED)
         {STR_INIT("\xEF\xBF\xBD"), 0xFFFD, 3, true, "\xEF\xBF\xBD"},
         {STR_INIT("\xF0\x90\x80\x80"), 0x10000, 4, true, "\xF0\x90\x80\x80"},
         {STR_INIT("\xF4\x8F\xBF\xBF"), 0x10FFFF, 4, true, "\xF4\x8F\xBF\xBF"},
-        {STR_INIT("\xC0\x80"), 0xFFFD, 1, false, "\xEF\xBF\xBD\xEF\xBF\xBD"}, /* overlong */
+        {STR_INIT("\xC0\x80"), 0xFFFD, 1, false, "\xEF\xBF\xBD\xEF\xBF\xBD"}, /* Overlong. */
         {STR_INIT("\xE0\x9F\xBFx"), 0xFFFD, 1, false,
-         "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBDx"}, /* overlong */
+         "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBDx"}, /* Overlong. */
         {STR_INIT("\xED\xA0\x80"), 0xFFFD, 1, false,
-         "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD"}, /* surrogate */
+         "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD"}, /* Surrogate. */
         {STR_INIT("\xF0\x8F\xBF\xBF"), 0xFFFD, 1, false,
          "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD"},
         {STR_INIT("\xF4\x90\x80\x80"), 0xFFFD, 1, false,
          "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD"},
         {STR_INIT("\xF5"), 0xFFFD, 1, false, "\xEF\xBF\xBD"},
         {STR_INIT("\x80z"), 0xFFFD, 1, false, "\xEF\xBF\xBDz"},
-        {STR_INIT("\xE2\x82"), 0xFFFD, 1, false, "\xEF\xBF\xBD\xEF\xBF\xBD"}, /* cut */
+        {STR_INIT("\xE2\x82"), 0xFFFD, 1, false, "\xEF\xBF\xBD\xEF\xBF\xBD"}, /* Truncated. */
         {STR_INIT("abcdefgh\xFFij"), 'a', 1, false, "abcdefgh\xEF\xBF\xBDij"},
         {STR_INIT("\xF0\x9F\x99\xF0\x9F\x99\x82"), 0xFFFD, 1, false,
          "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD\xF0\x9F\x99\x82"},
@@ -86,7 +87,7 @@ static void a_cut_splits_no_rune(void **state UNUSED)
         {STR_INIT("a\xF0\x9F\x99\x82z"), 2, 1},
         {STR_INIT("\xC3\xA4\xC3\xA4"), 3, 2},
         {STR_INIT("\xC3\xA4"), 1, 0},
-        {STR_INIT("\x80\x80\x80\x80\x80"), 4, 4}, /* no rune to split */
+        {STR_INIT("\x80\x80\x80\x80\x80"), 4, 4}, /* Invalid UTF-8 may be truncated anywhere. */
         {STR_INIT("\xF0\x9F"), 1, 1},
     };
 

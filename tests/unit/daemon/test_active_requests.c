@@ -1,4 +1,5 @@
-/* Web requests under way: the bound for GETs, names of pages, and what /metrics says. */
+/* Tests tracking of active web requests, including the limit on concurrent GET requests, path
+ * correction and request metrics. */
 #include "common/daemon/active_requests.h"
 
 #include "tests/lib/test.h"
@@ -17,13 +18,13 @@ static void gets_are_bounded(void **state)
     assert_null(exchange_begin(&x, 3, STR("GET"), STR("/-/ready")));
     assert_non_null(exchange_begin(&x, 4, STR("POST"), STR("/api/v2/alerts")));
     assert_non_null(exchange_begin(&x, 5, STR("HEAD"), STR("/-/ready")));
-    assert_non_null(exchange_follow(&x, 6)); /* of another listener */
+    assert_non_null(exchange_follow(&x, 6)); /* Requests from other listeners are not limited. */
     exchange_answered(a, 200);
     exchange_end(&x, a);
     a = exchange_begin(&x, 7, STR("GET"), STR("/-/ready"));
     assert_non_null(a);
-    exchange_forget(&x, b);                    /* its client has left */
-    exchange_forget(&x, exchange_find(&x, 2)); /* again: nothing */
+    exchange_forget(&x, b);                    /* The client of request b has disconnected. */
+    exchange_forget(&x, exchange_find(&x, 2)); /* Forgetting request 2 again has no effect. */
     assert_non_null(exchange_begin(&x, 8, STR("GET"), STR("/")));
     assert_int_equal(x.reads_refused, 1);
     exchanges_clear(&x);

@@ -1,4 +1,4 @@
-/* Command lines, as Alertmanager's library reads them. */
+/* Tests the Alertmanager-compatible command-line parser and the cluster options. */
 #include "common/daemon/options.h"
 
 #include "common/daemon/cluster_options.h"
@@ -40,7 +40,7 @@ static enum options_result parse(struct values *v, int argc, const char *const *
     for (int i = 0; i < argc; i++)
         argv[i + 1] = xstrdup(args[i]);
     r = options_parse(&p, argc + 1, argv);
-    v->text = NULL; /* lent from argv */
+    v->text = NULL; /* The string points into argv, which is freed below. */
     for (int i = 0; i <= argc; i++)
         free(argv[i]);
     free(v->list.v);
@@ -66,7 +66,7 @@ static void values_are_taken_in_every_form(void **state)
     assert_int_equal(PARSE(&v, "--a.list=1", "--a.list", "2", "--a.flag", "--a.number", "7",
                            "--a.duration=-5s", "--a.real=1"),
                      OPTIONS_RUN);
-    assert_int_equal(v.list.n, 2); /* the first use replaces the fallback */
+    assert_int_equal(v.list.n, 2); /* Explicit values replace the default list. */
     assert_true(v.flag);
     assert_int_equal(v.number, 7);
     assert_int_equal(v.duration_ms, -5000);
@@ -138,22 +138,24 @@ static void a_member_finds_its_name_and_address(void **state)
     (void)state;
     assert_int_equal(cluster_settings_check(&c, &err), 0);
     assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
-    assert_true(str_starts(str_from(self.name), STR("edge-"))); /* behind every Alertmanager */
+    /* The prefix makes the name sort after the names of all Alertmanager nodes. */
+    assert_true(str_starts(str_from(self.name), STR("edge-")));
     assert_int_equal(strlen(self.name), 5 + 26);
     assert_int_equal(strspn(self.name + 5, "0123456789ABCDEFGHJKMNPQRSTVWXYZ"), 26);
     assert_true(str_starts(str_from(self.address), STR("127.0.0.1:")));
-    assert_true(self.sockets.tcp >= 0 && self.sockets.udp >= 0); /* the port is ours */
+    assert_true(self.sockets.tcp >= 0 && self.sockets.udp >= 0); /* The port is already bound. */
     assert_int_equal(self.at.port, self.sockets.port);
     assert_int_equal(cluster_self_settle(&c, &again, &err), 0);
     assert_string_not_equal(self.address, again.address);
     assert_string_not_equal(self.name, again.name);
     transport_sockets_close(&again.sockets);
-    c.listen_address = self.address; /* taken */
+    c.listen_address = self.address; /* This address is already in use. */
     assert_int_equal(cluster_self_settle(&c, &again, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "--cluster.listen-address"));
     transport_sockets_close(&self.sockets);
 
-    c.listen_address = "localhost:0"; /* the others are told numbers */
+    /* Host names are resolved, because peers need an IP address. */
+    c.listen_address = "localhost:0";
     assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_true(str_starts(str_from(self.address), STR("127.0.0.1:")));
@@ -170,7 +172,7 @@ static void a_member_finds_its_name_and_address(void **state)
     assert_string_equal(self.name, "fra-1");
     assert_string_equal(self.address, "[2001:db8::7]:9099");
     assert_int_equal(self.at.n, 16);
-    c.advertise_address = "192.0.2.7:0"; /* the port listened on */
+    c.advertise_address = "192.0.2.7:0"; /* Port 0 means the listening port. */
     assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_true(str_starts(str_from(self.address), STR("192.0.2.7:")));
@@ -182,7 +184,8 @@ static void a_member_finds_its_name_and_address(void **state)
     assert_int_equal(self.sockets.tcp, -1);
 }
 
-/* Whoever asks for a long state waits for so long, and the answer must not be cut off before. */
+/* A peer that requests a large state waits for up to the TCP timeout, so the transport must allow
+ * the same time for sending the response. */
 static void an_answer_may_be_read_for_the_time_out_of_streams(void **state)
 {
     struct cluster_settings c = cluster();

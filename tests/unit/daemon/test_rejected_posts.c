@@ -1,3 +1,4 @@
+/* Tests tracking of senders whose alert posts are rejected. */
 #include "common/daemon/rejected_posts.h"
 
 #include "tests/lib/test.h"

@@ -1,4 +1,5 @@
-/* Which files receivers name, and what is told when they change. */
+/* Tests that the secret files referenced by receivers are read, and that changes to them are
+ * reported. */
 #include "common/daemon/secret_watch.h"
 
 #include "common/core/config/am_config.h"
@@ -138,7 +139,8 @@ static void files_of_receivers_are_read(void **state)
     assert_file(f, f->url, "http://a/\n");
     assert_file(f, f->key, NULL);
     assert_file(f, f->token, NULL);
-    assert_stats(f, 2, 1); /* each once; http_config's are io's affair */
+    /* The key file counts only once, and the token file is left to the HTTP client. */
+    assert_stats(f, 2, 1);
 }
 
 static void a_change_is_told(void **state)
@@ -180,7 +182,8 @@ static void what_is_no_small_file_is_not_read(void **state)
 
     memset(big, 'x', sizeof(big) - 1);
     put(f->key, big);
-    assert_int_equal(mkfifo(f->url, 0600), 0); /* and nobody waits for its writer */
+    /* Opening a FIFO must not block waiting for a writer. */
+    assert_int_equal(mkfifo(f->url, 0600), 0);
     load(f, receivers(f));
     assert_file(f, f->key, NULL);
     assert_file(f, f->url, NULL);

@@ -1,3 +1,4 @@
+/* Tests JSON parsing, typed member lookup and the JSON writer. */
 #include "tests/lib/test.h"
 
 #include "common/base/json/json.h"
@@ -7,7 +8,8 @@
 
 #define DEEP_16 "[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]"
 
-/* json-c's own rendering of what was parsed; "error N" for what was not. */
+/* Parses the text and compares the result with `want`, which is either json-c's serialization of
+ * the value or "error " followed by the strerror message. */
 static void assert_parses(struct str text, struct json_opt opt, const char *want)
 {
     struct json_object *o = NULL;
@@ -45,12 +47,13 @@ static void texts_that_are_json(void **state UNUSED)
          "{\"a\":[1,{\"b\":null}],\"c\":\"/\xC3\xA4\\t\"}"},
         {"{\"a\":1,\"a\":2}", "{\"a\":2}"},
         {"\"\\ud83d\\ude42\"", "\"\xF0\x9F\x99\x82\""},
-        {"\"\\ud836\\ude42\"", "\"\xF0\x9D\xA9\x82\""}, /* json-c 0.16 reads U+FFFD */
+        /* json-c 0.16 wrongly decodes this surrogate pair as U+FFFD. */
+        {"\"\\ud836\\ude42\"", "\"\xF0\x9D\xA9\x82\""},
         {"\"a\\u0000b\"", "\"a\\u0000b\""},
         {"\"NaN Infinity 1. -01 \\\" /* \"", "\"NaN Infinity 1. -01 \\\" /* \""},
         {"{\"\":1}", "{\"\":1}"},
         {DEEP_16, DEEP_16},
-        {"\xEF\xBB\xBF{}", "{}"}, /* as Windows saves it */
+        {"\xEF\xBB\xBF{}", "{}"}, /* Windows editors add a byte order mark. */
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -141,7 +144,7 @@ static void texts_that_are_not(void **state UNUSED)
                   "error Invalid or incomplete multibyte or wide character");
 }
 
-/* What Go's decoder makes of broken text. */
+/* The expected results match how Go's JSON decoder repairs invalid Unicode. */
 static void repair_makes_replacement_characters(void **state UNUSED)
 {
     static const struct {
@@ -221,7 +224,8 @@ static void look_ups_check_the_type(void **state UNUSED)
     assert_int_equal(json_get_bool(o, "b", &b, &err), 0);
     assert_true(i == -5 && u == UINT64_C(9223372036854775808) && b);
     assert_int_equal(json_get_array(o, "a", &got, &err), 0);
-    assert_int_equal(json_get_str(got, "s", &s, &err), 0); /* no object: nothing is in it */
+    /* An array is not an object, so the key counts as absent. */
+    assert_int_equal(json_get_str(got, "s", &s, &err), 0);
     assert_int_equal(json_get_object(o, "o", &got, &err), 0);
     assert_true(json_object_is_type(got, json_type_object));
     json_object_put(o);
@@ -276,7 +280,8 @@ static void strings_are_escaped_as_go_does(void **state UNUSED)
     buf_clear(&b);
 }
 
-/* Every byte at every place of a text longer than a vector, against a plain reader. */
+/* Writes each ASCII byte at each position of a string that is longer than a SIMD vector, and checks
+ * that parsing returns the same string. */
 static void every_string_comes_back(void **state UNUSED)
 {
     struct buf b;

@@ -1,3 +1,4 @@
+/* Tests json_compact, which validates JSON and removes whitespace from it. */
 #include "tests/lib/test.h"
 
 #include "common/base/json/json_compact.h"
@@ -5,7 +6,7 @@
 static void values_are_copied_without_space(void **state UNUSED)
 {
     static const struct {
-        const char *text, *want; /* want NULL: refused */
+        const char *text, *want; /* `want` is NULL if the input must be rejected. */
     } cases[] = {
         {" { \"a\" : [ 1 , -2.50 , 1e+3 , { } , [ ] ] , \"b\" : null } \n",
          "{\"a\":[1,-2.50,1e+3,{},[]],\"b\":null}"},

@@ -1,3 +1,4 @@
+/* Tests reading and writing structs with JSON field tables. */
 #include "common/base/json/json_fields.h"
 
 #include "tests/lib/test.h"
@@ -38,7 +39,8 @@ static struct json_object *parsed(const char *text)
     return o;
 }
 
-/* Both ways, and they must agree. *ret is of the view, and lent by the arena. */
+/* Reads the fields both from a json_view and from a json-c object, and checks that the results
+ * agree. Stores the json_view result in *ret, which may point into the arena. */
 static int read_thing(const char *text, struct arena *a, struct thing *ret, struct err *err)
 {
     struct json_object *o = parsed(text);
@@ -72,7 +74,7 @@ static int read_thing(const char *text, struct arena *a, struct thing *ret, stru
 static void what_is_read_is_written(void **state)
 {
     static const struct {
-        const char *text, *want; /* NULL: the same */
+        const char *text, *want; /* `want` is NULL if the output must equal the input. */
     } cases[] = {
         {"{\"u\":18446744073709551614,\"hash\":\"00000000000000ff\",\"i\":-5,\"small\":4294967294,"
          "\"step\":-1,\"on\":true,\"off\":true,\"lent\":\"a\\u003cb\",\"text\":\"t\",\"said\":"

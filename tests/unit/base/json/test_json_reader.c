@@ -1,3 +1,4 @@
+/* Tests the streaming JSON reader. */
 #include "tests/lib/test.h"
 
 #include "common/base/json/json_reader.h"
@@ -40,12 +41,13 @@ static void a_known_shape_is_read_in_place(void **state UNUSED)
     assert_false(json_reader_key(&r, &key));
     assert_null(r.fault);
     assert_true(json_reader_has_more(&r));
-    assert_str_eq(s, "\xC3\xA4"); /* a copy: other strings have been read since */
+    /* The unescaped string is a copy, so it is still valid after other strings were read. */
+    assert_str_eq(s, "\xC3\xA4");
     json_reader_clear(&r);
     arena_free(a);
 }
 
-/* Skipping looks at a value as closely as reading it. */
+/* Skipping a value must validate it as strictly as reading it. */
 static void what_is_skipped_is_checked(void **state UNUSED)
 {
     static const char *const bad[] = {
@@ -78,7 +80,7 @@ static void what_is_skipped_is_checked(void **state UNUSED)
     }
 }
 
-/* A quote, an escape or a control character is found wherever in a long string it stands. */
+/* The scanner must find a quote or a control character at any position in a long string. */
 static void every_position_of_a_string_is_looked_at(void **state UNUSED)
 {
     char text[72];
@@ -101,7 +103,7 @@ static void every_position_of_a_string_is_looked_at(void **state UNUSED)
         assert_ptr_equal(r.at, text + at);
         json_reader_clear(&r);
 
-        text[at] = '\xC3'; /* above 0x7f: not a control */
+        text[at] = '\xC3'; /* Bytes above 0x7f must not be mistaken for control characters. */
         text[at + 1] = '\xA4';
         json_reader_init(&r, (struct str){.p = text, .n = sizeof(text)}, false);
         assert_int_equal(json_reader_str(&r, NULL).n, 69);
@@ -109,7 +111,8 @@ static void every_position_of_a_string_is_looked_at(void **state UNUSED)
     }
 }
 
-/* A line for each member that is a string, and then the fault. */
+/* Reads an object and appends each key and each string value to `ret` on a separate line, followed
+ * by the parse error, if any. `most` is the maximum number of pairs per call of the fast path. */
 static void read_object(struct str text, size_t most, struct buf *ret)
 {
     struct json_reader r;
@@ -137,7 +140,8 @@ static void read_object(struct str text, size_t most, struct buf *ret)
     json_reader_clear(&r);
 }
 
-/* Whichever byte is changed to whichever that matters, or the text is cut. */
+/* Replaces each byte of an object with each JSON delimiter, or truncates the object there. The fast
+ * path, json_reader_plain_pairs, must give the same result as reading members one by one. */
 static void plain_pairs_are_those_that_are_read_one_by_one(void **state UNUSED)
 {
     static const char whole[] =

@@ -1,3 +1,4 @@
+/* Tests the logfmt and JSON log formats and the names of log levels. */
 #include "tests/lib/test.h"
 
 #include "common/base/log/log.h"
@@ -56,7 +57,8 @@ static void levels_have_names(void **state UNUSED)
         assert_int_equal(level, i);
         assert_string_equal(log_level_name(level), names[i]);
     }
-    assert_true(log_level_parse(STR("Warn"), &level)); /* as Alertmanager takes it */
+    /* Level names are case-insensitive, as in Alertmanager. */
+    assert_true(log_level_parse(STR("Warn"), &level));
     assert_int_equal(level, LOG_WARN);
     assert_true(log_level_parse(STR("ERROR"), &level));
     assert_false(log_level_parse(STR("warning"), &level));

@@ -1,3 +1,4 @@
+/* Tests anchored regular expressions with Go's syntax, their size limits, and pattern sets. */
 #include "tests/lib/test.h"
 
 #include "common/base/text/regex.h"
@@ -46,7 +47,7 @@ static void patterns_match_the_whole_text(void **state UNUSED)
         {"\\p{Cn}", "a", false},
         {"\\p{Old_Italic}|\\p{SignWriting}|\\pL", "a", true},
         {"\\Q\\p{Letter}\\E", "\\p{Letter}", true},
-        {"a)|(?:b", "bx", false}, /* as ^(?:a)|(?:b)$ */
+        {"a)|(?:b", "bx", false}, /* Anchoring turns this pattern into ^(?:a)|(?:b)$. */
         {"a)|(?:b", "ax", true},
         {"a)|(?:b", "xb", true},
         {"a\\z", "a", true},
@@ -112,13 +113,14 @@ static void patterns_and_time_are_bounded(void **state UNUSED)
 
     memset(text, 'a', n);
     assert_int_equal(regex_new((struct str){.p = text, .n = n}, &r, NULL), -EFBIG);
-    /* exponential for a backtracking matcher */
+    /* These patterns would take exponential time in a backtracking matcher. */
     assert_false(matches("(a|aa)+(a|a?)+b", (struct str){.p = text, .n = n}));
     assert_false(matches("(x+x+)+y", (struct str){.p = text, .n = n}));
     free(text);
 }
 
-/* n names, each in the shape "<before>host-<number><after>", and alternatives of more words. */
+/* Compiles a pattern of more than 64 KiB. It consists of `first`, then n alternatives of the form
+ * "<before>host-<number><after>", and then `last`. */
 static struct regex *list_of(size_t n, const char *first, const char *before, const char *after,
                              const char *last)
 {
@@ -138,7 +140,7 @@ static struct regex *list_of(size_t n, const char *first, const char *before, co
     return r;
 }
 
-/* As programs make them for a silence. */
+/* Scripts generate long lists of alternatives like these for silence matchers. */
 static void a_long_list_means_what_a_short_one_does(void **state UNUSED)
 {
     struct regex *plain = list_of(6000, "", "", "\\.example", ""),
@@ -167,7 +169,7 @@ static void a_long_list_means_what_a_short_one_does(void **state UNUSED)
     regex_free(in_group);
 }
 
-/* The shape with its # made a number. */
+/* Compiles the pattern `shape` with each # replaced by the number. */
 static struct regex *numbered(const char *shape, size_t number)
 {
     struct regex *r = NULL;
@@ -185,8 +187,9 @@ static struct regex *numbered(const char *shape, size_t number)
     return r;
 }
 
-/* Patterns of every kind, more than one automaton would hold, among them some that cannot share
- * one. */
+/* Creates `copies` numbered variants of several kinds of pattern and returns their total count.
+ * Many copies exceed the capacity of one automaton, and some kinds cannot share an automaton at
+ * all. */
 static size_t set_patterns(struct arena *a, size_t copies, const struct regex ***ret)
 {
     static const char *const shapes[] = {"a#",       ".*-#",        "[a-z]+#(x|y)?", "(?i)A#",
@@ -238,7 +241,8 @@ static void a_set_says_what_its_patterns_say(void **state UNUSED)
     regex_set_free(NULL);
 }
 
-/* Repetitions that no automaton of that memory holds: the set cannot be built, and answers. */
+/* These repetitions exceed the automaton's memory limit. The set must still give correct results
+ * even though its automaton cannot be built. */
 static void a_set_too_large_for_an_automaton_answers(void **state UNUSED)
 {
     enum { N = 3 };

@@ -1,3 +1,4 @@
+/* Tests regex_plain, which recognizes simple valid patterns without compiling them. */
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
@@ -57,7 +58,8 @@ static void plain_ones_are_known(void **state UNUSED)
     }
 }
 
-/* What plain ones are made of, and some signs that break them. */
+/* Appends a random pattern made of simple syntax elements and some fragments that can make it
+ * invalid. */
 static void add_random(struct rand *r, struct buf *b)
 {
     static const char *const pieces[] = {"a", "b",   "-",   ".",    "(",  "(?:", ")",    "|",

@@ -1,3 +1,4 @@
+/* Tests parsing and formatting of timestamps, durations and sizes. */
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"
@@ -115,7 +116,7 @@ static void times_are_written_in_milliseconds(void **state UNUSED)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_str_eq(time_rfc3339_ms(a, cases[i].ms), cases[i].want);
-    /* every 11th day or so from year 1 on comes back */
+    /* Check that timestamps round-trip, in steps of about 11 days from year 1 to year 9999. */
     for (int64_t ms = INT64_C(-62135596799999); ms < INT64_C(253402300799999);
          ms += INT64_C(987654321)) {
         int64_t got = 0;
@@ -131,7 +132,7 @@ static void prometheus_durations(void **state UNUSED)
 {
     static const struct {
         const char *text;
-        int64_t want; /* -1: an error */
+        int64_t want; /* -1 if parsing must fail. `written` is then the error message. */
         const char *written;
     } cases[] = {
         {"0", 0, "0s"},

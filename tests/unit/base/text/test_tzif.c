@@ -1,3 +1,4 @@
+/* Tests POSIX time zone rules and the parser for TZif time zone files. */
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
@@ -26,24 +27,26 @@ static void rules_tell_summer_from_winter(void **state)
         {"UTC0", 0, 0},
         {"<+0530>-5:30", 1785542400, 19800},
         {"<-03>3", 1785542400, -10800},
-        /* Berlin, 2026: on 29 March and 25 October at 01:00 UTC */
+        /* In 2026, Berlin changes its clocks on March 29 and October 25 at 01:00 UTC. */
         {"CET-1CEST,M3.5.0,M10.5.0/3", 1774745999, 3600},
         {"CET-1CEST,M3.5.0,M10.5.0/3", 1774746000, 7200},
         {"CET-1CEST,M3.5.0,M10.5.0/3", 1792889999, 7200},
         {"CET-1CEST,M3.5.0,M10.5.0/3", 1792890000, 3600},
-        /* Sydney: summer runs over the turn of the year; 5 April 2026, 16:00 UTC the day before */
+        /* Sydney's daylight saving time spans New Year. It ends on April 4, 2026, at 16:00 UTC. */
         {"AEST-10AEDT,M10.1.0,M4.1.0/3", 1767225600, 39600},
         {"AEST-10AEDT,M10.1.0,M4.1.0/3", 1775318399, 39600},
         {"AEST-10AEDT,M10.1.0,M4.1.0/3", 1775318400, 36000},
-        /* New York by the usual dates: 8 March 2026, 07:00 UTC */
+        /* A rule without dates uses the US dates, here March 8, 2026, at 07:00 UTC. */
         {"EST5EDT", 1772953199, -18000},
         {"EST5EDT", 1772953200, -14400},
-        /* Julian days skip the 29th of February: day 60 is 1 March in 2024 too */
+        /* The Jn form never counts February 29, so J60 is March 1 even in the leap year 2024. */
         {"AAA0BBB,J60/0,J300/0", 1709251199, 0},
         {"AAA0BBB,J60/0,J300/0", 1709251200, 3600},
-        {"AAA0BBB,59/0,300/0", 1709164799, 0}, /* counted from 0, with it: 29 February */
+        /* Without the J, days count from 0 and include leap days, so day 59 is February 29. */
+        {"AAA0BBB,59/0,300/0", 1709164799, 0},
         {"AAA0BBB,59/0,300/0", 1709164800, 3600},
-        /* Nuuk: times of a day may be negative; 29 March 2026, 01:00 UTC */
+        /* A transition time can be negative, as in Nuuk, which changes on March 29, 2026, at 01:00
+         * UTC. */
         {"<-02>2<-01>,M3.5.0/-1,M10.5.0/0", 1774745999, -7200},
         {"<-02>2<-01>,M3.5.0/-1,M10.5.0/0", 1774746000, -3600},
     };
@@ -105,7 +108,7 @@ static void what_is_no_rule_is_refused(void **state)
     assert_null(z);
 }
 
-/* ---- data ---- */
+/* ---- TZif files ---- */
 
 static void add_be(struct buf *b, uint64_t v, unsigned bytes)
 {
@@ -217,7 +220,8 @@ static void broken_data_is_refused(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_int_equal(tzif_parse(data(&cases[i]), arena, &parsed, NULL), -EBADMSG);
     assert_int_equal(tzif_parse(whole, arena, &parsed, NULL), 0);
-    for (size_t n = 0; n < whole.n; n++) /* copied, so that a byte too many is seen */
+    /* Parse a copy of each prefix, so that reading past its end is detected. */
+    for (size_t n = 0; n < whole.n; n++)
         assert_int_equal(tzif_parse(arena_str(arena, str_sub(whole, 0, n)), arena, &parsed, NULL),
                          -EBADMSG);
 }

@@ -1,3 +1,4 @@
+/* Tests the YAML parser, including aliases, merge keys, encodings, error messages and limits. */
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
@@ -6,7 +7,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* A tree as text: null is ~, strings that were quoted stand in quotes. */
+/* Appends a compact form of the tree. Null is written as ~, and quoted scalars keep their
+ * quotes. */
 static void render(struct buf *b, const struct yaml_node *n)
 {
     switch (n->kind) {
@@ -34,7 +36,7 @@ static void render(struct buf *b, const struct yaml_node *n)
 typedef int parse_function(struct str text, struct arena *a, struct yaml_node **ret,
                            struct mistakes *m);
 
-/* The tree, or the mistakes as "line: text" lines. */
+/* Parses the text and stores the rendered tree in b, or one "line: message" line per error. */
 static void read_by(parse_function *parse, struct buf *b, struct str text)
 {
     struct arena *a = arena_new(0);
@@ -146,7 +148,8 @@ static void aliases_are_copied_and_merges_follow_the_order(void **state UNUSED)
     check(cases, ARRAY_SIZE(cases));
 }
 
-/* In files that no other program reads: what is written out stands, wherever << is. */
+/* In files that only tocsin reads, merges follow the YAML specification. An explicit key overrides
+ * a merged key regardless of the position of <<. */
 static void merges_in_our_own_files_follow_yaml(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
@@ -180,7 +183,7 @@ static void files_are_read_as_windows_saves_them(void **state UNUSED)
         {STR_INIT("\xFE\xFF\0a\0:\0 \xD8\x3D\xDE\x42"), "{a:\xF0\x9F\x99\x82}"},
         {STR_INIT("\xFF\xFE"
                   "a\0:\0 \0\x3D\xD8"),
-         "{a:\xEF\xBF\xBD}"}, /* half a pair */
+         "{a:\xEF\xBF\xBD}"}, /* Unpaired surrogate. */
         {STR_INIT("a\0:\0 \0b\0"),
          "1: no UTF-8, it looks like UTF-16 without a byte order mark: save "
          "the file as UTF-8\n"},
@@ -275,7 +278,7 @@ static void nodes_know_their_lines(void **state UNUSED)
     assert_null(yaml_find(NULL, "y"));
     root = NULL;
     assert_int_equal(yaml_parse(STR(""), a, &root, &m), 0);
-    assert_non_null(root->text.p); /* terminated, as every text */
+    assert_non_null(root->text.p); /* Even an empty node has a NUL-terminated string. */
     mistakes_clear(&m);
     arena_free(a);
 }
@@ -309,7 +312,8 @@ static void booleans_are_unquoted_words(void **state UNUSED)
     arena_free(a);
 }
 
-/* piece, count times, then the ending: what makes parsers slow or large. */
+/* Builds an oversized input from `count` copies of `piece` followed by `ending`, and checks that
+ * parsing fails with an error that contains `want`. */
 static void assert_refused(const char *piece, size_t count, const char *ending, const char *want)
 {
     struct buf text, got;
@@ -356,7 +360,7 @@ static void depth_size_and_count_are_bounded(void **state UNUSED)
         buf_add_fmt(&b, "- &a%d [*a%d]\n", i, i - 1);
     assert_refused(b.p, 1, "", "nested deeper than 64 by aliases");
 
-    buf_reset(&b); /* what merges have replaced counts as well */
+    buf_reset(&b); /* Merged values count toward the limit even if another key overrides them. */
     buf_add_str(&b, STR("- &a0 {k: x}\n"));
     for (int i = 1; i < 20; i++)
         buf_add_fmt(&b, "- &a%d {<<: [*a%d, *a%d, *a%d], k: }\n", i, i - 1, i - 1, i - 1);

@@ -1,3 +1,4 @@
+/* Tests how YAML scalars are resolved to null, booleans, numbers and strings. */
 #include "tests/lib/test.h"
 
 #include "common/base/json/json.h"
@@ -5,7 +6,7 @@
 
 #include <math.h>
 
-/* "int 5", "float 0.5", "text" … */
+/* Writes the type and value to b, for example "int 5", "float 0.5" or "text". */
 static void describe(struct buf *b, const struct yaml_value *v)
 {
     static const char *const names[] = {"null", "bool", "int", "uint", "float", "text"};
@@ -113,7 +114,7 @@ static void plain_scalars_mean_what_go_reads(void **state UNUSED)
 static void tags_decide(void **state UNUSED)
 {
     static const struct {
-        const char *tag, *text, *want; /* want NULL: refused */
+        const char *tag, *text, *want; /* `want` is NULL if the value must be rejected. */
     } cases[] = {
         {"tag:yaml.org,2002:int", "12", "int 12"},
         {"tag:yaml.org,2002:int", "1.5", NULL},
@@ -158,7 +159,7 @@ static void quoted_scalars_are_texts(void **state UNUSED)
 static void binaries_are_decoded(void **state UNUSED)
 {
     static const struct {
-        const char *text, *want; /* want NULL: refused */
+        const char *text, *want; /* `want` is NULL if the input must be rejected. */
     } cases[] = {
         {"", ""},          {"aGk=", "hi"},     {"aGkh", "hi!"}, {"aA==", "h"},
         {"aG\nkh", "hi!"}, {"aGk", NULL},      {"aGk==", NULL}, {"=", NULL},

@@ -1,4 +1,4 @@
-/* What a load needs: what is read of it, what is refused, and how it is reckoned. */
+/* Tests the option parsing and the resource estimates of `tocsinctl capacity`. */
 #include "tests/lib/test.h"
 
 #include "common/cli/config/capacity.h"
@@ -7,7 +7,7 @@
 
 #define WORDS_MAX 16
 
-/* "--alerts 5 --sites 2" as tocsinctl capacity reads it. */
+/* Parses a command line such as "--alerts 5 --sites 2" in the same way as `tocsinctl capacity`. */
 static int read_line(const char *line, struct capacity_load *ret, struct err *err)
 {
     static struct cli_args a;
@@ -76,10 +76,12 @@ static void what_cannot_be_is_refused(void **state)
     }
 }
 
-/* With 2.5 alerts in an open incident, so many that begin meet none: x = 2.5 (1 - exp(-x)). */
+/* Fraction of new alerts that open an incident instead of joining one, if an open incident has 2.5
+ * alerts on average. It equals exp(-x), where x = 2.5 (1 - exp(-x)). */
 #define ALONE 0.107355246
 
-/* A cost of 1 for one piece, and none for the others, counts that piece. */
+/* The base load for the estimates. The tests set one unit cost to 1 and all others to 0, so that
+ * the estimate equals the number of those units. */
 static const struct capacity_load load = {
     .alerts = 1000,
     .groups = 100,
@@ -112,11 +114,12 @@ static void each_piece_is_counted(void **state)
 
     (void)state;
     near(COUNT(edge.memory, .edge_memory.node = 1), 1);
-    /* Those that fire, and 20 minutes of those that have ended. */
+    /* An edge keeps the firing alerts and the alerts resolved in the last 20 minutes. */
     near(COUNT(edge.memory, .edge_memory.alert = 1), 1000 + 200 / 3.0);
     near(COUNT(edge.memory, .edge_memory.group = 1), 100);
     near(COUNT(edge.memory, .edge_memory.silence = 1), 7);
-    /* Those that fire, and the 10 an hour that begin in the cut. */
+    /* The spool holds the 50 firing critical alerts, plus 10 per hour during the 6-hour network
+     * partition. */
     near(COUNT(edge.store, .edge_store.row = 1), 50 + 60);
     near(COUNT(edge.store, .edge_store.text = 1), (1000 + 200 / 3.0 + 110) * 300);
     near(COUNT(edge.memory, .edge_memory.incident = 1), 20 * 4);
@@ -130,7 +133,8 @@ static void each_piece_is_counted(void **state)
     near(COUNT(edge.cpu, .edge_cpu.joined = 3600e6), 20 * ALONE * 4 * 2);
     near(COUNT(edge.history, .edge_history.change = 1), 100 * 2 * 200);
 
-    /* Alerts as two edges of three sites tell of them: those that fire, and 100 hours of others. */
+    /* A global node stores the firing alerts and 100 hours of resolved ones, once for each of the 6
+     * edges (3 sites with 2 edges each). */
     near(COUNT(global.memory, .global_memory.alert = 1), (50 + 1000) * 6);
     near(COUNT(global.memory, .global_memory.edge = 1), 6);
     near(COUNT(global.store, .global_store.incident = 1), 20 + 1000 * ALONE);
@@ -144,10 +148,11 @@ static void each_piece_is_counted(void **state)
     near(COUNT(way_hour, .way.carried = 1), 20 * ALONE * 3);
     near(COUNT(way_hour, .way.joined = 1), 20 * ALONE * 2);
     near(COUNT(way_after, .way.report = 1), 0);
-    near(COUNT(way_after, .way.waited = 1), 60 + 50); /* those that began, those that ended */
+    /* 60 alerts started and 50 resolved during the network partition. */
+    near(COUNT(way_after, .way.waited = 1), 60 + 50);
 }
 
-/* Sites that share no incident have one for each alert, of each site. */
+/* If the sites share no incidents, an alert that fires in all three sites opens three incidents. */
 static void an_alert_may_begin_several_incidents(void **state)
 {
     struct capacity_load apart = load;
@@ -162,7 +167,7 @@ static void an_alert_may_begin_several_incidents(void **state)
     near(n.global.cpu, 0);
 }
 
-/* Changes of the same second take one commit, and one report. */
+/* Changes within the same second share one commit and one batch of reports. */
 static void what_comes_together_is_stored_together(void **state)
 {
     struct capacity_load some = load;
@@ -171,7 +176,8 @@ static void what_comes_together_is_stored_together(void **state)
     (void)state;
     some.begun = 1;
     capacity_estimate(&some, &(const struct capacity_costs){.edge_cpu.commit = 3600e6}, &n);
-    assert_true(n.edge.cpu > 1.999 && n.edge.cpu < 2); /* it begins, and ends */
+    /* One commit when the alert starts, and one when it resolves. */
+    assert_true(n.edge.cpu > 1.999 && n.edge.cpu < 2);
     some.begun = 1e8;
     capacity_estimate(&some, &(const struct capacity_costs){.edge_cpu.commit = 3600e6}, &n);
     near(n.edge.cpu, 2 * 3600);
@@ -191,7 +197,7 @@ static void a_group_is_notified_once_an_interval(void **state)
     busy.begun = 0;
     capacity_estimate(&busy, &capacity_costs, &n);
     near(n.messages_hour, 0);
-    busy.begun = 1; /* two changes, each in an interval of its own */
+    busy.begun = 1; /* One alert causes two changes, which fall into different group intervals. */
     capacity_estimate(&busy, &capacity_costs, &n);
     assert_true(n.messages_hour > 1.99 && n.messages_hour < 2);
 }
@@ -217,7 +223,7 @@ static void the_incident_limit_shortens_the_retention(void **state)
     struct err err;
 
     (void)state;
-    /* Each of three sites opens 600 incidents an hour, one for each alert. */
+    /* Each of the three sites opens 600 incidents per hour, one for each alert. */
     assert_int_equal(
         read_line("--alerts 100 --groups 100 --critical 100 --new 600 --sites 3", &l, &err), 0);
     capacity_estimate(&l, &capacity_costs, &n);

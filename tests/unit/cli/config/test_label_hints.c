@@ -1,4 +1,4 @@
-/* Labels on the command line that are hardly what was meant. */
+/* Tests the hints about probable typos in labels given on the command line. */
 #include "tests/lib/test.h"
 
 #include "common/cli/config/label_hints.h"
@@ -34,7 +34,7 @@ static const struct {
     {"team", "storge", "", "is \"storage\" meant?"},
     {"team", "network", "", ""},
     {"tean", "x", "", "is team meant?"},
-    {"host", "web-2", "", ""}, /* another one */
+    {"host", "web-2", "", ""}, /* A different number means another host, not a typo. */
     {"host", "web-12", "", ""},
     {"job", "x", "", ""},
 };

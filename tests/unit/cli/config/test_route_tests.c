@@ -1,3 +1,5 @@
+/* Tests the runner for routing test cases, including its failure reports and its errors for invalid
+ * case files. */
 #include "tests/lib/test.h"
 
 #include "common/cli/config/route_tests.h"
@@ -89,7 +91,7 @@ static void cases_that_hold_pass(void **state)
     good("- {labels: {}, receivers: [desk], group: {}}\n");
 }
 
-/* 19:00 UTC is 20:00 in the zone. */
+/* The mute interval starts at 20:00 in the test time zone, which is 19:00 UTC. */
 static void time_mutes_and_moves_with_the_zone(void **state)
 {
     (void)state;

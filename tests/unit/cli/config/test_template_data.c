@@ -1,3 +1,5 @@
+/* Tests the data that the CLI passes to templates, both from JSON files and from the built-in
+ * sample. */
 #include "tests/lib/test.h"
 
 #include "common/cli/config/template_data.h"

@@ -1,3 +1,4 @@
+/* Tests the amtool-compatible column layout of CLI tables. */
 #include "tests/lib/test.h"
 
 #include "common/cli/lib/amtool_columns.h"
@@ -56,7 +57,8 @@ static void widths_count_runes(void **state)
     check(lines, 2, "ü   x  \nab  x  \n");
 }
 
-/* The cluster's layout: two lines with a tail, a gap, a head whose last word is a tail. */
+/* Uses the layout of the cluster status output, which has two name-value lines, a blank line and a
+ * table. The last text on the first two lines and on the table header is not padded. */
 static void a_column_reaches_over_neighbours_only(void **state)
 {
     const struct cells lines[] = {

@@ -1,3 +1,4 @@
+/* Tests parsing of matchers, labels and silence time spans given as command-line arguments. */
 #include "tests/lib/test.h"
 
 #include "common/cli/lib/matcher_args.h"
@@ -47,7 +48,8 @@ static void only_the_first_may_be_short(void **state)
     buf_clear(&b);
 }
 
-/* As logs and Prometheus write them; what is no list stays an alert's name. */
+/* Matcher lists are accepted in the forms that appear in logs and in Prometheus. An argument that
+ * is not a valid list is treated as an alert name. */
 static void braces_hold_matchers(void **state)
 {
     static const char *const args[] = {"{foo=bar}",        " {a=\"b c\", d=~e}", "f=g",
@@ -86,7 +88,7 @@ static void labels_are_equalities(void **state)
     buf_clear(&b);
 }
 
-/* From 2026-01-01T00:00:00Z on. */
+/* The default start time in these cases is 2026-01-01T00:00:00Z. */
 static void a_span_has_start_end_and_duration(void **state)
 {
     static const struct {
@@ -103,7 +105,7 @@ static void a_span_has_start_end_and_duration(void **state)
          "2026-01-01T00:00:00.000Z",
          "2026-01-01T00:00:01.234Z",
          NULL},
-        {{NULL, "2026-01-01T00:00:00Z", NULL}, /* an empty span is one */
+        {{NULL, "2026-01-01T00:00:00Z", NULL}, /* A span of length zero is valid. */
          "2026-01-01T00:00:00.000Z",
          "2026-01-01T00:00:00.000Z",
          NULL},

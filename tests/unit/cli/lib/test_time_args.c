@@ -1,4 +1,4 @@
-/* Times as they are pasted. */
+/* Tests parsing of time arguments in the formats that users paste from other tools. */
 #include "tests/lib/test.h"
 
 #include "common/cli/lib/time_args.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#define NOW_S 1769860800 /* 13:00:00 CET */
+#define NOW_S 1769860800 /* 2026-01-31 13:00:00 CET. */
 
 static const struct time_context local = {.now_wall_ms = NOW_S * MS_PER_S + 500};
 
@@ -37,7 +37,7 @@ static void one_time_in_many_forms(void **state)
         "@1769860800",
         "1769860800.000000",
         "1769860800000",
-        /* this machine's zone */
+        /* The abbreviation of the local time zone is accepted. */
         "2026-01-31 13:00:00 CET",
         "Sat Jan 31 13:00:00 CET 2026",
     };
@@ -69,7 +69,8 @@ static void what_may_be_several_times_is_refused(void **state)
         {"", "is not a valid time"},
         {"2026-13-01T00:00:00Z", "is not a valid time"},
         {"2026-01-31 13:00:00 IST", "IST may be several time zones: write the offset"},
-        {"2026-01-31 13:00:00 CEST", "CEST may be several"}, /* not in January */
+        /* CEST is not the local time zone in January. */
+        {"2026-01-31 13:00:00 CEST", "CEST may be several"},
     };
 
     (void)state;
@@ -108,7 +109,7 @@ static void without_a_zone_it_is_this_machines(void **state)
     } cases[] = {
         {"2026-01-31 13:00", 1769860800},
         {"2026-01-31T13:00:00", 1769860800},
-        {"2026-07-31 14:00", 1785499200}, /* in summer */
+        {"2026-07-31 14:00", 1785499200}, /* Daylight saving time applies. */
         {"2026-01-31T12:00:00Z", 1769860800},
     };
     struct go_time t;

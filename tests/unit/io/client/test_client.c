@@ -1,4 +1,4 @@
-/* The HTTP client against a server on loopback that misbehaves on demand. */
+/* Tests the HTTP client against a loopback server that misbehaves on demand. */
 #include "common/io/client/client.h"
 
 #include "common/base/now.h"
@@ -27,7 +27,7 @@ struct fixture {
     struct client *client;
     struct result results[RESULTS_MAX];
     size_t n;
-    uint64_t then_send; /* from on_done */
+    uint64_t then_send; /* If not 0, on_done sends another request with this ID. */
 };
 
 static void send_path(struct fixture *f, uint64_t id, const char *path, struct client_request r)
@@ -46,7 +46,7 @@ static void send_path(struct fixture *f, uint64_t id, const char *path, struct c
         r.timeout_ms = PATIENCE_MS;
     if (client_send(f->client, &r, &err) < 0)
         fail_msg("%s", err.text);
-    buf_clear(&url); /* and everything else: it was copied */
+    buf_clear(&url); /* This is safe because client_send copies the request. */
 }
 
 static void copy(char *to, size_t size, struct str s)
@@ -130,7 +130,7 @@ static struct result *ask(struct fixture *f, const char *path, struct client_req
 {
     f->n = 0;
     send_path(f, 1, path, r);
-    assert_int_equal(f->n, 0); /* never from within client_send */
+    assert_int_equal(f->n, 0); /* client_send must not call on_done directly. */
     wait_for(f, 1);
     assert_int_equal(f->results[0].id, 1);
     return &f->results[0];
@@ -190,7 +190,8 @@ static void a_request_carries_what_was_asked_for_and_no_more(void **state)
     assert_null(strstr(r->body, "Expect"));
     r = ask(f, "/head", (struct client_request){.body = STR("x"), .method = "PUT"});
     assert_non_null(strstr(r->body, "PUT /head HTTP/1.1\r\n"));
-    assert_null(strstr(r->body, "Content-Type")); /* nor anything else of the request before */
+    /* Headers of the previous request must not carry over. */
+    assert_null(strstr(r->body, "Content-Type"));
     assert_null(strstr(r->body, "X-Empty"));
     r = ask(f, "/head", (struct client_request){0});
     assert_non_null(strstr(r->body, "GET /head HTTP/1.1\r\n"));
@@ -268,7 +269,9 @@ static void a_handshake_that_hangs_times_out_unsent(void **state)
     char url[64];
 
     snprintf(url, sizeof(url), "https://127.0.0.1:%u/hang", raw_server_port(f->server));
-    r.url = str_from(url); /* the server waits for a request line that never ends */
+    /* The plain HTTP server never answers the TLS handshake, because it waits for a complete
+     * request line. */
+    r.url = str_from(url);
     got = ask(f, NULL, r);
     assert_int_equal(got->outcome, CLIENT_TIMEOUT);
     assert_true(got->timed_out);
@@ -297,7 +300,7 @@ static void a_post_is_never_sent_twice_in_silence(void **state)
     r = ask(f, "/once", (struct client_request){.body = STR("x")});
     assert_int_equal(r->outcome, CLIENT_SENT_UNKNOWN);
     assert_int_equal(raw_server_requests(f->server), 2);
-    /* What is idempotent may be. */
+    /* Unlike a POST, an idempotent GET is retried automatically. */
     assert_int_equal(ask(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
     assert_int_equal(ask(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
     assert_int_equal(raw_server_requests(f->server), 5);
@@ -308,14 +311,15 @@ static void a_hung_receiver_delays_no_other_lane(void **state)
     struct client_request r = {.body = STR("x"), .queue = STR("slow"), .timeout_ms = 300};
     struct fixture *f = *state;
 
-    for (uint64_t id = 1; id <= 3; id++) /* one in flight, two wait */
+    for (uint64_t id = 1; id <= 3; id++) /* One request is in flight and two are queued. */
         send_path(f, id, "/hang", r);
     send_path(f, 9, "/ok", (struct client_request){.queue = STR("quick")});
     wait_for(f, 1);
     assert_int_equal(f->results[0].id, 9);
     assert_int_equal(f->results[0].outcome, CLIENT_OK);
     wait_for(f, 4);
-    for (size_t i = 1; i < 4; i++) { /* the deadline counts from client_send, queue included */
+    for (size_t i = 1; i < 4; i++) {
+        /* The timeout starts at client_send, so it includes the time in the queue. */
         assert_true(f->results[i].timed_out);
         assert_true(f->results[i].took_ms >= 300);
         assert_int_equal(f->results[i].outcome,
@@ -324,7 +328,8 @@ static void a_hung_receiver_delays_no_other_lane(void **state)
     assert_int_equal(raw_server_requests(f->server), 2);
 }
 
-/* Waiting for a place is no part of the time that a receiver has for its answer. */
+/* Time spent waiting for a free connection does not reduce the time that a receiver has to
+ * respond. */
 static void a_receivers_time_begins_when_its_request_leaves(void **state)
 {
     struct client_request r = {.body = STR("x"), .receiver = true, .timeout_ms = 100};
@@ -332,7 +337,7 @@ static void a_receivers_time_begins_when_its_request_leaves(void **state)
 
     send_path(f, 1, "/hang", r);
     r.timeout_ms = 1000;
-    send_path(f, 2, "/hang", r); /* leaves when the first has ended */
+    send_path(f, 2, "/hang", r); /* Request 2 is sent after request 1 times out. */
     wait_for(f, 1);
     r.timeout_ms = 50;
     send_path(f, 3, "/hang", r);
@@ -354,7 +359,8 @@ static int setup_impatient(void **state)
     return start(state, &opt);
 }
 
-/* Two of them, for half of what may be in flight stays for those who answer. */
+/* Slow requests stop counting toward the connection limit of their queue. Only two get this
+ * exemption, because half of in_flight_max is reserved for responsive servers. */
 static void hung_requests_make_room_in_their_lane(void **state)
 {
     struct fixture *f = *state;
@@ -372,7 +378,7 @@ static void hung_requests_make_room_in_their_lane(void **state)
     send_path(f, 6, "/ok", (struct client_request){.timeout_ms = 300});
     wait_for(f, 3);
     assert_int_equal(f->results[2].outcome, CLIENT_TIMEOUT);
-    assert_true(client_cancel(f->client, 1)); /* and 4 takes its place */
+    assert_true(client_cancel(f->client, 1)); /* Request 4 inherits the exemption. */
     send_path(f, 7, "/ok", (struct client_request){0});
     wait_for(f, 4);
     assert_int_equal(f->results[3].id, 7);
@@ -410,7 +416,8 @@ static void a_full_queue_refuses_but_not_what_need_not_wait(void **state)
     struct buf url;
     struct err err;
 
-    for (uint64_t id = 1; id <= 3; id++) /* queue_max is 4, so a lane may have 2 waiting */
+    /* queue_max is 4, so each queue can hold 2 waiting requests. */
+    for (uint64_t id = 1; id <= 3; id++)
         send_path(f, id, "/hang", slow);
     buf_init(&url, 0);
     buf_add_fmt(&url, "http://127.0.0.1:%u/hang", raw_server_port(f->server));
@@ -447,13 +454,14 @@ static void the_queues_bytes_are_bounded(void **state)
     char url[64];
 
     memset(body, 'x', sizeof(body));
-    send_path(f, 1, "/hang", r); /* in flight */
+    send_path(f, 1, "/hang", r); /* Request 1 is in flight, so it does not count as queued. */
     send_path(f, 2, "/hang", r);
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/hang", raw_server_port(f->server));
     r.id = 3;
     r.url = str_from(url);
     r.timeout_ms = 1000;
-    assert_int_equal(client_send(f->client, &r, &err), -ENOSPC); /* more than a lane's half */
+    /* One queue may use only half of queue_bytes_max. */
+    assert_int_equal(client_send(f->client, &r, &err), -ENOSPC);
     assert_true(client_cancel(f->client, 2));
     client_stats_get(f->client, &stats);
     assert_int_equal(stats.queued_bytes, 0);
@@ -466,7 +474,7 @@ static void a_cancelled_request_is_not_heard_of_again(void **state)
     struct client_stats stats;
 
     send_path(f, 1, "/hang", (struct client_request){0});
-    send_path(f, 2, "/ok", (struct client_request){0}); /* waits behind 1 */
+    send_path(f, 2, "/ok", (struct client_request){0}); /* Queued behind request 1. */
     send_path(f, 3, "/ok", (struct client_request){0});
     while (raw_server_requests(f->server) == 0)
         loop_step(f->loop);
@@ -535,7 +543,9 @@ static void freeing_drops_what_is_under_way(void **state)
     send_path(f, 4, NULL, (struct client_request){.url = STR("http://name.invalid/")});
     while (raw_server_requests(f->server) == 0)
         loop_step(f->loop);
-    before = f->n; /* the name may have been refused by now; the others hang */
+    /* The name lookup for request 4 may have failed already. The other requests are still
+     * pending. */
+    before = f->n;
     assert_true(before == 0 || (before == 1 && f->results[0].id == 4));
     client_free(f->client);
     f->client = NULL;

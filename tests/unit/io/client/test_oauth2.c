@@ -1,4 +1,4 @@
-/* Tokens, against an authorization server and a receiver on loopback. */
+/* Tests OAuth 2.0 token handling against an authorization server and a receiver on loopback. */
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml.h"
 #include "common/core/schema/http_config.h"
@@ -21,11 +21,11 @@ struct fixture {
     struct oauth2_config oauth2;
     struct http_config config;
     struct destinations destinations;
-    struct buf seen, asked; /* the requests */
+    struct buf seen, asked; /* Requests to the receiver and to the token server. */
     unsigned asked_n;
-    bool header_refused; /* the server wants parameters */
+    bool header_refused; /* If true, the token server requires the credentials in the form body. */
     bool hang;
-    const char *answer; /* NULL: a token */
+    const char *answer; /* Response body of the token server, or NULL for a valid token. */
     const char *type;
     const char *status;
     int expires_in;
@@ -143,7 +143,7 @@ static void a_token_is_fetched_once(void **state)
     assert_int_equal(f->asked_n, 1);
     assert_non_null(strstr(f->asked.p, "POST /token HTTP/1.1\r\n"));
     assert_non_null(strstr(f->asked.p, "Content-Type: application/x-www-form-urlencoded\r\n"));
-    assert_non_null(strstr(f->asked.p, /* me+%26+you:a+secret */
+    assert_non_null(strstr(f->asked.p, /* The credentials decode to "me+%26+you:a+secret". */
                            "Authorization: Basic bWUrJTI2K3lvdTphK3NlY3JldA==\r\n"));
     assert_str_eq(form_of(f), "grant_type=client_credentials");
     asker_stats(f->asker, &stats);
@@ -209,7 +209,8 @@ static void the_style_that_works_is_kept(void **state)
                               "grant_type=client_credentials");
     assert_int_equal(ask(f)->status, 401);
     assert_int_equal(f->asked_n, 3);
-    f->config.enable_http2 = false; /* another profile finds out for itself */
+    /* Different settings create a new profile, which tries both authentication styles again. */
+    f->config.enable_http2 = false;
     assert_int_equal(ask(f)->status, 401);
     assert_int_equal(f->asked_n, 5);
 }
@@ -264,9 +265,9 @@ static void bad_answers_fail_the_notification(void **state)
         assert_int_equal(got->outcome, CLIENT_FAILED);
         assert_string_equal(got->error, cases[i].want);
         assert_int_equal(f->seen.n, 0);
-        assert_int_equal(f->asked_n, 2); /* both styles */
+        assert_int_equal(f->asked_n, 2); /* The client tries both authentication styles. */
     }
-    f->status = "200 OK"; /* and it recovers */
+    f->status = "200 OK"; /* The client recovers once the token server works again. */
     f->answer = NULL;
     assert_int_equal(ask(f)->status, 200);
     asker_stats(f->asker, &stats);
@@ -309,7 +310,7 @@ static void requests_wait_within_their_own_time(void **state)
         failed += strcmp(f->asker->results[i].error, "time ran out while waiting for a token") == 0;
     }
     assert_int_equal(failed, 5);
-    assert_int_equal(f->asked_n, 1); /* one at a time, for all of them */
+    assert_int_equal(f->asked_n, 1); /* All five requests share one token request. */
 }
 
 static void a_waiting_lane_delays_no_other(void **state)
@@ -370,7 +371,7 @@ static void a_token_server_is_a_destination(void **state)
                                        "https://");
 }
 
-/* ---- assertions ---- */
+/* ---- JWT assertions ---- */
 
 static char *pem_of(EVP_PKEY *key)
 {
@@ -479,14 +480,15 @@ static void an_assertion_is_signed(void **state)
         check_signature(key, cases[i].digest(), str_sub(jwt, 0, jwt.n - rest.n - 1), rest);
         assert_claim(header, "alg", cases[i].want);
         assert_claim(header, "kid", "k1");
-        assert_claim(claims, "iss", "other"); /* claims stand before ours */
+        assert_claim(claims, "iss", "other"); /* Configured claims override the default ones. */
         assert_claim(claims, "sub", "me & you");
         assert_claim(claims, "aud", "them");
         assert_claim(claims, "scope", "read");
         assert_int_equal(json_get_i64(claims, "iat", &iat, NULL), 0);
         assert_int_equal(json_get_i64(claims, "exp", &exp, NULL), 0);
         assert_int_equal(exp - iat, 600);
-        assert_in_range(time(NULL) - iat, 60, 90); /* the server's clock may be behind ours */
+        /* `iat` is backdated in case the server's clock is behind. */
+        assert_in_range(time(NULL) - iat, 60, 90);
         assert_int_equal(json_get_i64(claims, "n", &n, NULL), 0);
         assert_int_equal(n, 7);
         assert_non_null(json_find_nocase(claims, "jti"));

@@ -1,4 +1,4 @@
-/* What an http_config does to a request, against servers on loopback. */
+/* Tests how http_config settings affect requests, using servers on loopback. */
 #include "common/core/schema/http_config.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/ip_networks.h"
@@ -15,15 +15,17 @@
 
 struct fixture {
     struct asker *asker;
-    struct raw_server *server, *other; /* both on 127.0.0.1 */
+    struct raw_server *server, *other; /* Both servers listen on 127.0.0.1. */
     char *dir;
-    struct buf seen, seen_other; /* the requests, one behind the other */
+    struct buf seen, seen_other; /* Concatenated requests received by each server. */
     struct destinations destinations;
     char url[256];
-    unsigned moved_to; /* port to which the first server sends who asks for /moved; 0: not at all */
+    /* If not 0, the first server redirects every request to /moved on this port. */
+    unsigned moved_to;
 };
 
-/* /move/STATUS/URL redirects to the URL, /nowhere says 302 without one; all else is the path's. */
+/* Answers /move/STATUS/URL with a redirect to URL, and /nowhere with a 302 that has no Location
+ * header. Returns false for other paths, so that the server handles them as usual. */
 static bool move(struct str request, struct buf *reply)
 {
     struct str path = str_sub(request, str_find_char(request, ' ') + 1, request.n);
@@ -125,7 +127,7 @@ static void write_file(const char *path, const char *text)
 #define assert_sent(f, text) assert_non_null(strstr((f)->seen.p, (text)))
 #define assert_not_sent(f, text) assert_null(strstr((f)->seen.p, (text)))
 
-/* ---- credentials and headers ---- */
+/* ---- Credentials and headers ---- */
 
 static void a_plain_request_has_no_more_than_it_needs(void **state)
 {
@@ -152,7 +154,7 @@ static void basic_auth_is_sent(void **state)
     basic = (struct basic_auth){.username = STR("al"), .password_file = str_from(file)};
     assert_int_equal(ask(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Basic YWw6eA==\r\n");
-    basic = (struct basic_auth){0}; /* all of it may be missing */
+    basic = (struct basic_auth){0}; /* Both the username and the password are optional. */
     assert_int_equal(ask(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Basic Og==\r\n");
     free(file);
@@ -181,7 +183,7 @@ static void credentials_of_a_file_are_read_for_each_request(void **state)
     write_file(file, "evil\r\nX-Injected: 1");
     got = ask(f, "/ok", &c);
     assert_int_equal(got->outcome, CLIENT_FAILED);
-    assert_null(strstr(got->error, "evil")); /* a secret stays one */
+    assert_null(strstr(got->error, "evil")); /* The error must not leak the secret. */
     assert_int_equal(f->seen.n, 0);
     free(file);
 }
@@ -216,7 +218,7 @@ static void a_header_of_the_send_stands_before_http_config(void **state)
     assert_sent(f, "Authorization: GenieKey k\r\n");
     assert_not_sent(f, "Bearer");
     (void)snprintf(url, sizeof(url), "http://a:b@127.0.0.1:%u/ok", raw_server_port(f->server));
-    ask_url(f, url, &c); /* and so does the user of a URL */
+    ask_url(f, url, &c); /* Credentials in the URL also override http_config. */
     assert_sent(f, "Authorization: Basic YTpi\r\n");
     assert_not_sent(f, "Bearer");
 }
@@ -286,7 +288,7 @@ static void names_beyond_ascii_are_found(void **state)
     assert_sent(f, "Host: xn--bcher-kva.localhost:");
 }
 
-/* ---- one profile for equal settings ---- */
+/* ---- Connection sharing ---- */
 
 static void equal_settings_share_connections(void **state)
 {
@@ -295,18 +297,18 @@ static void equal_settings_share_connections(void **state)
     struct fixture *f = *state;
 
     c.authorization = &a;
-    d.authorization = &b; /* as after a reload */
+    d.authorization = &b; /* Equal settings in a different object, as after a reload. */
     for (int i = 0; i < 10; i++) {
         ask(f, "/ok", &c);
         ask(f, "/ok", &d);
     }
     assert_int_equal(raw_server_connections(f->server), 1);
-    e.enable_http2 = false; /* another transport */
+    e.enable_http2 = false; /* Different settings need a separate connection. */
     ask(f, "/ok", &e);
     assert_int_equal(raw_server_connections(f->server), 2);
 }
 
-/* ---- redirects ---- */
+/* ---- Redirects ---- */
 
 static void redirects_are_followed(void **state)
 {
@@ -332,11 +334,13 @@ static void redirects_are_followed(void **state)
         assert_non_null(strstr(got->body, cases[i].want));
         assert_int_equal(strstr(got->body, "\r\n\r\nhello") != NULL, cases[i].body);
         assert_int_equal(got->elsewhere, i > 0);
-        assert_null(strstr(got->body, "Referer")); /* the URL may be a secret */
+        assert_null(strstr(got->body, "Referer")); /* The original URL may contain a secret. */
     }
 }
 
-/* As from http to https: nobody has read the message yet. Of another place 302 means an answer. */
+/* A 302 to the same path on another origin, such as from http to https, means that the message has
+ * not been processed, so the client repeats the POST. A 302 to a different path points to the
+ * response, and is followed with a GET. */
 static void who_is_elsewhere_gets_the_message_there(void **state)
 {
     struct http_config c = defaults();
@@ -378,7 +382,7 @@ static void a_loop_of_redirects_ends(void **state)
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
     assert_string_equal(got->error, "stopped after 10 redirects");
     assert_int_equal(raw_server_requests(f->server), 11);
-    got = ask(f, path.p + strlen("/move/307/"), &c); /* ten are fine */
+    got = ask(f, path.p + strlen("/move/307/"), &c); /* Ten redirects are allowed. */
     assert_int_equal(got->status, 200);
     asker_stats(f->asker, &stats);
     assert_int_equal(stats.redirects, 20);
@@ -398,13 +402,16 @@ static void credentials_stay_with_their_host(void **state)
     c.headers = (struct config_map){.keys = keys, .v = &h, .n = 1};
     (void)snprintf(path, sizeof(path), "/move/307/http://127.0.0.1:%u/ok",
                    raw_server_port(f->other));
-    assert_int_equal(ask(f, path, &c)->status, 200); /* another port is no other host */
+    /* Another port on the same host gets the credentials. */
+    assert_int_equal(ask(f, path, &c)->status, 200);
     assert_non_null(strstr(f->seen_other.p, "Bearer sesame"));
     (void)snprintf(path, sizeof(path),
                    "/move/307/http://localhost:%u/move/307/"
                    "http://127.0.0.1:%u/ok",
                    raw_server_port(f->other), raw_server_port(f->other));
-    assert_int_equal(ask(f, path, &c)->status, 200); /* nor do they come back with it */
+    /* After a redirect to another host, credentials are not sent even if a later redirect returns
+     * to the original host. */
+    assert_int_equal(ask(f, path, &c)->status, 200);
     assert_non_null(strstr(f->seen_other.p, "POST /ok"));
     assert_null(strstr(f->seen_other.p, "sesame"));
     assert_null(strstr(f->seen_other.p, "hidden"));
@@ -439,7 +446,7 @@ static void what_breaks_after_a_redirect_may_have_arrived(void **state)
     assert_int_equal(ask(f, "/move/302//close", &c)->outcome, CLIENT_SENT_UNKNOWN);
 }
 
-/* ---- destinations ---- */
+/* ---- Allowed and denied destinations ---- */
 
 static void destinations_are_checked_at_every_hop(void **state)
 {
@@ -479,7 +486,7 @@ static void names_are_checked_by_what_they_resolve_to(void **state)
     assert_int_equal(raw_server_connections(f->server), 0);
     (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/ok", raw_server_port(f->server));
     assert_int_equal(asker_ask(f->asker, (struct client_request){.url = str_from(url)})->status,
-                     200); /* what goes to no receiver goes everywhere */
+                     200); /* The deny list applies only to requests to receivers. */
 }
 
 static void only_what_is_allowed_is_reached(void **state)
@@ -495,9 +502,9 @@ static void only_what_is_allowed_is_reached(void **state)
     assert_int_equal(ask(f, "/ok", &c)->status, 200);
 }
 
-/* ---- connections that die ---- */
+/* ---- Dead connections ---- */
 
-/* Our end of the one connection to the port. */
+/* Returns the client-side file descriptor of the only connection to the port. */
 static int connected_to(unsigned port)
 {
     for (int fd = 0; fd < 1024; fd++) {
@@ -521,7 +528,8 @@ static int tcp_option(int fd, int name)
     return ret;
 }
 
-/* The system notices it; otherwise the request would wait for its whole time-out. */
+/* Checks the socket options that make the kernel detect a dead connection. Without them, a request
+ * would wait for its full timeout. */
 static void a_path_that_is_gone_is_noticed_within_a_minute(void **state)
 {
     struct http_config c = defaults();
@@ -536,7 +544,7 @@ static void a_path_that_is_gone_is_noticed_within_a_minute(void **state)
 
 struct stall {
     unsigned port;
-    int unacknowledged_ms; /* of the connection on which the request came */
+    int unacknowledged_ms; /* TCP_USER_TIMEOUT of the connection that carried the request. */
 };
 
 static bool note_limit(struct str request UNUSED, struct buf *reply UNUSED, void *arg)
@@ -547,7 +555,8 @@ static bool note_limit(struct str request UNUSED, struct buf *reply UNUSED, void
     return false;
 }
 
-/* Linux would give it up although the receiver's system answers. */
+/* A large request must not use TCP_USER_TIMEOUT, because Linux would then abort the connection to a
+ * receiver that is reachable but slow to read. */
 static void a_receiver_that_does_not_read_yet_is_waited_for(void **state)
 {
     static char large[KIB(40)];
@@ -558,7 +567,8 @@ static void a_receiver_that_does_not_read_yet_is_waited_for(void **state)
     memset(large, 'x', sizeof(large));
     raw_server_answer(f->server, note_limit, &s);
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/ok", s.port);
-    for (unsigned i = 1; i <= 2; i++) { /* each on a new connection: an old one may be dead */
+    for (unsigned i = 1; i <= 2; i++) {
+        /* Each large request gets a new connection, because a reused one might be dead. */
         const struct asked *got =
             asker_ask(f->asker, (struct client_request){.url = str_from(f->url),
                                                         .receiver = true,
@@ -569,12 +579,13 @@ static void a_receiver_that_does_not_read_yet_is_waited_for(void **state)
         assert_int_equal(s.unacknowledged_ms, 0);
         assert_int_equal(raw_server_connections(f->server), i);
     }
-    assert_int_equal(ask(f, "/ok", &c)->status, 200); /* nor is theirs used for others */
+    /* A small request does not reuse the connection of a large one. */
+    assert_int_equal(ask(f, "/ok", &c)->status, 200);
     assert_in_range(s.unacknowledged_ms, 10000, 30000);
     assert_int_equal(raw_server_connections(f->server), 3);
 }
 
-/* ---- proxies ---- */
+/* ---- Proxies ---- */
 
 static void a_proxy_is_asked_for_everything(void **state)
 {
@@ -589,7 +600,8 @@ static void a_proxy_is_asked_for_everything(void **state)
     assert_int_equal(f->seen.n, 0);
     assert_non_null(strstr(f->seen_other.p, "POST http://127.0.0.1:"));
     assert_non_null(strstr(f->seen_other.p, "Proxy-Authorization: Basic dXNlcjpwYXNzIHdvcmQ="));
-    c.proxy.no_proxy = STR("example.org"); /* with rules this machine is not proxied */
+    /* If no_proxy is set, loopback addresses always bypass the proxy. */
+    c.proxy.no_proxy = STR("example.org");
     assert_int_equal(ask(f, "/ok", &c)->status, 200);
     assert_int_equal(f->seen_other.n, 0);
     assert_sent(f, "POST /ok");
@@ -608,14 +620,15 @@ static void https_goes_through_connect(void **state)
     (void)snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", raw_server_port(f->other));
     c.proxy.url = str_from(proxy);
     c.proxy.connect_header = (struct config_map){.keys = keys, .v = lists, .n = 1};
-    got = ask_url(f, "https://hooks.example/secret-path", &c); /* answered by "hello" and no TLS */
+    /* The mock proxy replies with plain text instead of TLS, so the request fails. */
+    got = ask_url(f, "https://hooks.example/secret-path", &c);
     assert_true(got->outcome == CLIENT_TLS || got->outcome == CLIENT_CONNECT);
     assert_int_equal(got->status, 0);
     assert_non_null(strstr(f->seen_other.p, "CONNECT hooks.example:443 HTTP/1.1\r\n"));
     assert_non_null(strstr(f->seen_other.p, "x-ProxyKey: k1\r\nx-ProxyKey: k2\r\n"));
     assert_null(strstr(f->seen_other.p, "secret-path"));
     assert_int_equal(ask(f, "/ok", &c)->status, 200);
-    assert_null(strstr(f->seen_other.p, "x-ProxyKey")); /* of CONNECT only */
+    assert_null(strstr(f->seen_other.p, "x-ProxyKey")); /* The header is sent only with CONNECT. */
 }
 
 static bool refuse(struct str request, struct buf *reply, void *arg)
@@ -666,7 +679,7 @@ static void a_proxy_is_no_way_around_the_networks(void **state)
                             "the destination 10.0.0.1 is in --receivers.deny-networks");
         assert_int_equal(f->seen_other.n, 0);
     }
-    c.proxy.url = STR("http://10.0.0.9:3128"); /* and the proxy itself is a destination, too */
+    c.proxy.url = STR("http://10.0.0.9:3128"); /* The deny list also applies to the proxy itself. */
     assert_string_equal(ask(f, "/ok", &c)->error,
                         "the destination 10.0.0.9 is in --receivers.deny-networks");
 }
@@ -681,7 +694,7 @@ static void a_proxy_of_another_kind_is_refused(void **state)
                         "the proxy's URL is neither http, https, socks5 nor socks5h");
 }
 
-/* ---- bounds ---- */
+/* ---- Limits ---- */
 
 static bool endless_headers(struct str request, struct buf *reply, void *arg)
 {
@@ -742,7 +755,8 @@ static void a_hung_receiver_delays_no_other(void **state)
                                                      .http = &c,
                                                      .queue = STR("hung"),
                                                      .body = STR("x")});
-    for (int i = 0; i < 3; i++) { /* the same host and the same settings, in another lane */
+    for (int i = 0; i < 3; i++) {
+        /* These requests use the same host and settings as the hung ones, but a different queue. */
         asker_send(f->asker, (struct client_request){.url = str_from(fine),
                                                      .receiver = true,
                                                      .http = &c,

@@ -1,4 +1,4 @@
-/* What a tls_config does to a request, against servers on loopback. */
+/* Tests how tls_config settings affect requests, using servers on loopback. */
 #include "common/core/schema/http_config.h"
 #include "common/io/client/transport.h"
 #include "tests/lib/asker.h"
@@ -13,7 +13,7 @@
 
 struct fixture {
     struct asker *asker;
-    struct raw_server *server; /* on 127.0.0.1; each test makes its own */
+    struct raw_server *server; /* Listens on 127.0.0.1. Created by each test. */
     struct test_cert ca, server_cert, client_cert;
     char *dir;
 };
@@ -99,9 +99,9 @@ static void servers_are_verified_by_ca_and_server_name(void **state)
     const struct asked *got;
 
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS); /* the system does not know the CA */
+    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS); /* The system does not trust the test CA. */
     c.tls.ca = str_from(ca);
-    got = ask(f, &c); /* the certificate is not of 127.0.0.1 */
+    got = ask(f, &c); /* The certificate is not valid for 127.0.0.1. */
     assert_int_equal(got->outcome, CLIENT_TLS);
     assert_null(strstr(got->error, "https://"));
     c.tls.server_name = STR("hooks.example");
@@ -115,8 +115,8 @@ static void servers_are_verified_by_ca_and_server_name(void **state)
     free(ca);
 }
 
-/* As in Go: a bundle is used for what can be read of it. */
-/* Read anew for each connection, as they change; here by what the environment says. */
+/* The system CAs can change, so they are loaded again for each new connection. The test selects
+ * them with SSL_CERT_FILE and SSL_CERT_DIR. */
 static void the_systems_cas_are_found_as_go_finds_them(void **state)
 {
     struct fixture *f = *state;
@@ -132,7 +132,7 @@ static void the_systems_cas_are_found_as_go_finds_them(void **state)
     assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
     setenv("SSL_CERT_FILE", ca, 1);
     assert_string_equal(ask(f, &c)->error, "");
-    c.enable_http2 = false; /* a connection of its own */
+    c.enable_http2 = false; /* Changing a setting forces a new connection. */
     setenv("SSL_CERT_FILE", "/nowhere", 1);
     assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
     setenv("SSL_CERT_DIR", list.p, 1);
@@ -144,6 +144,7 @@ static void the_systems_cas_are_found_as_go_finds_them(void **state)
     buf_clear(&list);
 }
 
+/* As in Go, the valid certificates in a CA bundle are used even if others cannot be parsed. */
 static void damaged_certificates_of_a_ca_are_passed_over(void **state)
 {
     static const char *const damaged[] = {
@@ -285,8 +286,9 @@ static void certificates_are_read_again_when_they_change(void **state)
 
     test_cert_make(&(struct test_cert_options){.common_name = "stranger"}, NULL, &stranger);
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, true));
+    /* In TLS 1.2, a rejected client certificate fails the handshake itself. */
     c.tls = (struct tls_config){.insecure_skip_verify = true,
-                                .max_version = STR("TLS12"), /* a refusal ends the handshake */
+                                .max_version = STR("TLS12"),
                                 .cert_file = str_from(cert),
                                 .key_file = str_from(key)};
     test_cert_write(cert, &f->client_cert);
@@ -301,13 +303,15 @@ static void certificates_are_read_again_when_they_change(void **state)
     test_key_write(key, &f->client_cert);
     assert_int_equal(ask(f, &c)->status, 200);
     unlink(key);
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS); /* although a connection stands */
+    /* A missing key file fails the request even though a connection is still open. */
+    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
     test_cert_clear(&stranger);
     free(cert);
     free(key);
 }
 
-/* OpenSSL has no server that does not know RFC 5746; GnuTLS has. */
+/* Checks only the TLS options, because OpenSSL, unlike GnuTLS, cannot run a server without secure
+ * renegotiation (RFC 5746). */
 static void servers_without_secure_renegotiation_are_talked_to(void **state UNUSED)
 {
     struct client_transports *set = client_transports_new();
@@ -337,7 +341,8 @@ static int take_http2_only(SSL *ssl UNUSED, const unsigned char **out, unsigned 
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-/* Large bodies go by HTTP/1.1, unless the receiver does not speak that. */
+/* The client sends large bodies over HTTP/1.1, but falls back to HTTP/2 if the receiver supports
+ * nothing else. */
 static void http2_is_offered_to_who_takes_nothing_else(void **state)
 {
     struct fixture *f = *state;
@@ -358,7 +363,8 @@ static void http2_is_offered_to_who_takes_nothing_else(void **state)
                                                 .body = {.p = body, .n = KIB(100)}});
     assert_int_equal(refused, 1);
     assert_int_equal(raw_server_connections(f->server), 2);
-    assert_true(raw_server_requests(f->server) > 0); /* which it can't read */
+    /* The HTTP/2 request arrives, although the mock server cannot parse it. */
+    assert_true(raw_server_requests(f->server) > 0);
     free(body);
 }
 

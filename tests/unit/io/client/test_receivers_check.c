@@ -1,5 +1,5 @@
-/* Which receivers' clients can't be made, as Alertmanager finds out when it loads a configuration.
- */
+/* Tests that loading a configuration detects invalid HTTP client settings in receivers, as
+ * Alertmanager does. */
 #include "common/core/config/am_config.h"
 #include "common/io/client/receivers_check.h"
 #include "tests/lib/certs.h"
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 struct fixture {
-    char *dir, *name; /* the configuration's */
+    char *dir, *name; /* Directory and path of the configuration file. */
     struct arena *arena;
 };
 
@@ -50,7 +50,8 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The mistakes of a configuration whose receiver `a` has this http_config, on line 3. */
+/* Returns the errors for a configuration in which receiver `a`, on line 3, has the given
+ * http_config. `used` specifies whether that receiver counts as in use. */
 static const char *mistakes(const struct fixture *f, const char *http_config, bool used)
 {
     struct str text = arena_fmt(f->arena,

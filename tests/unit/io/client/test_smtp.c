@@ -1,4 +1,4 @@
-/* Mail, against a server on loopback that says what it is told to. */
+/* Tests the SMTP client against a scripted server on loopback. */
 #include "common/core/engine/engine.h"
 #include "common/core/schema/http_config.h"
 #include "common/io/client/smtp.h"
@@ -93,7 +93,7 @@ static const struct asked *mail(struct fixture *f, const char *text)
 #define assert_said(f, text) assert_non_null(strstr(SEEN(f), (text)))
 #define assert_not_said(f, text) assert_null(strstr(SEEN(f), (text)))
 
-/* ---- the dialogue ---- */
+/* ---- SMTP commands and replies ---- */
 
 static void a_mail_is_handed_over(void **state)
 {
@@ -149,12 +149,13 @@ static void helo_is_the_way_of_old_servers(void **state)
     assert_said(f, "EHLO localhost\nHELO localhost\nMAIL FROM:<alerts@example.org>\n");
 }
 
-/* Some say what they think of a name at once, most only when they hear of a recipient. */
+/* If a server rejects the name "localhost", the client greets it again with its IP address. Some
+ * servers reject the name at HELO, but most do so only at RCPT TO. */
 static void who_dislikes_localhost_is_greeted_by_address(void **state)
 {
     static const struct {
         const char *command, *answer;
-        int status; /* of the second try */
+        int status; /* Expected status of the second attempt. */
     } cases[] = {
         {"RCPT", "554 5.7.1 <localhost>: Helo command rejected: Access denied", 554},
         {"MAIL", "550 Access denied - Invalid HELO name", 550},
@@ -174,7 +175,8 @@ static void who_dislikes_localhost_is_greeted_by_address(void **state)
         assert_int_equal(mail(f, "x")->status, cases[i].status);
         said = strstr(SEEN(f), "EHLO [127.0.0.1]\n");
         assert_non_null(said);
-        assert_null(strstr(said + 1, "EHLO")); /* once, whatever comes then */
+        /* The client retries only once, even if it fails again. */
+        assert_null(strstr(said + 1, "EHLO"));
     }
     f->mail.hello = STR("edge.example.org");
     serve(f, CLEAR);
@@ -243,7 +245,7 @@ static void one_refused_recipient_keeps_the_mail_from_nobody_else(void **state)
     assert_non_null(strstr(got->body, "{\"to\":1,\"code\":553,\"text\":\"what?\"}"));
     smtp_server_answer(f->server, "RCPT TO:<b", "552 too many");
     got = mail(f, "x");
-    assert_int_equal(got->status, 452); /* as RFC 5321 has it */
+    assert_int_equal(got->status, 452); /* RFC 5321 treats this 552 as the temporary error 452. */
     assert_non_null(strstr(got->body, "{\"to\":1,\"code\":452,\"text\":\"too many\"}"));
     assert_int_equal(smtp_server_mails(f->server), 1);
     smtp_server_answer(f->server, "RCPT TO:<a", "250 yes");
@@ -332,7 +334,8 @@ static void on_over(void *arg)
     *(bool *)arg = true;
 }
 
-/* A mail that is sent again while its server works on it arrives twice. */
+/* The wait for the final reply is longer than for other steps, because retrying while the server is
+ * still processing the email would deliver it twice. */
 static void the_answer_to_the_whole_mail_has_more_time(void **state)
 {
     struct fixture *f = *state;
@@ -365,7 +368,8 @@ static void nobody_waits_for_the_answer_to_quit(void **state)
     smtp_server_answer(f->server, "QUIT", SMTP_SERVER_HANG);
     for (int i = 0; i < 20; i++)
         assert_int_equal(mail(f, "x")->status, 250);
-    assert_int_equal(smtp_server_mails(f->server), 20); /* and the client can be freed */
+    /* Teardown then frees the client with the QUIT replies still pending. */
+    assert_int_equal(smtp_server_mails(f->server), 20);
 }
 
 static void an_endless_answer_is_cut_off(void **state)
@@ -417,7 +421,7 @@ static void tls_is_there_from_the_start_or_by_starttls(void **state)
         assert_int_equal(got->status, 250);
         assert_not_said(f, "clear: MAIL");
         assert_said(f, "EHLO edge.example.org\nMAIL");
-        f->tls.ca_file = STR_EMPTY; /* the system knows no such CA */
+        f->tls.ca_file = STR_EMPTY; /* The system does not trust the test CA. */
         got = mail(f, "x");
         assert_int_equal(got->outcome, CLIENT_TLS);
         assert_non_null(strstr(got->error, "certificate"));
@@ -445,11 +449,13 @@ static void who_waits_for_tls_without_a_word_gets_it(void **state)
     f->mail.step_ms = 500;
     assert_int_equal(mail(f, "x")->status, 250);
     assert_not_said(f, "clear: ");
-    f->mail.step_ms = ASKER_PATIENCE_MS; /* the next one does not wait for a greeting */
+    /* The next email must start TLS without waiting for a greeting. */
+    f->mail.step_ms = ASKER_PATIENCE_MS;
     assert_int_equal(mail(f, "x")->status, 250);
 }
 
-/* On the port of a server that waited for TLS there may be another one. */
+/* A server that used implicit TLS can be replaced by a plaintext server on the same port. The
+ * client must switch back after one failed attempt. */
 static void who_speaks_first_again_is_heard_again(void **state)
 {
     struct fixture *f = *state;
@@ -502,12 +508,12 @@ static void starttls_is_never_used_unasked(void **state)
     assert_not_said(f, "STARTTLS");
 }
 
-/* ---- AUTH ---- */
+/* ---- Authentication ---- */
 
 static void the_servers_order_decides(void **state)
 {
     static const struct {
-        const char *offer, *want; /* NULL: no AUTH */
+        const char *offer, *want; /* `want` is NULL if the client must not send AUTH. */
     } cases[] = {
         {"250-here\r\n250 AUTH PLAIN LOGIN CRAM-MD5", "AUTH PLAIN AG1lAHNlc2FtZQ==\n"},
         {"250-here\r\n250 AUTH LOGIN PLAIN", "AUTH LOGIN\n"},
@@ -539,12 +545,13 @@ static void challenges_are_answered(void **state)
     f->mail.identity = STR("boss");
     serve(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH LOGIN");
-    smtp_server_answer(f->server, "AUTH LOGIN", "334 dXNlcm5hbWU6"); /* username: */
-    smtp_server_answer(f->server, "bWU=", "334 UGFzc3dvcmQ6");       /* Password: */
+    smtp_server_answer(f->server, "AUTH LOGIN", "334 dXNlcm5hbWU6"); /* "username:" */
+    smtp_server_answer(f->server, "bWU=", "334 UGFzc3dvcmQ6");       /* "Password:" */
     smtp_server_answer(f->server, "c2VzYW1l", "235 yes");
     assert_int_equal(mail(f, "x")->status, 250);
     assert_said(f, "AUTH LOGIN\nbWU=\nc2VzYW1l\nMAIL");
-    serve(f, CLEAR); /* "User Name" and "Password" with a NUL behind each, as some ask */
+    /* Some servers prompt with "User Name" and "Password", each followed by a NUL byte. */
+    serve(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH LOGIN");
     smtp_server_answer(f->server, "AUTH LOGIN", "334 VXNlciBOYW1lAA==");
     smtp_server_answer(f->server, "bWU=", "334 UGFzc3dvcmQA");
@@ -554,7 +561,7 @@ static void challenges_are_answered(void **state)
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH PLAIN");
     assert_int_equal(mail(f, "x")->status, 250);
     assert_said(f, "AUTH PLAIN Ym9zcwBtZQBzZXNhbWU=\n");
-    serve(f, CLEAR); /* the example of RFC 2195 */
+    serve(f, CLEAR); /* The following exchange is the example in RFC 2195. */
     f->mail.username = STR("tim");
     f->mail.secret = STR("tanstaaftanstaaf");
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH CRAM-MD5");
@@ -567,7 +574,8 @@ static void challenges_are_answered(void **state)
 static void authentication_fails_with_words(void **state)
 {
     static const struct {
-        const char *offer, *answer, *want; /* want NULL: refused by 535 */
+        /* `want` is NULL if the expected result is status 535. */
+        const char *offer, *answer, *want;
     } cases[] = {
         {"250-here\r\n250 AUTH CRAM-MD5 GSSAPI", NULL,
          "smtp: find auth mechanism: missing secret for CRAM-MD5 auth mechanism; unknown auth "
@@ -613,7 +621,7 @@ static void plain_is_for_encrypted_connections_and_this_machine(void **state)
     assert_int_equal(smtp_auth_choose(&a, &m, STR("PLAIN"), false, &err), 0);
 }
 
-/* ---- what does not get through ---- */
+/* ---- Injection and denied destinations ---- */
 
 static void line_ends_are_of_one_kind(void **state)
 {

@@ -1,4 +1,5 @@
-/* Connections that servers close while nobody uses them. */
+/* Tests how the HTTP client handles idle connections that the server closes, failed connection
+ * attempts and DNS failures. */
 #include "common/core/schema/http_config.h"
 #include "common/io/client/sockets.h"
 #include "tests/lib/asker.h"
@@ -15,11 +16,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define BURST 8 /* as many connections as one lane has */
+#define BURST 8 /* The maximum number of connections per queue. */
 
 struct fixture {
     struct asker *asker;
-    struct raw_server *servers[2]; /* plain, TLS */
+    struct raw_server *servers[2]; /* A plain HTTP server and a TLS server. */
     struct test_cert cert;
 };
 
@@ -74,12 +75,14 @@ static void burst(struct fixture *f, size_t server, bool receiver)
     asker_wait(f->asker, BURST);
 }
 
-/* Each closes with bytes waiting (a close_notify), or without. */
+/* Covers both kinds of close. The TLS server leaves unread bytes (close_notify) on the connection,
+ * and the plain server does not. */
 static void what_died_while_idle_costs_nothing(void **state)
 {
     static const struct {
         size_t server;
-        bool receiver, seen; /* seen: the loop has run since the end */
+        /* `seen` is true if the event loop runs between the close and the next request. */
+        bool receiver, seen;
     } cases[] = {{0, false, false}, {0, false, true}, {0, true, false},
                  {0, true, true},   {1, true, false}, {1, true, true}};
     struct fixture *f = *state;
@@ -103,7 +106,7 @@ static void what_died_while_idle_costs_nothing(void **state)
     }
 }
 
-/* A connection as libcurl has made it, and its far end. */
+/* A connection that is registered as if libcurl had opened it, together with its server side. */
 struct made {
     CURLM *multi;
     struct client_sockets *set;
@@ -145,7 +148,8 @@ static void unmake(struct made *m)
     close(m->far);
 }
 
-/* libcurl may give a connection to the next request before it says that the last one is over. */
+/* libcurl can assign a connection to the next request before it reports that the previous request
+ * has finished. */
 static void a_connection_has_one_request_at_a_time(void **state)
 {
     struct fixture *f = *state;
@@ -165,7 +169,8 @@ static void a_connection_has_one_request_at_a_time(void **state)
     unmake(&m);
 }
 
-/* libcurl closes at TLS's close_notify, which may come before the end of the connection. */
+/* libcurl closes a socket as soon as it reads a TLS close_notify, which can arrive before the TCP
+ * close. The request must still count as unread by the server. */
 static void a_close_that_was_only_announced_was_before_the_request(void **state)
 {
     struct fixture *f = *state;
@@ -176,7 +181,8 @@ static void a_close_that_was_only_announced_was_before_the_request(void **state)
 
         make(&m, f->asker->loop);
         assert_int_equal(write(m.fd, "handshake", 9), 9);
-        assert_int_equal(recv(m.far, &c, 1, 0), 1); /* it is there: acknowledged */
+        /* The data has arrived, so TCP has acknowledged it. */
+        assert_int_equal(recv(m.far, &c, 1, 0), 1);
         assert_true(begin(&m, &m.use));
         if (announced == 1) {
             assert_int_equal(write(m.far, "!", 1), 1);
@@ -199,7 +205,8 @@ static void on_event_log(int severity, const char *text)
     }
 }
 
-/* libcurl closes such sockets without a word, and their numbers are taken again. */
+/* libcurl closes the sockets of failed connection attempts without notifying the client, and their
+ * descriptors are then reused. This must not leave stale libevent registrations. */
 static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
 {
     struct fixture *f = *state;
@@ -222,7 +229,8 @@ static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
         (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/", ntohs(at.sin_port));
         r.url = str_from(url);
         assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_TIMEOUT);
-        r.timeout_ms = 0; /* ::1 refuses, where there is one */
+        /* If "localhost" also resolves to ::1, that connection attempt is refused. */
+        r.timeout_ms = 0;
         (void)snprintf(url, sizeof(url), "http://localhost:%u/close",
                        raw_server_port(f->servers[0]));
         r.url = str_from(url);
@@ -236,12 +244,12 @@ static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
     close(full);
 }
 
-/* A name with two addresses, of which nobody is at the first. libcurl looks names up by this, which
- * the program has in place of the C library's. */
+/* Host names known to the getaddrinfo below, which overrides the C library's for libcurl. TWO
+ * resolves to an unreachable address followed by a working one, and ONE to the working one. */
 #define TWO "two.example"
 #define ONE "one.example"
 
-static bool no_names; /* the name server is gone */
+static bool no_names; /* If true, lookups of ONE fail as in a DNS outage. */
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
                 struct addrinfo **ret)
@@ -258,7 +266,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
     return r != 0 ? r : real("127.0.0.1", service, hints, &(*ret)->ai_next);
 }
 
-/* Whether somebody has asked for a connection to that port and waits. */
+/* Returns true if a connection attempt to this port on 127.0.0.2 is pending. */
 static bool somebody_waits(unsigned port)
 {
     FILE *f = fopen("/proc/net/tcp", "re");
@@ -266,14 +274,14 @@ static bool somebody_waits(unsigned port)
     bool found = false;
 
     assert_non_null(f);
-    (void)snprintf(want, sizeof(want), " 0200007F:%04X 02 ", port); /* SYN_SENT */
+    (void)snprintf(want, sizeof(want), " 0200007F:%04X 02 ", port); /* State 02 is SYN_SENT. */
     while (!found && fgets(line, sizeof(line), f) != NULL)
         found = strstr(line, want) != NULL;
     (void)fclose(f);
     return found;
 }
 
-/* Another address is asked as soon as the first turns out to be dead, however late that is. */
+/* The client must try the next address as soon as the first one fails, however long that takes. */
 static void a_dead_address_is_left_for_the_next(void **state)
 {
     struct fixture *f = *state;
@@ -295,7 +303,7 @@ static void a_dead_address_is_left_for_the_next(void **state)
     asker_send(f->asker, r);
     while (!somebody_waits(port))
         loop_step(f->asker->loop);
-    close(full); /* the next try to get there, a second later, is refused */
+    close(full); /* The SYN retransmission one second later is now refused. */
     asker_wait(f->asker, 1);
     assert_string_equal(f->asker->results[0].error, "");
     assert_int_equal(f->asker->results[0].status, 200);
@@ -304,7 +312,8 @@ static void a_dead_address_is_left_for_the_next(void **state)
 
 static void a_lost_name_is_reached_where_it_was(void **state)
 {
-    static const struct http_config other = {.follow_redirects = true}; /* looks it up anew */
+    /* Different settings force a new DNS lookup. */
+    static const struct http_config other = {.follow_redirects = true};
     struct fixture *f = *state;
     struct client_request r;
     char url[64];
@@ -318,7 +327,7 @@ static void a_lost_name_is_reached_where_it_was(void **state)
     r.http = &other;
     for (int i = 0; i < 2; i++)
         assert_int_equal(asker_ask(f->asker, r)->status, 200);
-    r.url = STR("http://" ONE ":1/"); /* nobody is there */
+    r.url = STR("http://" ONE ":1/"); /* No server listens on this port. */
     assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_CONNECT);
 }
 

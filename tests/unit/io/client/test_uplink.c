@@ -1,5 +1,5 @@
-/* Both ends of the uplink as they ship: io/client with tls_client, io/http_server with tls_server.
- */
+/* Tests mutual TLS on the uplink with the production code on both sides. The HTTP client uses
+ * tls_client, and the HTTP server uses tls_server. */
 #include "common/io/client/client.h"
 #include "common/io/server/http_server.h"
 #include "common/io/sys/loop.h"
@@ -27,7 +27,7 @@ struct fixture {
     bool done;
     enum client_outcome outcome;
     int status;
-    struct identity seen; /* whom the server saw */
+    struct identity seen; /* Client identity as seen by the server. */
     unsigned requests;
 };
 
@@ -176,7 +176,7 @@ static void an_expired_client_is_not_heard(void **state)
     assert_int_equal(f->requests, 0);
 }
 
-/* On the connection that it has, and on a new one. */
+/* Revocation applies both to the client's existing connection and to new ones. */
 static void a_revoked_client_is_not_heard_any_more(void **state)
 {
     struct fixture *f = *state;
@@ -194,7 +194,7 @@ static void a_revoked_client_is_not_heard_any_more(void **state)
         assert_false(f->outcome == CLIENT_OK && f->status == 200);
         assert_int_equal(f->requests, 1);
     }
-    /* A new certificate under the same name is taken at once. */
+    /* A new certificate for the same identity is accepted immediately. */
     issue(f, (struct identity){IDENTITY_EDGE, "fra1", "main", "e1"}, 30, "edge");
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
     ask(f);

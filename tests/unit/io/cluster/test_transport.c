@@ -1,4 +1,5 @@
-/* The cluster's transport on loopback: two of them, each with a script of what it does. */
+/* Tests the cluster transport with two instances, a and b, on loopback. Also tests the resolver for
+ * peer names. */
 #include "tests/lib/certs.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
@@ -29,9 +30,9 @@ struct heard {
 
 struct end {
     struct transport *t;
-    struct transport_tls *tls; /* owned by t; NULL without TLS */
+    struct transport_tls *tls; /* Owned by t. NULL if TLS is off. */
     struct gossip_address at;
-    uint64_t take_as; /* accepted streams get this id; 0: refuse */
+    uint64_t take_as; /* ID to assign to incoming connections, or 0 to reject them. */
     struct {
         struct heard **v;
         size_t n, cap;
@@ -40,7 +41,7 @@ struct end {
 
 static struct loop *loop;
 static struct end a, b;
-static int64_t close_ms; /* of those that are opened */
+static int64_t close_ms; /* The close_ms option for transports that are created next. */
 
 static void on_event(const struct engine_cluster_input *in, void *arg)
 {
@@ -180,7 +181,8 @@ static void a_conn_goes_both_ways_and_is_written_out_before_it_closes(void **sta
     do_conn(&b, GOSSIP_CONN_CLOSE, 100, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "");
     assert_int_equal(find(&a, CLUSTER_BYTES, 7)->bytes.n, big_n);
-    assert_null(find(&b, CLUSTER_CLOSED, 100)); /* it asked for that itself */
+    /* b gets no event for a close that it requested itself. */
+    assert_null(find(&b, CLUSTER_CLOSED, 100));
     assert_int_equal(transport_stats(a.t).outgoing, 0);
     assert_int_equal(transport_stats(b.t).incoming, 0);
     free(big);
@@ -195,13 +197,14 @@ static void one_that_is_not_there_is_told_as_closed(void **state)
     (void)state;
     assert_int_equal(transport_bind("127.0.0.1:0", true, &s, &err), 0);
     op.to.port = s.port;
-    transport_sockets_close(&s); /* nobody listens there any more */
+    transport_sockets_close(&s); /* This leaves a port without a listener. */
     transport_carry_out(a.t, &(struct engine_cluster){.conns = &op, .conns_n = 1});
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 8)->bytes), "Connection refused");
     assert_int_equal(transport_stats(a.t).dials_failed, 1);
     op = (struct gossip_conn_op){.what = GOSSIP_CONN_OPEN, .id = 9};
     transport_carry_out(a.t, &(struct engine_cluster){.conns = &op, .conns_n = 1});
-    assert_null(find(&a, CLUSTER_CLOSED, 9)); /* never from within */
+    /* The failure is reported later, never inside transport_carry_out. */
+    assert_null(find(&a, CLUSTER_CLOSED, 9));
     (void)wait_for(&a, CLUSTER_CLOSED, 9);
 }
 
@@ -224,7 +227,8 @@ static void a_dropped_one_tells_nothing_more(void **state)
     do_conn(&a, GOSSIP_CONN_DROP, 7, STR_EMPTY);
     assert_true(wait_for(&b, CLUSTER_CLOSED, 100)->bytes.n > 0);
     assert_null(find(&a, CLUSTER_CLOSED, 7));
-    do_conn(&a, GOSSIP_CONN_WRITE, 7, STR("late")); /* its id is over */
+    /* A write to a dropped connection is ignored. */
+    do_conn(&a, GOSSIP_CONN_WRITE, 7, STR("late"));
 }
 
 static void what_waits_on_a_conn_is_bounded(void **state)
@@ -241,8 +245,8 @@ static void what_waits_on_a_conn_is_bounded(void **state)
     free(p);
 }
 
-/* n connections from 127.0.0.<host> to b, of which nothing more is heard; waits until they are
- * taken or refused. */
+/* Opens n idle connections from 127.0.0.<host> to b, and waits until b has accepted or rejected
+ * each one. */
 static void connect_from(uint8_t host, int *fds, size_t n)
 {
     struct gossip_address from = {.n = 4, .bytes = {127, 0, 0, host}};
@@ -283,7 +287,7 @@ static void connections_of_others_are_bounded(void **state)
     close_all(fds, ARRAY_SIZE(fds));
 }
 
-/* With TLS, too, where nobody has shaken hands yet. */
+/* This test also runs with TLS, where the limit must apply before the handshake. */
 static void one_address_does_not_get_all_places(void **state)
 {
     int fds[TRANSPORT_SOURCE_MAX + 2];
@@ -328,7 +332,8 @@ static void read_some(void *arg)
     loop_timer_set(&r->again, loop_now(loop).mono_ms + 5);
 }
 
-/* It never stands still, and would take a minute. */
+/* The client keeps reading, but so slowly that the response would take about a minute. The
+ * transport must close the connection after close_ms anyway. */
 static void who_reads_too_slowly_does_not_hold_its_answer(void **state)
 {
     size_t n = TRANSPORT_CONN_BYTES_MAX;
@@ -504,11 +509,12 @@ static void datagrams_travel_in_frames(void **state)
     transport_carry_out(a.t, &(struct engine_cluster){.packets = p, .packets_n = 1});
     while (b.heard.n < 3)
         loop_step(loop);
-    assert_int_equal(transport_stats(a.t).dialled, 1); /* one connection for all */
+    assert_int_equal(transport_stats(a.t).dialled, 1); /* All datagrams share one connection. */
     assert_int_equal(transport_stats(b.t).tls_bytes_in, 9);
 }
 
-/* Of the connection in this process to (or, accepted, at) that port. */
+/* Returns a TCP option of this process's connection to the port. Uses the server side if `accepted`
+ * is true, and the client side otherwise. */
 static int option_of(uint16_t port, bool accepted, int option)
 {
     int value = -1;
@@ -525,7 +531,8 @@ static int option_of(uint16_t port, bool accepted, int option)
     return value;
 }
 
-/* The kernel's word for it: a cut cannot be made here. */
+/* A network partition cannot be simulated here, so the test checks the socket options that make the
+ * kernel detect one. */
 static void datagrams_do_not_wait_behind_what_a_cut_has_lost(void **state)
 {
     struct gossip_packet p = {.to = b.at, .bytes = STR("one")};
@@ -568,7 +575,7 @@ static void who_has_no_certificate_is_not_let_in(void **state)
     close_end(&c);
 }
 
-/* Both ends use the same certificate, but only e learns that it is revoked. */
+/* Revokes the certificate that both transports use, but gives the revocation list only to e. */
 static struct revocations *revoke_peer_of(struct end *e)
 {
     struct revocations *r = revocations_new(NULL);
@@ -653,7 +660,7 @@ static void mistakes_of_the_file_are_named(void **state)
     (void)state;
 }
 
-/* ---- the resolver ---- */
+/* ---- Resolver ---- */
 
 struct answers {
     size_t times, n;
@@ -690,13 +697,13 @@ static void names_become_addresses_without_doubles(void **state)
 
     (void)state;
     resolver_look_up(resolver);
-    resolver_look_up(resolver); /* while one is under way */
+    resolver_look_up(resolver); /* Ignored, because a lookup is already running. */
     wait_for_answers(&r, 1);
     assert_int_equal(r.n, 2);
     assert_int_equal(r.first.port, 30001);
     assert_int_equal(resolver_stats(resolver).lookups, 1);
     resolver_look_up(resolver);
-    resolver_free(resolver); /* with one under way */
+    resolver_free(resolver); /* Freeing the resolver during a lookup must be safe. */
 }
 
 static void a_name_that_is_not_found_is_looked_for_again(void **state)

@@ -1,3 +1,4 @@
+/* Tests compression of history blocks. */
 #include "common/io/history/block_compression.h"
 
 #include "tests/lib/test.h"
@@ -8,7 +9,7 @@ static void add_lines(struct buf *b, size_t n)
         buf_add_fmt(b, "{\"at_ms\":%zu,\"what\":\"turned\",\"cause\":\"firing\"}\n", i);
 }
 
-/* Few lines stay as they are, which is how schema 1 has all. */
+/* Very short blocks are stored uncompressed, which is also the format of all blocks in schema 1. */
 static void lines_come_back(void **state)
 {
     static const size_t lines[] = {0, 1, 1000, 20000};

@@ -1,4 +1,5 @@
-/* What happened is written beside everything else, found again, and bounded. */
+/* Tests writing and querying the history, its size and retention limits, and recovery from file
+ * damage. */
 #include "common/base/rand.h"
 #include "common/io/history/db.h"
 #include "common/io/history/history.h"
@@ -208,12 +209,15 @@ static void an_answer_has_the_labels_of_those_that_it_names_only(void **state)
     assert_non_null(strstr(said, "\"alertname\":\"A30\""));
     assert_int_equal(count(said, "alertname"), 1);
     notified(&w, 2, 1);
-    notified(&w, 1, 1); /* is not told, and neither is whom it names */
+    /* Alert 1 does not match the filter, so the response omits this event and that alert's
+     * labels. */
+    notified(&w, 1, 1);
     said = ask(&w, "severity=critical", 1);
     assert_non_null(strstr(said, "\"alertname\":\"A2\""));
     assert_int_equal(count(said, "alertname"), 1);
     notified(&w, 1, 4);
-    said = ask(&w, "severity=critical", 1); /* the others of its group, too */
+    /* A matching notification brings in the labels of all alerts in its group. */
+    said = ask(&w, "severity=critical", 1);
     assert_int_equal(count(said, "alertname"), 4);
     assert_int_equal(count(ask(&w, NULL, 1), "alertname"), 4);
     teardown(&w);
@@ -229,7 +233,7 @@ static struct history_place place(const char *said, const char *key)
     return at;
 }
 
-/* Whatever is done to the clock. */
+/* Pagination must work even if the wall clock is set back. */
 static void it_is_read_on_from_any_line(void **state)
 {
     const struct history_place none = {0};
@@ -242,7 +246,7 @@ static void it_is_read_on_from_any_line(void **state)
     for (unsigned i = 1; i <= 5; i++) {
         alert(&w, i, i == 3 ? "\"alertname\":\"Third\"" : "\"alertname\":\"A\"", true);
         if (i == 2)
-            (void)ask(&w, NULL, 1); /* begins another block */
+            (void)ask(&w, NULL, 1); /* A query makes the next event start a new block. */
     }
     said = ask(&w, NULL, 2);
     newest = place(said, "newest");
@@ -275,7 +279,8 @@ static void it_survives_a_restart_and_stays_within_its_size(void **state)
     open_history(&w, MS_PER_DAY, MIB(1));
     assert_int_equal(count(ask(&w, "alertname=Oldest", 10), "\"at_ms\""), 1);
     rand_seed(&rand, 1);
-    for (unsigned i = 0; i < 40000; i++) { /* what no compression makes small */
+    for (unsigned i = 0; i < 40000; i++) {
+        /* Fill the history with random data that does not compress well. */
         char noise[2][37];
 
         rand_uuid(&rand, noise[0]);
@@ -290,7 +295,7 @@ static void it_survives_a_restart_and_stays_within_its_size(void **state)
     assert_int_equal(count(ask(&w, "alertname=Newest", 10), "\"at_ms\""), 1);
     assert_int_equal(count(ask(&w, "alertname=Oldest", 10), "\"at_ms\""), 0);
     history_free(w.history);
-    open_history(&w, 0, MIB(1)); /* all is too old by now */
+    open_history(&w, 0, MIB(1)); /* With a retention of 0, all earlier events have expired. */
     w.now.wall_ms += 2 * MS_PER_S;
     alert(&w, 4, "\"alertname\":\"Now\"", true);
     assert_int_equal(count(ask(&w, NULL, 10), "\"at_ms\""), 1);
@@ -328,7 +333,8 @@ static void numbers_rise_however_little_is_kept(void **state)
 static void damage(const char *folder, const char *name)
 {
     char *path = folder_file(folder, name);
-    FILE *file = fopen(path, access(path, F_OK) == 0 ? "r+" : "w"); /* "w" cuts what is mapped */
+    /* Open an existing file with "r+", because "w" would truncate it while it is memory-mapped. */
+    FILE *file = fopen(path, access(path, F_OK) == 0 ? "r+" : "w");
 
     assert_non_null(file);
     assert_true(fprintf(file, "%05000d", 1) > 0);
@@ -370,7 +376,8 @@ static void so_is_one_that_breaks_in_use(void **state)
     teardown(&w);
 }
 
-/* Nobody waits for it. */
+/* If the history directory disappears, events are dropped and counted, and the caller does not
+ * block. */
 static void a_disk_that_is_gone_costs_history_only(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;

@@ -1,4 +1,5 @@
-/* Events into files and webhooks: whole, in order, bounded, and never waited for. */
+/* Tests that the event recorder delivers complete events in order to files and webhooks, limits its
+ * queues, and never blocks the caller. */
 #include "common/io/recorder/recorder.h"
 
 #include "common/io/recorder/webhook_output.h"
@@ -21,9 +22,9 @@ struct fixture {
     struct recorder *outputs;
     char *folder, *file;
     char url[80];
-    unsigned owners; /* that nobody lends from any more */
+    unsigned owners; /* Number of configuration references that the recorder has released. */
     bool stopped;
-    unsigned refuse; /* so many requests */
+    unsigned refuse; /* Number of upcoming requests that the server rejects. */
     struct buf posted;
 };
 
@@ -134,7 +135,8 @@ static bool metrics_have(struct fixture *f, const char *line)
     return strstr(b.p, line) != NULL;
 }
 
-/* The loop sleeps until something happens; only what the metrics say of waits for nothing more. */
+/* Runs the loop until the metrics contain `line`. Tests wait for metrics because loop_step blocks
+ * until the next event, and a metric update always coincides with one. */
 static void expect_metric(struct fixture *f, const char *line)
 {
     int64_t start = loop_enter(f->loop).mono_ms;
@@ -225,7 +227,7 @@ static void a_webhook_gets_one_event_a_request_and_those_refused_again(void **st
     (void)snprintf(line, sizeof(line), "output=\"webhook:http://127.0.0.1:%u/events\",result=",
                    raw_server_port(f->server));
     expect_metric(f, "result=\"success\"} 2\n");
-    assert_true(metrics_have(f, line)); /* without password and query */
+    assert_true(metrics_have(f, line)); /* The output label omits the URL's password and query. */
     f->refuse = 3;
     add(f, "{\"a\":3}");
     expect_metric(f, "result=\"error\"} 1\n");
@@ -264,8 +266,10 @@ static void what_finds_no_room_is_dropped_and_counted(void **state)
     (void)close(log);
     assert_int_equal(file_read(f->file, MIB(1), &logged, NULL), 0);
     assert_contains(logged.p, "msg=\"events are dropped: an output is too slow\" output=webhook:");
-    assert_true(str_ends(buf_str(&logged), STR("/hang events=1\n"))); /* and no second line */
-    assert_true(metrics_have(f, "/hang\"} 2\n"));                     /* one is under way */
+    /* Only the first dropped event is logged. */
+    assert_true(str_ends(buf_str(&logged), STR("/hang events=1\n")));
+    /* Of the three extra events, one is in flight and two are dropped. */
+    assert_true(metrics_have(f, "/hang\"} 2\n"));
     assert_true(metrics_have(f, "events_dropped_total{event_type=\"alert_created\"} 2\n"));
     assert_true(metrics_have(f, "queue_length 1025\n"));
     assert_false(recorder_stop(f->outputs));
@@ -282,7 +286,9 @@ static void another_configuration_ends_outputs_once_they_have_written(void **sta
 
     set_webhook(f, &w);
     add(f, "{\"a\":1}");
-    set_webhook(f, &same); /* goes on, and lends from the new one */
+    /* Equal settings keep the output running. It switches to the new configuration and releases the
+     * old one. */
+    set_webhook(f, &same);
     assert_int_equal(f->owners, 1);
     memcpy(url, f->url, sizeof(url));
     same.url = str_from(url);

@@ -1,4 +1,5 @@
-/* auth_proxy of the web.config.file: which settings are good, and whose name counts from where. */
+/* Tests validation of the auth_proxy settings in the web configuration file, and which clients may
+ * supply a user name. */
 #include "common/io/server/http_server.h"
 #include "common/io/server/web_config_parse.h"
 
@@ -28,7 +29,7 @@ static void clear(struct fixture *f)
 static void settings_are_checked(void **state UNUSED)
 {
     static const struct {
-        const char *text, *objection; /* NULL: good */
+        const char *text, *objection; /* Part of the expected error, or NULL if valid. */
     } cases[] = {
         {PROXY "}", NULL},
         {PROXY ", logout_url: /oauth2/sign_out}", NULL},
@@ -66,7 +67,7 @@ static void settings_are_checked(void **state UNUSED)
 static void a_name_counts_only_from_the_proxy(void **state UNUSED)
 {
     static const struct {
-        const char *from; /* NULL: a Unix socket */
+        const char *from; /* Client address, or NULL for a Unix socket. */
         const char *names[2];
         enum web_proxy_user want;
     } cases[] = {
@@ -83,7 +84,8 @@ static void a_name_counts_only_from_the_proxy(void **state UNUSED)
         {"10.0.0.6", {"ann", "bob"}, WEB_PROXY_IGNORED},
         {"fd00:0:0:1::17", {"ann"}, WEB_PROXY_IGNORED},
         {"127.0.0.1", {"ann"}, WEB_PROXY_IGNORED},
-        {"local", {"ann"}, WEB_PROXY_IGNORED}, /* a virtual machine's socket */
+        /* A virtual machine socket, which does not count as "unix". */
+        {"local", {"ann"}, WEB_PROXY_IGNORED},
         {"10.0.0.5", {"ann", "bob"}, WEB_PROXY_BAD},
         {"10.0.0.5", {"ann", ""}, WEB_PROXY_BAD},
         {"10.0.0.5", {"ann, bob"}, WEB_PROXY_BAD},

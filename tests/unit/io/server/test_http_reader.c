@@ -1,5 +1,5 @@
-/* Framing: what is one request, what is refused, and that neither depends on how the bytes were cut
- * into reads. The second table holds what libevent's evhttp 2.1.12 lets through. */
+/* Tests HTTP request framing. Each request must be accepted or rejected in the same way regardless
+ * of how its bytes are split into reads. */
 #include "common/io/server/http_reader.h"
 
 #include "tests/lib/test.h"
@@ -13,7 +13,7 @@
 static const struct http_reader_limits limits = {
     .line_bytes_max = 100, .head_bytes_max = 200, .headers_max = 8, .body_bytes_max = 20};
 
-/* Feeds in pieces of `step` bytes. Returns how many were taken. */
+/* Feeds the input to the reader in pieces of `step` bytes. Returns the number of bytes consumed. */
 static size_t feed(struct http_reader *r, const char *p, size_t n, size_t step)
 {
     size_t at = 0;
@@ -30,7 +30,7 @@ static size_t feed(struct http_reader *r, const char *p, size_t n, size_t step)
 
 static const struct good {
     const char *text;
-    const char *method, *path, *query, *body; /* query NULL: none */
+    const char *method, *path, *query, *body; /* `query` is NULL if there is no query string. */
     bool close, expect;
 } good[] = {
     {G H "\r\n", "GET", "/", NULL, "", false, false},
@@ -42,9 +42,10 @@ static const struct good {
     {"GET /? HTTP/1.1\r\n" H "\r\n", "GET", "/", "", "", false, false},
     {"GET /?a?b=../%2f%00 HTTP/1.1\r\n" H "\r\n", "GET", "/", "a?b=../%2f%00", "", false, false},
     {"GET /a%20b%41%25 HTTP/1.1\r\n" H "\r\n", "GET", "/a bA%", NULL, "", false, false},
-    {"GET /a%252f HTTP/1.1\r\n" H "\r\n", "GET", "/a%2f", NULL, "", false, false}, /* once */
+    /* The path is percent-decoded only once. */
+    {"GET /a%252f HTTP/1.1\r\n" H "\r\n", "GET", "/a%2f", NULL, "", false, false},
     {"GET /..a/.b/c.. HTTP/1.1\r\n" H "\r\n", "GET", "/..a/.b/c..", NULL, "", false, false},
-    /* unescaped, as people paste it */
+    /* Unescaped UTF-8, as in a pasted URL. */
     {"GET /\xc3\xa4?b=\xc3\xb6 HTTP/1.1\r\n" H "\r\n", "GET", "/\xc3\xa4", "b=\xc3\xb6", "", false,
      false},
     {"GET http://h:9093/a%20b?c=/d HTTP/1.1\r\n" H "\r\n", "GET", "/a b", "c=/d", "", false, false},
@@ -69,7 +70,8 @@ static const struct good {
     {P "Content-Length: 0\r\n\r\n", "POST", "/", NULL, "", false, false},
     {P "\r\n", "POST", "/", NULL, "", false, false},
     {P "Expect: 100-Continue\r\nContent-Length: 2\r\n\r\nhi", "POST", "/", NULL, "hi", false, true},
-    {P "Expect: 100-continue\r\n\r\n", "POST", "/", NULL, "", false, false}, /* no body */
+    /* Expect is ignored if there is no body. */
+    {P "Expect: 100-continue\r\n\r\n", "POST", "/", NULL, "", false, false},
     {P "Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n", "POST", "/", NULL, "hello",
      false, false},
     {P "transfer-encoding:Chunked\r\n\r\n1\r\na\r\nA\r\n0123456789\r\n0000\r\n\r\n", "POST", "/",
@@ -89,7 +91,7 @@ static void reads_requests_however_they_are_cut(void **state UNUSED)
         struct http_reader r;
         char next[512];
 
-        /* Behind it stands the next request, which must be left alone. */
+        /* Append a second request, which the reader must not consume. */
         (void)snprintf(next, sizeof(next), "%sGET /next HTTP/1.1\r\n\r\n", want->text);
         http_reader_init(&r, &limits);
         if (feed(&r, next, strlen(next), step) != n || r.state != HTTP_READER_DONE)
@@ -108,13 +110,14 @@ static void reads_requests_however_they_are_cut(void **state UNUSED)
 
 struct bad {
     const char *text;
-    size_t n; /* 0: strlen */
+    size_t n; /* Length of `text`, or 0 to use strlen. */
     int status;
 };
 
 #define BYTES(s) s, sizeof(s) - 1
 
-/* evhttp 2.1.12 answers all of these with 200 but the last ones. */
+/* Invalid requests. libevent's evhttp 2.1.12 accepts all but the last few of them with status
+ * 200. */
 static const struct bad evhttp_accepts[] = {
     {P "Content-Length: 5\r\nContent-Length: 6\r\n\r\nhello", 0, 400},
     {P "Content-Length: 5\r\nContent-Length: 5\r\n\r\nhello", 0, 400},
@@ -148,7 +151,7 @@ static const struct bad evhttp_accepts[] = {
 #define A50 "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
 static const struct bad bad[] = {
-    /* the request line */
+    /* Invalid request lines. */
     {"\r\n" G H "\r\n", 0, 400},
     {"\n" G H "\r\n", 0, 400},
     {" GET / HTTP/1.1\r\n" H "\r\n", 0, 400},
@@ -171,9 +174,10 @@ static const struct bad bad[] = {
     {"GET / HTTP/1,1\r\n" H "\r\n", 0, 400},
     {"GET / HTTP/1.2\r\n" H "\r\n", 0, 505},
     {"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", 0, 501},
-    {"\x16\x03\x01\x02\x01\x01\xfc\x03\x03\r\n\r\n", 0, 400}, /* TLS to the plain port */
+    /* A TLS handshake sent to the plain HTTP port. */
+    {"\x16\x03\x01\x02\x01\x01\xfc\x03\x03\r\n\r\n", 0, 400},
     {"GET / HTTP/1.1\r\r\n" H "\r\n", 0, 400},
-    /* the target */
+    /* Invalid request targets. */
     {"GET * HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET x HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET /a%2fb HTTP/1.1\r\n" H "\r\n", 0, 400},
@@ -193,7 +197,7 @@ static const struct bad bad[] = {
     {"GET /?a\x01 HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET /" A50 A50 " HTTP/1.1\r\n" H "\r\n", 0, 414},
     {"GET /" A50 A50 A50 A50 A50 A50 A50 A50, 0, 414},
-    /* headers */
+    /* Invalid headers. */
     {G H ": x\r\n\r\n", 0, 400},
     {G H "X\r\n\r\n", 0, 400},
     {G H "X : y\r\n\r\n", 0, 400},
@@ -213,7 +217,7 @@ static const struct bad bad[] = {
     {G H "X: " A50 A50 A50 A50 "\r\n\r\n", 0, 431},
     {G H "X: " A50 A50 A50 A50 A50 A50, 0, 431},
     {P "Expect: 200-ok\r\nContent-Length: 1\r\n\r\nx", 0, 417},
-    /* bodies */
+    /* Invalid bodies. */
     {P "Content-Length:\r\n\r\n", 0, 400},
     {P "Content-Length: 5 5\r\n\r\nhello", 0, 400},
     {P "Content-Length: 5.0\r\n\r\nhello", 0, 400},
@@ -292,7 +296,8 @@ static void headers_are_found_whatever_their_case(void **state UNUSED)
     http_reader_clear(&r);
 }
 
-/* As a proxy with single sign-on sends it, in as many pieces as the network likes. */
+/* Single sign-on proxies send very long cookies, and the network can split them into pieces of any
+ * size. */
 static void long_cookies_are_read_and_short_heads_take_little(void **state UNUSED)
 {
     static const size_t steps[] = {1, 1000, 4096, KIB(128)};
@@ -353,7 +358,8 @@ static void a_body_is_read_without_a_copy(void **state UNUSED)
     large.body_bytes_max = 2000000;
     http_reader_init(&r, &large);
     feed(&r, head, sizeof(head) - 1, sizeof(head));
-    assert_int_equal(r.body.cap, 0); /* allocated as it comes, not as announced */
+    /* Memory is allocated as the body arrives, not from Content-Length. */
+    assert_int_equal(r.body.cap, 0);
     assert_int_equal(http_reader_feed(&r, "abc", 3), 3);
     total = 3;
     while (r.state == HTTP_READER_BODY) {

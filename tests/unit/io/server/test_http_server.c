@@ -1,3 +1,5 @@
+/* Tests the HTTP server over real sockets, including keep-alive, streaming, timeouts, limits and
+ * shutdown. */
 #include "common/io/server/http_server.h"
 
 #include "tests/lib/test.h"
@@ -24,10 +26,10 @@ struct fixture {
     struct http_server *server;
     struct http_guard guard;
     uint16_t port;
-    struct in_addr at; /* 0: the loopback's */
+    struct in_addr at; /* Address that clients connect to, or 0 for loopback. */
     int clients[CLIENTS_MAX];
     size_t clients_n;
-    uint64_t held; /* the id of a GET /hold */
+    uint64_t held; /* ID of the request that the test answers later, such as GET /hold. */
     uint64_t closed;
     unsigned requests, closes, drains;
     size_t slices_left, slice_bytes;
@@ -144,7 +146,7 @@ static void on_tick(void *arg UNUSED)
 {
 }
 
-/* One round of the loop, a millisecond long at most. */
+/* Runs one iteration of the event loop, waiting for at most a millisecond. */
 static void pump(struct fixture *f)
 {
     struct loop_timer tick;
@@ -199,7 +201,8 @@ static void say(struct fixture *f, int fd, const char *text)
     put(f, fd, text, strlen(text));
 }
 
-/* Reads until the text ends with `end`, or to the end of the connection when end is NULL. */
+/* Reads until the data ends with `end`, or until the connection closes if `end` is NULL. The caller
+ * frees the returned string. */
 static char *hear(struct fixture *f, int fd, const char *end)
 {
     int64_t until_ms = loop_enter(f->loop).mono_ms + PATIENCE_MS;
@@ -303,7 +306,7 @@ static void pipelined_requests_are_answered_in_order(void **state)
     WAIT_UNTIL(f, f->held != 0);
     for (int i = 0; i < 5; i++)
         pump(f);
-    assert_int_equal(f->requests, 2); /* the third waits for the second's answer */
+    assert_int_equal(f->requests, 2); /* The third request waits until the second is answered. */
     http_reply_text(f->server, f->held, 200, STR("second "));
     got = hear(f, fd, "GET /3 q= n=0 user= from=127.0.0.1");
     assert_true(strstr(got, "second ") < strstr(got, "GET /3"));
@@ -363,7 +366,8 @@ static void chunked_bodies_and_100_continue_work(void **state)
     expect(f, fd, OK_BEGIN, "POST /c q= n=11 user= from=127.0.0.1");
     say(f, fd,
         "POST /d HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nhi");
-    expect(f, fd, OK_BEGIN, "POST /d q= n=2 user= from=127.0.0.1"); /* the body was there */
+    /* There is no "100 Continue", because the body has already arrived. */
+    expect(f, fd, OK_BEGIN, "POST /d q= n=2 user= from=127.0.0.1");
 }
 
 static void large_bodies_arrive_whole(void **state)
@@ -422,7 +426,8 @@ static void the_memory_of_all_bodies_is_bounded(void **state)
     say(f, first, "x");
     expect(f, first, OK_BEGIN, "n=300001 user= from=127.0.0.1");
     assert_int_equal(stats(f)->body_bytes, 0);
-    say(f, first, "GET /x HTTP/1.1\r\n"); /* heads count, too */
+    /* Incomplete request headers also count toward the limit. */
+    say(f, first, "GET /x HTTP/1.1\r\n");
     WAIT_UNTIL(f, stats(f)->body_bytes > 0);
     say(f, first, "Host: h\r\n\r\n");
     expect(f, first, OK_BEGIN, "from=127.0.0.1");
@@ -446,7 +451,7 @@ static void long_answers_come_in_slices(void **state)
     assert_true(strlen(got) > 10000000);
     assert_int_equal(f->drains, 100);
     free(got);
-    say(f, fd, GET("/x")); /* and the connection goes on */
+    say(f, fd, GET("/x")); /* The connection remains usable afterwards. */
     expect(f, fd, OK_BEGIN, "from=127.0.0.1");
     f->slices_left = 2;
     f->slice_bytes = 10;
@@ -469,7 +474,8 @@ static void a_client_that_leaves_is_reported_once(void **state)
     shutdown(fd, SHUT_RDWR);
     WAIT_UNTIL(f, f->closes == 1);
     assert_int_equal(f->closed, f->held);
-    http_reply_text(f->server, f->held, 200, STR("too late")); /* a no-op */
+    /* Replying after the client has disconnected has no effect. */
+    http_reply_text(f->server, f->held, 200, STR("too late"));
     WAIT_UNTIL(f, stats(f)->connections_open == 0);
     assert_int_equal(f->closes, 1);
     assert_int_equal(stats(f)->clients_gone, 1);
@@ -487,7 +493,7 @@ static void a_half_closed_client_still_gets_its_answer(void **state)
     shutdown(fd, SHUT_WR);
     expect(f, fd, OK_BEGIN, NULL);
     fd = client(f);
-    say(f, fd, GET("/large")); /* more than the socket takes at once */
+    say(f, fd, GET("/large")); /* The response is larger than the socket buffer. */
     WAIT_UNTIL(f, f->requests == 2);
     shutdown(fd, SHUT_WR);
     for (int i = 0; i < 5; i++)
@@ -512,7 +518,7 @@ static void an_aborted_reply_ends_the_connection_silently(void **state)
     assert_int_equal(f->closes, 0);
 }
 
-/* Bytes that keep coming do not move the deadline. */
+/* A client that sends one byte at a time must not be able to extend its deadline. */
 static void trickling_heads_and_bodies_meet_absolute_deadlines(void **state)
 {
     struct fixture *f = *state;
@@ -572,12 +578,14 @@ static void the_application_may_take_its_time(void **state)
     until_ms = loop_enter(f->loop).mono_ms + 50;
     WAIT_UNTIL(f, loop_now(f->loop).mono_ms > until_ms);
     http_reply_text(f->server, f->held, 200, STR("late"));
-    expect(f, fd, OK_BEGIN, NULL); /* the age closes it afterwards */
+    /* The connection has exceeded age_ms, so it closes after the response. */
+    expect(f, fd, OK_BEGIN, NULL);
     assert_int_equal(stats(f)->closed_age, 1);
     assert_int_equal(f->closes, 0);
 }
 
-/* A client cannot know that an idle connection is about to close, and would lose its POST. */
+/* A connection that reaches its maximum age closes after the next response, not while idle.
+ * Otherwise a client could lose a POST that it sends just as the connection closes. */
 static void an_old_connection_ends_with_an_answer(void **state)
 {
     struct fixture *f = *state;
@@ -588,7 +596,7 @@ static void an_old_connection_ends_with_an_answer(void **state)
     int fd;
 
     start(f, &(struct http_server_options){.age_ms = age_ms}, (struct http_listener_options){0});
-    do { /* until an answer comes before its connection is old */
+    do { /* Retry until the first response arrives before the connection reaches its maximum age. */
         fd = client(f);
         say(f, fd, GET("/x"));
         got = hear(f, fd, "from=127.0.0.1");
@@ -654,7 +662,7 @@ static void the_number_of_connections_is_capped(void **state)
     expect(f, b, OK_BEGIN, "from=127.0.0.1");
     c = client(f);
     say(f, c, GET("/hold"));
-    expect(f, b, "", NULL); /* b was idle: it makes room for c */
+    expect(f, b, "", NULL); /* The server closes the idle connection b to make room for c. */
     WAIT_UNTIL(f, f->requests == 3);
     b = client(f);
     expect(f, b, "", NULL);
@@ -662,7 +670,8 @@ static void the_number_of_connections_is_capped(void **state)
     assert_int_equal(stats(f)->connections_open, 2);
 }
 
-/* An address of this machine that is not the loopback's, whose connections are not counted. */
+/* Finds a non-loopback IPv4 address of this machine. The test needs one because loopback
+ * connections are exempt from the per-address limit. */
 static bool own_address(struct in_addr *ret)
 {
     struct ifaddrs *all;
@@ -698,7 +707,7 @@ static void the_number_of_connections_of_one_address_is_capped(void **state)
     expect(f, b, "HTTP/1.1 204 No Content\r\n", "\r\n\r\n");
     c = client(f);
     say(f, c, GET("/hold"));
-    expect(f, b, "", NULL); /* b was idle: it makes room for c */
+    expect(f, b, "", NULL); /* The server closes the idle connection b to make room for c. */
     WAIT_UNTIL(f, f->requests == 3);
     b = client(f);
     expect(f, b, "", NULL);
@@ -714,7 +723,9 @@ static void running_out_of_descriptors_pauses_accepting(void **state)
 
     start(f, &(struct http_server_options){.accept_pause_ms = 5},
           (struct http_listener_options){0});
-    fd = client(f); /* before the limit; it sits in the backlog until accepted */
+    /* Connect before lowering the limit. The connection waits in the backlog until it is
+     * accepted. */
+    fd = client(f);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &old), 0);
     spare = dup(fd);
     assert_true(spare >= 0);
@@ -758,7 +769,8 @@ static void stopping_lets_requests_finish(void **state)
     assert_false(f->stopped);
     http_reply_text(f->server, f->held, 200, STR("bye"));
     expect(f, busy, OK_BEGIN, NULL);
-    expect(f, stuck, "", NULL); /* put out at the deadline */
+    /* The incomplete request is disconnected at the shutdown deadline. */
+    expect(f, stuck, "", NULL);
     WAIT_UNTIL(f, f->stopped);
     assert_int_equal(f->closes, 0);
 }
@@ -809,7 +821,8 @@ static void a_guard_decides_before_the_application(void **state)
     WAIT_UNTIL(f, stats(f)->connections_open == 0);
     http_admit(f->server, f->held, STR("bob"));
     assert_int_equal(f->requests, 2);
-    assert_int_equal(f->closes, 0); /* the application never heard of it */
+    /* The application never saw the request, so on_close is not called. */
+    assert_int_equal(f->closes, 0);
 }
 
 static void listens_where_told(void **state)

@@ -1,4 +1,5 @@
-/* web.config.file: what is accepted, and who is let in, over the HTTP server. */
+/* Tests validation and reloading of --web.config.file, and the authentication that it configures
+ * for the HTTP server. */
 #include "common/io/server/web_config.h"
 #include "common/io/server/web_config_parse.h"
 
@@ -13,11 +14,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* bcrypt, cost 4, of "secret" */
+/* The bcrypt hash of "secret", with cost 4. */
 #define SECRET "$2b$04$HBGfGmVgz4o7cZt61MSLVOtoxPy/dndhWel9yVOWFL/dNQ3MYxaxG"
-#define ANN_SECRET "YW5uOnNlY3JldA==" /* ann:secret */
-#define ANN_WRONG "YW5uOndyb25n"      /* ann:wrong */
-#define EVE_SECRET "ZXZlOnNlY3JldA==" /* eve:secret */
+#define ANN_SECRET "YW5uOnNlY3JldA==" /* Base64 of "ann:secret". */
+#define ANN_WRONG "YW5uOndyb25n"      /* Base64 of "ann:wrong". */
+#define EVE_SECRET "ZXZlOnNlY3JldA==" /* Base64 of "eve:secret". */
 #define USERS "basic_auth_users:\n  ann: " SECRET "\n"
 
 struct fixture {
@@ -186,7 +187,8 @@ static void users_show_their_password(void **state)
     asks(f, "/api/v1/sites", NULL, "\r\n\r\n{\"error\":\"Unauthorized\"}");
     asks(f, "/prefix/api/v1/sites", "Basic " EVE_SECRET, "\r\nContent-Type: application/json\r\n");
     asks(f, "/", "Basic " ANN_WRONG, " 401 ");
-    asks(f, "/", "Basic " EVE_SECRET, " 401 "); /* though the hash fits */
+    /* eve is not a user, even though the password matches ann's hash. */
+    asks(f, "/", "Basic " EVE_SECRET, " 401 ");
     assert_int_equal(f->requests, 0);
     asks(f, "/", "Basic " ANN_SECRET, "user=ann;");
     asks(f, "/", "basic " ANN_SECRET, "user=ann;");
@@ -205,14 +207,14 @@ static void odd_credentials_are_nobodys(void **state)
         "Basic",
         "Basic ",
         "Bearer YW5uOnNlY3JldA==",
-        "Basic YW5uOnNlY3JldA",    /* padding is missing */
-        "Basic YW5uOnNlY3JldA===", /* too much of it */
-        "Basic YW5u=nNlY3JldA==",  /* in the middle */
+        "Basic YW5uOnNlY3JldA",    /* Missing padding. */
+        "Basic YW5uOnNlY3JldA===", /* Too much padding. */
+        "Basic YW5u=nNlY3JldA==",  /* Padding in the middle. */
         "Basic YW5uOnNlY3JldA==,x",
-        "Basic YW5uc2VjcmV0",     /* no colon */
-        "Basic YW5uOnNlY3JldAA=", /* ann:secret\0 */
-        "Basic Og==",             /* : */
-        "Basic YW5uOg==",         /* ann: */
+        "Basic YW5uc2VjcmV0",     /* No colon. */
+        "Basic YW5uOnNlY3JldAA=", /* "ann:secret" followed by a NUL byte. */
+        "Basic Og==",             /* Empty username and password. */
+        "Basic YW5uOg==",         /* Empty password. */
     };
 
     start(f, USERS);
@@ -228,12 +230,13 @@ static void too_many_logins_at_once_are_put_off(void **state)
     int fds[64];
     unsigned busy = 0, wrong = 0;
 
-    start(f, "basic_auth_users:\n" /* cost 10: slower than the loop */
+    start(f, "basic_auth_users:\n" /* Cost 10 makes hashing slower than the arrival of requests. */
              "  ann: $2b$10$HBGfGmVgz4o7cZt61MSLVOtoxPy/dndhWel9yVOWFL/dNQ3MYxaxG\n");
     for (int i = 0; i < 64; i++) {
         char text[64];
 
-        /* ann:aaa plus two letters, each another password */
+        /* Vary the last two base64 characters, so that each request uses a different wrong password
+         * for ann. */
         (void)snprintf(text, sizeof(text), "Basic YW5uOmFhYW%c%c", 'A' + i % 8 * 2, 'a' + i / 8);
         fds[i] = begin(f, "/", text);
     }
@@ -260,7 +263,8 @@ static void a_client_may_leave_during_its_login(void **state)
     while (http_server_stats(f->server)->requests == 0)
         pump(f);
     close(fd);
-    http_server_free(f->server); /* and the server too */
+    /* Freeing the server during the password check must also be safe. */
+    http_server_free(f->server);
     f->server = NULL;
     for (int i = 0; i < 20; i++)
         pump(f);
@@ -279,13 +283,14 @@ static void the_file_is_followed(void **state)
     asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
     put_file(f->path, "basic_auth_users: [x]\n");
     assert_true(web_config_reload(f->web, &f->err) < 0);
-    asks(f, "/", "Basic " EVE_SECRET, "user=eve;"); /* a slip of the pen stops no alerts */
+    /* An invalid file keeps the previous users active, so a typo does not block alerts. */
+    asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
     put_file(f->path, "# nothing\n");
     assert_true(web_config_reload(f->web, &f->err) < 0);
     asks(f, "/", NULL, " 401 ");
     unlink(f->path);
     assert_true(web_config_reload(f->web, &f->err) < 0);
-    asks(f, "/", NULL, " 401 "); /* nor does a lost file let anybody in */
+    asks(f, "/", NULL, " 401 "); /* A missing file does not turn off authentication. */
     asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
     put_file(f->path, USERS);
     assert_int_equal(web_config_reload(f->web, &f->err), 0);
@@ -326,7 +331,8 @@ static void tls_files_lie_beside_the_config(void **state)
 
     mistakes_init(&m);
     put_file(f->path, "tls_server_config: {cert_file: c.pem, key_file: c.key}\n");
-    assert_true(web_config_new(f->loop, f->path, &f->web, &m, &f->err) < 0); /* not there yet */
+    /* The certificate files do not exist yet. */
+    assert_true(web_config_new(f->loop, f->path, &f->web, &m, &f->err) < 0);
     test_cert_make(&(struct test_cert_options){.san = "DNS:localhost"}, NULL, &own);
     test_cert_write(cert, &own);
     test_key_write(key, &own);
@@ -339,7 +345,8 @@ static void tls_files_lie_beside_the_config(void **state)
     free(key);
 }
 
-/* Whom a verified certificate names is for the application to judge. */
+/* The server passes a verified client certificate to the application, which decides what its
+ * subject may do. */
 static void client_certificates_are_handed_on(void **state)
 {
     struct fixture *f = *state;
@@ -415,7 +422,7 @@ static void a_reload_cannot_turn_off_authentication(void **state)
         {USERS HEADERS, "basic_auth_users:\n#  ann: x\n" HEADERS, false, false},
         {USERS TLS "}\n", TLS "}\n", false, false},
         {USERS TLS "}\n", CLIENTS("RequireAnyClientCert"), false, false},
-        {USERS, REQUIRED, false, false}, /* TLS stays off until a restart */
+        {USERS, REQUIRED, false, false}, /* TLS stays off until a restart. */
         {USERS TLS "}\n",
          TLS ", client_ca_file: missing.pem, client_auth_type: RequireAndVerifyClientCert}\n",
          false, false},
@@ -426,7 +433,7 @@ static void a_reload_cannot_turn_off_authentication(void **state)
         {REQUIRED, OPTIONAL, false, true},
         {USERS TLS "}\n", REQUIRED, true, true},
         {REQUIRED, USERS TLS "}\n", true, true},
-        {USERS REQUIRED, HEADERS, true, true}, /* TLS stays on until a restart */
+        {USERS REQUIRED, HEADERS, true, true}, /* TLS stays on until a restart. */
         {HEADERS, "", true, true},
     };
     struct fixture *f = *state;

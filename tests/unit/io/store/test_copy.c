@@ -1,4 +1,4 @@
-/* Copies of a database while its daemon writes. */
+/* Tests copying the database while the store is writing to it. */
 #include "common/io/store/copy.h"
 
 #include "tests/lib/folder.h"
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define COPIES 40
-#define PLACES 256 /* rows that are written over and over */
+#define PLACES 256 /* Number of rows that the writer overwrites repeatedly. */
 
 static int set_up(void **state)
 {
@@ -43,7 +43,7 @@ static void put(struct store_bench *b, uint64_t from, uint64_t to)
     store_bench_work(b);
 }
 
-/* The copy, examined. */
+/* Makes a temporary copy of the database, checks it and returns a summary of its contents. */
 static struct store_contents copy(const struct store_bench *b)
 {
     struct store_contents c = {0};
@@ -64,13 +64,13 @@ static void it_has_what_was_committed(void **state)
     store_bench_open(b);
     assert_int_equal(copy(b).rows, 0);
     put(b, 1, 5);
-    assert_int_equal(copy(b).rows, 5); /* all of it is in the WAL */
+    assert_int_equal(copy(b).rows, 5); /* These rows exist only in the WAL so far. */
     assert_int_equal(store_bench_put(b, 6, 1, "k0002", NULL), 0);
     store_bench_work(b);
     assert_int_equal(copy(b).rows, 4);
     assert_int_equal(copy(b).seq, 6);
     assert_int_equal(store_bench_close(b), 0);
-    assert_int_equal(copy(b).rows, 4); /* nobody runs */
+    assert_int_equal(copy(b).rows, 4); /* Copying also works while the store is closed. */
 }
 
 static off_t size_of(const struct store_bench *b, const char *name)
@@ -105,7 +105,7 @@ static void the_database_stays_as_it_is_while_it_is_held(void **state)
     put(b, 1, 3);
     fd = hold(b);
     before = size_of(b, "tocsin.db");
-    put(b, 4, 2500); /* far more than the WAL would grow to */
+    put(b, 4, 2500); /* This is far more data than would normally trigger a WAL checkpoint. */
     assert_int_equal(b->result[2500], 0);
     assert_int_equal(size_of(b, "tocsin.db"), before);
     assert_int_equal(store_bench_close(b), 0);
@@ -120,13 +120,13 @@ static void the_database_stays_as_it_is_while_it_is_held(void **state)
     assert_true(size_of(b, "tocsin.db") > before);
 }
 
-/* ---- while it is written to ---- */
+/* ---- Copying during concurrent writes ---- */
 
 struct writing {
     struct store *store;
-    uint64_t put;    /* the loop's */
-    uint64_t stored; /* atomic */
-    bool stop;       /* atomic */
+    uint64_t put;    /* ID of the last queued transaction. Used only by the write_loop thread. */
+    uint64_t stored; /* ID of the last stored transaction. Accessed atomically. */
+    bool stop;       /* Accessed atomically. */
 };
 
 static void on_stored(const struct store_report *report, void *arg)
@@ -137,7 +137,8 @@ static void on_stored(const struct store_report *report, void *arg)
     __atomic_store_n(&w->stored, report->txn, __ATOMIC_SEQ_CST);
 }
 
-/* Each transaction says twice which one it is. */
+/* Writes transactions until asked to stop. Each transaction stores its ID in two rows, so that a
+ * copy with a partial transaction can be detected. */
 static void *write_on(void *arg)
 {
     struct writing *w = arg;
@@ -161,7 +162,9 @@ static void *write_on(void *arg)
 }
 
 struct found {
-    uint64_t newest, greatest; /* by the first row, among the others */
+    /* `newest` is the transaction ID in the "newest" row, and `greatest` is the highest ID in the
+     * other rows. */
+    uint64_t newest, greatest;
 };
 
 static void on_row(const struct store_db_row *row, void *arg)
@@ -220,7 +223,8 @@ static void damage_is_found(void **state)
     assert_int_equal(store_copy(b->folder, to, &err), 0);
     assert_int_equal(store_examine(to, &c, NULL, NULL, &err), 0);
     fd = open(to, O_RDWR | O_CLOEXEC);
-    assert_int_equal(pwrite(fd, "y", 1, 20 * 4096 + 3000), 1); /* in a row's text */
+    /* Corrupt one byte of a row's value. */
+    assert_int_equal(pwrite(fd, "y", 1, 20 * 4096 + 3000), 1);
     close(fd);
     assert_int_equal(store_examine(to, &c, NULL, NULL, &err), -EBADMSG);
     free(to);

@@ -1,7 +1,9 @@
-/* Power failures at random moments: whatever was reported as stored is there afterwards, each
- * transaction whole, and nothing stands in the store that was not put. The same test must find a
- * loss where syncs are left out, else it could not see one.
- * CRASH_SEED and CRASH_ROUNDS in the environment repeat or prolong it. */
+/* Tests the store under simulated power failures at random times. After a crash, every transaction
+ * that was reported as stored must be present, no transaction may be partial, and the database must
+ * contain nothing that was not written. To prove that the test can detect a loss, it also runs with
+ * syncs disabled and must then find one.
+ *
+ * Set CRASH_SEED in the environment to reproduce a run, and CRASH_ROUNDS to make it longer. */
 #include "common/io/store/store.h"
 
 #include "common/base/rand.h"
@@ -16,10 +18,12 @@
 #define KEYS 40
 #define PER_TXN 3
 
-/* What was put, by key number: transactions write their id to PER_TXN keys at once. */
+/* The expected state of each key, indexed by key number. Each transaction writes its own ID to
+ * PER_TXN keys. */
 struct history {
-    uint64_t stored[KEYS]; /* newest transaction reported as stored: at least that must be there */
-    uint64_t put[KEYS];    /* newest one put: nothing later may be there */
+    /* Latest transaction reported as stored. The key must not be older than this. */
+    uint64_t stored[KEYS];
+    uint64_t put[KEYS]; /* Latest transaction queued. The key must not be newer than this. */
     uint64_t txn;
 };
 
@@ -28,7 +32,8 @@ static void key_name(char ret[16], unsigned key)
     (void)snprintf(ret, 16, "key-%02u", key);
 }
 
-/* Transaction txn writes these; by its id, so that wholeness can be checked afterwards. */
+/* Returns the i-th key that a transaction writes. It depends only on the transaction ID, so that
+ * atomicity can be checked after a crash. */
 static unsigned key_of(uint64_t txn, uint64_t i)
 {
     return (unsigned)((txn * 7 + i * 13) % KEYS);
@@ -72,7 +77,8 @@ static uint64_t found_at(const struct store_bench *b, unsigned key)
     return value != NULL ? strtoull(value, NULL, 10) : 0;
 }
 
-/* How many keys went back behind what was stored; the test fails on what no crash explains. */
+/* Returns the number of keys that are older than their last stored transaction. Fails the test on
+ * any state that lost writes cannot explain. */
 static unsigned check(const struct store_bench *b, struct history *h, bool synced)
 {
     unsigned lost = 0;
@@ -83,10 +89,11 @@ static unsigned check(const struct store_bench *b, struct history *h, bool synce
         assert_true(found <= h->put[key]);
         if (found < h->stored[key])
             lost++;
-        for (unsigned i = 0; synced && found > 0 && i < PER_TXN; i++) /* each transaction whole */
+        /* Check that all keys of the transaction were written. */
+        for (unsigned i = 0; synced && found > 0 && i < PER_TXN; i++)
             assert_true(found_at(b, key_of(found, i)) >= found);
     }
-    for (unsigned key = 0; key < KEYS; key++) /* the world goes on from what is there */
+    for (unsigned key = 0; key < KEYS; key++) /* The next round starts from the recovered state. */
         h->stored[key] = h->put[key] = found_at(b, key);
     return lost;
 }
@@ -103,7 +110,8 @@ struct outcome {
     uint64_t stored;
 };
 
-/* One life: opens, checks, writes until the power fails or the life ends well. */
+/* Simulates one run of the process. Opens and checks the store, then writes until a power failure
+ * or a clean shutdown. */
 static void live(struct store_bench *b, struct history *h, struct rand *r, bool first,
                  bool unsynced, struct outcome *o)
 {
@@ -132,7 +140,7 @@ static void live(struct store_bench *b, struct history *h, struct rand *r, bool 
     o->crashes += crash_vfs_crashed();
     crash_vfs_crash_after(0, NULL);
     (void)store_bench_close(b);
-    note_stored(b, h, base); /* a healthy close stores the rest */
+    note_stored(b, h, base); /* A clean close stores the remaining transactions. */
     crash_vfs_restart();
 }
 

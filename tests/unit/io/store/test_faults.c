@@ -1,4 +1,4 @@
-/* The store on a disk that fills up, fails, forgets. */
+/* Tests the store on a disk that is full, returns I/O errors or loses data. */
 #include "common/io/store/store.h"
 
 #include "common/base/rand.h"
@@ -30,7 +30,7 @@ static int tear_down(void **state)
     crash_vfs_restart();
     store_bench_clear(*state);
     free(*state);
-    crash_vfs_reset(1); /* closes its files */
+    crash_vfs_reset(1); /* Also closes the files that the VFS has open. */
     return 0;
 }
 
@@ -58,7 +58,7 @@ static void check_rows(const struct store_bench *b, uint64_t from, uint64_t to)
     }
 }
 
-/* The power fails and comes back: what the owner had in memory is gone with it. */
+/* Simulates a power failure, which discards everything in memory, and then reopens the store. */
 static void crash_and_reopen(struct store_bench *b)
 {
     crash_vfs_crash();
@@ -82,7 +82,7 @@ static void a_fault_fails_at_once_and_is_made_good(struct store_bench *b,
     assert_int_equal(b->result[1], 0);
     assert_int_equal(b->result[2], result);
     assert_int_equal(b->result[3], result);
-    put(b, 4); /* while failing: no attempt is waited for */
+    put(b, 4); /* While the store is failing, a new transaction fails immediately. */
     store_dispatch(b->store);
     assert_int_equal(b->result[4], result);
     (void)store_work(b->store);
@@ -99,7 +99,7 @@ static void a_fault_fails_at_once_and_is_made_good(struct store_bench *b,
     assert_int_equal(b->recovered, 1);
     assert_int_equal(b->incomplete, 0);
     assert_int_equal(b->lost, 0);
-    assert_int_equal(b->result[2], result); /* told once */
+    assert_int_equal(b->result[2], result); /* A failed transaction is not reported again. */
     put(b, 5);
     store_bench_work(b);
     assert_int_equal(b->result[5], 0);
@@ -118,8 +118,8 @@ static void disk_full(void **state)
     a_fault_fails_at_once_and_is_made_good(*state, CRASH_VFS_FULL, -ENOSPC);
 }
 
-/* After the failed sync the kernel holds the pages for clean. A store that went on with the same
- * WAL would promise rows behind a hole. */
+/* After a failed sync, the kernel marks the unwritten pages as clean. If the store kept appending
+ * to the same WAL, it would report rows as stored that follow a gap and cannot be recovered. */
 static void sync_error(void **state)
 {
     a_fault_fails_at_once_and_is_made_good(*state, CRASH_VFS_SYNC_ERROR, -EIO);
@@ -162,7 +162,8 @@ static void an_existing_store_on_a_full_disk_is_read(void **state)
     assert_int_equal(b->result[2], -ENOSPC);
 }
 
-/* A disk may have room for commits, and none for a second table. */
+/* A disk can have enough space for commits but not for the second table that the schema upgrade
+ * needs. */
 static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
 {
     struct store_bench *b = *state;
@@ -193,7 +194,8 @@ static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
 static void a_crash_in_the_upgrade_loses_nothing(void **state)
 {
     struct store_bench *b = *state;
-    static char large[MIB(1)]; /* writes are gathered: this takes several */
+    /* Large enough that the upgrade needs several writes even after coalescing. */
+    static char large[MIB(1)];
     bool crashed = true;
 
     memset(large, 'x', sizeof(large) - 1);
@@ -203,7 +205,7 @@ static void a_crash_in_the_upgrade_loses_nothing(void **state)
         put(b, txn);
     store_bench_work(b);
     for (uint64_t calls = 1; crashed; calls++) {
-        put(b, 301); /* what the last crash has left is brought to an end */
+        put(b, 301); /* Finish any upgrade that the previous crash interrupted. */
         store_bench_work(b);
         assert_int_equal(store_bench_close(b), 0);
         store_bench_to_schema_1(b);
@@ -274,7 +276,8 @@ static void an_error_at_the_end_is_tried_once_more(void **state)
     check_rows(b, 1, 1);
 }
 
-/* Damage that shows up at run time: the file is overwritten while the connection is closed. */
+/* Causes corruption at run time by overwriting the file while the failing store has its SQLite
+ * connection closed. */
 static void a_database_damaged_while_failing_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
@@ -289,7 +292,7 @@ static void a_database_damaged_while_failing_is_set_aside(void **state)
     crash_vfs_set_fault(CRASH_VFS_FULL);
     put(b, 2);
     store_bench_work(b);
-    crash_vfs_reset(1); /* forgets the files, reads them anew */
+    crash_vfs_reset(1); /* Drop the VFS cache, so that the files are read from disk again. */
     fd = open(path, O_WRONLY);
     assert_int_equal(pwrite(fd, "rubbish rubbish rubbish ", 24, 0), 24);
     close(fd);
@@ -303,7 +306,7 @@ static void a_database_damaged_while_failing_is_set_aside(void **state)
     store_bench_work(b);
     assert_int_equal(b->result[3], 0);
     crash_and_reopen(b);
-    assert_true(b->opening.regressed); /* the owner may have died before it put all again */
+    assert_true(b->opening.regressed); /* The caller may have crashed before it rewrote all rows. */
     check_rows(b, 2, 3);
     put(b, 1);
     store_bench_work(b);
@@ -313,7 +316,8 @@ static void a_database_damaged_while_failing_is_set_aside(void **state)
     free(wal);
 }
 
-/* Damage that opening does not notice, only the commit that needs the page. */
+/* Corrupts a page that is not read when the store opens, so that the first commit that needs the
+ * page finds the damage. */
 static void a_page_damaged_while_running_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
@@ -336,13 +340,14 @@ static void a_page_damaged_while_running_is_set_aside(void **state)
     store_bench_work(b);
     assert_int_equal(store_bench_close(b), 0);
     store_bench_open(b);
-    crash_vfs_reset(1); /* forgets the files, so that the change below is seen */
+    crash_vfs_reset(1); /* Drop the VFS cache, so that SQLite sees the change below. */
     fd = open(path, O_RDWR);
     middle = lseek(fd, 0, SEEK_END) / 4096 / 2 * 4096;
     assert_true(middle > 0);
     assert_int_equal(pwrite(fd, zero, sizeof(zero), middle), sizeof(zero));
     close(fd);
-    assert_int_equal(truncate(wal, 0), 0); /* SQLite did, but need not have synced that */
+    /* SQLite truncated the WAL on close, but may not have synced the truncation. */
+    assert_int_equal(truncate(wal, 0), 0);
     for (unsigned txn = 1; txn <= 400; txn++) {
         (void)snprintf(key, sizeof(key), "k%03u", txn);
         assert_int_equal(store_bench_put(b, txn, 1, key, "new"), 0);

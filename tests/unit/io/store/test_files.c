@@ -1,5 +1,5 @@
-/* The store among people: files that are not ours to write, deleted, held by somebody else, and
- * damage when the disk has no room. */
+/* Tests how the store handles files with the wrong owner, files that are deleted while in use, and
+ * corruption on a full disk. */
 #include "common/io/store/store.h"
 
 #include "tests/lib/crash_vfs.h"
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STRANGER 65534 /* a user without rights, for root can write everything */
+#define STRANGER 65534 /* An unprivileged user ID, needed because root can write to any file. */
 #define ROWS 400
 
 static int set_up(void **state)
@@ -41,7 +41,7 @@ static void put(struct store_bench *b, uint64_t from, uint64_t to)
 {
     char key[32], value[901];
 
-    memset(value, 'x', sizeof(value) - 1); /* long, so that the table has many pages */
+    memset(value, 'x', sizeof(value) - 1); /* Long values spread the table over many pages. */
     value[sizeof(value) - 1] = '\0';
     for (uint64_t id = from; id <= to; id++) {
         (void)snprintf(key, sizeof(key), "k%03u", (unsigned)id);
@@ -69,7 +69,8 @@ static void change(const struct store_bench *b, const char *name, mode_t mode, u
     free(path);
 }
 
-/* As after `sudo cp backup/tocsin.db .`: everything is there, and only root may write it. */
+/* Simulates a restore with `sudo cp backup/tocsin.db .`, which leaves a file that only root can
+ * write. */
 static void files_that_are_not_ours_stop_the_start_and_stay(void **state)
 {
     static const char *const names[] = {"tocsin.db", "hwm", "lock"};
@@ -119,11 +120,11 @@ static void files_deleted_while_in_use_are_written_anew(void **state)
         store_stats(b->store, &stats);
         assert_non_null(strstr(stats.last_error_text, path));
         assert_non_null(strstr(stats.last_error_text, "deleted"));
-        put(b, 4 + 3 * i, 6 + 3 * i); /* the owner puts what it has */
+        put(b, 4 + 3 * i, 6 + 3 * i); /* Write more rows, as the caller would after a recovery. */
         assert_true(exists(b, names[i]));
         free(path);
     }
-    assert_int_equal(b->incomplete, 2); /* of the four only these had rows in them */
+    assert_int_equal(b->incomplete, 2); /* Only the database and the WAL contain rows. */
     assert_int_equal(store_bench_close(b), 0);
     store_bench_open(b);
     assert_non_null(store_bench_value(b, 1, "k015"));
@@ -140,13 +141,14 @@ static void damage(const struct store_bench *b)
     assert_true(middle > 0);
     assert_int_equal(pwrite(fd, zero, sizeof(zero), middle), sizeof(zero));
     close(fd);
-    assert_int_equal(truncate(wal, 0), 0); /* SQLite did, but need not have synced that */
+    /* SQLite truncated the WAL on close, but may not have synced the truncation. */
+    assert_int_equal(truncate(wal, 0), 0);
     free(path);
     free(wal);
 }
 
-/* Its rows are read from where it was set aside, and copied as soon as there is room: also by the
- * next life, when this one ends before. */
+/* The store reads the salvageable rows from the damaged database that it set aside, and copies them
+ * as soon as there is space. This must also work if the process restarts before then. */
 static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
 {
     struct store_bench *b = *state;
@@ -154,7 +156,7 @@ static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
     store_bench_open(b);
     put(b, 1, ROWS);
     assert_int_equal(store_bench_close(b), 0);
-    crash_vfs_reset(1); /* forgets the files, so that the change is seen */
+    crash_vfs_reset(1); /* Drop the VFS cache, so that SQLite sees the damage. */
     damage(b);
     crash_vfs_set_fault(CRASH_VFS_FULL);
     for (int life = 0; life < 2; life++) {

@@ -1,4 +1,4 @@
-/* The store on a healthy disk, and with bytes changed behind its back. */
+/* Tests the store on a healthy disk, and with its files modified externally. */
 #include "common/io/store/store.h"
 
 #include "common/base/rand.h"
@@ -58,7 +58,8 @@ static void file_do(const struct store_bench *b, const char *name,
     free(path);
 }
 
-/* The files as they were, for a crash or a restore: SQLite's own VFS keeps nothing back. */
+/* Copies a file within the data directory, to simulate a crash or a restore. The copy is complete
+ * because SQLite's default VFS does not buffer writes. */
 static void copy(const struct store_bench *b, const char *from, const char *to)
 {
     char *a = folder_file(b->folder, from);
@@ -80,7 +81,9 @@ static int first_number(void *arg, int columns UNUSED, char **values, char **nam
     return str_to_i64(str_from(values[0]), ret) ? 0 : 1;
 }
 
-static int64_t sql(const struct store_bench *b, const char *text) /* the first number it gives */
+/* Runs SQL on the database and returns the first column of the result, or -1 if there are no
+ * rows. */
+static int64_t sql(const struct store_bench *b, const char *text)
 {
     char *path = folder_file(b->folder, "tocsin.db");
     int64_t number = -1;
@@ -113,7 +116,7 @@ static void rows_come_back_in_order_after_a_clean_close(void **state)
     assert_false(b->opening.clean);
     assert_false(b->opening.regressed);
     assert_int_equal(store_put(b->store, 1, ops, ARRAY_SIZE(ops)), 0);
-    assert_int_equal(b->result[1], 1); /* nothing before the dispatch */
+    assert_int_equal(b->result[1], 1); /* 1 means that no result has been reported yet. */
     store_bench_work(b);
     assert_int_equal(b->result[1], 0);
     assert_int_equal(store_bench_close(b), 0);
@@ -224,7 +227,7 @@ static void a_lost_tail_is_noticed_and_no_number_is_used_again(void **state)
     store_stats(b->store, &stats);
     assert_int_equal(stats.seq, 51);
     assert_int_equal(store_bench_close(b), 0);
-    store_bench_open(b); /* told once */
+    store_bench_open(b); /* The loss is not reported again on the next start. */
     assert_false(b->opening.regressed);
     assert_true(b->opening.clean);
 }
@@ -339,7 +342,9 @@ static void a_flipped_bit_in_a_row_is_found_left_out_and_kept_for_people(void **
     assert_int_equal(sql(b, "SELECT count(*) FROM bad_rows"
                             " WHERE value = x'56616c756520756e6465722074657374'"),
                      1);
-    store_bench_open(b); /* the row is told once, the loss until the owner has acted on it */
+    /* The bad row is reported only once, but `regressed` stays set until the caller writes
+     * again. */
+    store_bench_open(b);
     assert_int_equal(b->opening.bad_rows, 0);
     assert_true(b->opening.regressed);
     put_and_work(b, 1, 1);
@@ -359,7 +364,8 @@ static void check_set_aside(struct store_bench *b, const char *name)
     assert_true(b->opening.reason[0] != '\0');
     put_and_work(b, 1, 3);
     assert_int_equal(b->result[3], 0);
-    assert_int_equal(b->recovered, 0); /* the new files are taken for no others */
+    /* The store must not mistake its new files for externally replaced ones. */
+    assert_int_equal(b->recovered, 0);
     assert_int_equal(store_bench_close(b), 0);
     store_bench_open(b);
     assert_false(b->opening.damaged);
@@ -401,7 +407,7 @@ static void zero_a_page_in_the_middle(int fd, off_t size)
     assert_int_equal(pwrite(fd, zero, sizeof(zero), middle), sizeof(zero));
 }
 
-/* Long values, so that the table has many pages. */
+/* Writes 400 rows with long values, so that the table spans many pages. */
 static void fill(struct store_bench *b)
 {
     char value[901];
@@ -425,13 +431,15 @@ static void readable_rows_of_a_damaged_database_are_kept(void **state)
     fill(b);
     assert_int_equal(store_bench_close(b), 0);
     file_do(b, "tocsin.db", zero_a_page_in_the_middle);
-    store_bench_open(b); /* closed cleanly, so it is found while loading */
+    /* After a clean close there is no full check, so the damage is found while loading. */
+    store_bench_open(b);
     assert_in_range(b->n, 380, 399);
     assert_int_equal(b->opening.rows, b->n);
     assert_int_equal(b->opening.salvaged, b->n);
     for (size_t i = 1; i < b->n; i++) {
         assert_true(b->any_order != 0 || strcmp(b->v[i - 1].key, b->v[i].key) < 0);
-        assert_ptr_equal(store_bench_value(b, 1, b->v[i].key), b->v[i].value); /* given once */
+        /* Each row is loaded only once. */
+        assert_ptr_equal(store_bench_value(b, 1, b->v[i].key), b->v[i].value);
     }
     assert_non_null(store_bench_value(b, 1, "k001"));
     assert_non_null(store_bench_value(b, 1, "k400"));
@@ -467,7 +475,8 @@ static void a_row_with_another_rowid_is_noticed_and_kept(void **state)
 #define MODEL_KINDS 4
 #define MODEL_KEYS 300
 
-/* Puts and removes at random, over restarts. model: the value of each row as a number; 0: none. */
+/* Writes and deletes random rows across several restarts, and compares the store with `model` after
+ * each start. `model` holds each row's value as a number, or 0 if the row is absent. */
 static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODEL_KEYS])
 {
     static const uint32_t kinds[MODEL_KINDS] = {1, 2, 40000, UINT32_MAX};
@@ -660,7 +669,7 @@ static void the_writer_thread_reports_through_wake(void **state)
     b->options.manual = false;
     b->options.wake = wake;
     store_bench_open(b);
-    b->lost = (uint64_t)fd; /* where wake finds it */
+    b->lost = (uint64_t)fd; /* Pass the descriptor to wake() in an unused field. */
     for (uint64_t id = 1; id <= 1000; id++)
         assert_int_equal(store_bench_put(b, id, 1, "k", "v"), 0);
     while (b->reported < 1000) {
@@ -673,7 +682,7 @@ static void the_writer_thread_reports_through_wake(void **state)
     assert_int_equal(store_wait(b->store, 10000), 0);
     assert_int_equal(b->result[1001], 0);
     assert_int_equal(store_bench_put(b, 1002, 1, "k", "x"), 0);
-    assert_int_equal(store_bench_close(b), 0); /* with all that is queued */
+    assert_int_equal(store_bench_close(b), 0); /* Closing writes the queued transaction. */
     assert_int_equal(b->result[1002], 0);
     close(fd);
     store_bench_open(b);
@@ -691,8 +700,9 @@ static void what_nobody_waits_for_is_written_all_the_same(void **state)
     b->options.manual = false;
     b->options.wake = wake;
     store_bench_open(b);
-    b->lost = (uint64_t)fd;                /* where wake finds it */
-    for (uint64_t id = 1; id <= 3; id++) { /* each by itself: nothing else wakes the writer */
+    b->lost = (uint64_t)fd; /* Pass the descriptor to wake() in an unused field. */
+    for (uint64_t id = 1; id <= 3; id++) {
+        /* Queue one transaction at a time, so that only its deadline can wake the writer. */
         assert_int_equal(store_put_within(b->store, id, &op, 1, STORE_SOON_MS), 0);
         while (b->reported < id) {
             assert_int_equal(eventfd_read(fd, &count), 0);
@@ -701,13 +711,14 @@ static void what_nobody_waits_for_is_written_all_the_same(void **state)
         assert_int_equal(b->result[id], 0);
     }
     assert_int_equal(store_put_within(b->store, 4, &op, 1, MS_PER_H), 0);
-    assert_int_equal(store_put_within(b->store, 5, &op, 1, 1), 0); /* the shortest wait holds */
+    /* The shortest delay applies to both queued transactions. */
+    assert_int_equal(store_put_within(b->store, 5, &op, 1, 1), 0);
     while (b->reported < 5) {
         assert_int_equal(eventfd_read(fd, &count), 0);
         store_dispatch(b->store);
     }
     assert_int_equal(store_put_within(b->store, 6, &op, 1, STORE_SOON_MS), 0);
-    assert_int_equal(store_bench_close(b), 0); /* with what waits */
+    assert_int_equal(store_bench_close(b), 0); /* Closing writes the delayed transaction. */
     assert_int_equal(b->result[6], 0);
     close(fd);
 }

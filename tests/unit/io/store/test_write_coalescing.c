@@ -1,4 +1,4 @@
-/* Gathered writes, over a file in memory that counts its calls and fails on demand. */
+/* Tests write coalescing on top of an in-memory file that counts calls and fails on demand. */
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"

@@ -1,4 +1,5 @@
-/* What the environment and the shared files say, read at the start and at a reload. */
+/* Tests reading AWS settings from environment variables and shared files at startup and on
+ * reload. */
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
@@ -94,11 +95,13 @@ static void shared_files_are_read(void **state)
     assert_str_eq(aws_env_get(e)->credentials, "[default]\n");
     assert_str_eq(aws_env_get(e)->config, "");
     set("AWS_CONFIG_FILE", other);
-    set("AWS_SHARED_CREDENTIALS_FILE", below); /* a folder: told in the log, and empty */
+    /* The path is a directory, so the error is logged and the credentials are empty. */
+    set("AWS_SHARED_CREDENTIALS_FILE", below);
     aws_env_read(e, &amazons);
     assert_str_eq(aws_env_get(e)->credentials, "");
     assert_str_eq(aws_env_get(e)->config, "[profile x]\n");
-    aws_env_read(e, &plain); /* who has no use for them neither reads nor keeps them */
+    /* Without an SNS integration, the files are neither read nor kept in memory. */
+    aws_env_read(e, &plain);
     assert_str_eq(aws_env_get(e)->config, "");
     aws_env_free(e);
     forget_variables();

@@ -1,3 +1,4 @@
+/* Tests reading, atomic writing and locking of files, directory creation, and the clocks. */
 #include "common/io/sys/files.h"
 
 #include "common/io/sys/clock.h"
@@ -47,7 +48,7 @@ static void public_files_are_known(void **state)
     } cases[] = {{0600, false}, {0640, false}, {0644, true}, {0602, true}};
     char *path = folder_file(*state, "key");
 
-    assert_false(file_is_public(path)); /* absent */
+    assert_false(file_is_public(path)); /* The file does not exist yet. */
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         assert_int_equal(file_write_atomic(path, STR("x"), 0600, NULL), 0);
         assert_int_equal(chmod(path, cases[i].mode), 0);
@@ -85,7 +86,8 @@ static void a_failed_write_leaves_nothing_behind(void **state)
     assert_int_equal(file_write_atomic(folder, STR("a file over a folder"), 0600, &err), -EISDIR);
     assert_int_equal(rmdir(inside), 0);
     assert_int_equal(rmdir(folder), 0);
-    assert_int_equal(rmdir(*state), 0); /* it is empty: no temporary file */
+    /* rmdir succeeds only if no temporary file was left behind. */
+    assert_int_equal(rmdir(*state), 0);
     assert_int_equal(mkdir(*state, 0700), 0);
     free(folder);
     free(inside);
@@ -138,7 +140,8 @@ static void clocks_agree_with_each_other(void **state)
 
     (void)state;
     assert_true(a.mono_ms <= us / 1000 && us / 1000 <= b.mono_ms);
-    assert_true(a.wall_ms > INT64_C(1700000000000)); /* 2023 */
+    /* The wall clock must be later than November 2023. */
+    assert_true(a.wall_ms > INT64_C(1700000000000));
     assert_true(entropy_seed() != entropy_seed());
 }
 

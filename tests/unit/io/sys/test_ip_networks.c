@@ -1,4 +1,4 @@
-/* Networks, destinations, and which proxy leads where. */
+/* Tests IP networks, the allow and deny lists for destinations, and proxy selection. */
 #include "common/io/client/proxy_rules.h"
 #include "common/io/sys/ip_networks.h"
 #include "tests/lib/test.h"
@@ -25,7 +25,7 @@ static void a_network_holds_its_addresses(void **state)
         {"2001:db8::/33", "2001:db8:7fff::1", true},
         {"2001:db8::/33", "2001:db8:8000::1", false},
         {"fe80::1", "fe80::1", true},
-        {"127.0.0.0/8", "0.0.0.0", true}, /* where Linux goes with it */
+        {"127.0.0.0/8", "0.0.0.0", true}, /* Linux treats a connection to 0.0.0.0 as loopback. */
         {"::1", "::", true},
         {"10.0.0.0/8", "::ffff:10.1.1.1", true},
         {"10.0.0.0/8", "64:ff9b::10.1.1.1", true},

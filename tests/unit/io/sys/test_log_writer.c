@@ -1,3 +1,4 @@
+/* Tests the non-blocking log writer, including level filtering, truncation and rate limiting. */
 #include "common/io/sys/log_writer.h"
 
 #include "tests/lib/test.h"
@@ -50,8 +51,8 @@ static void a_record_is_a_line_above_the_level(void **state UNUSED)
     assert_non_null(strstr(line, "bare"));
 }
 
-/* Nobody reads: the call returns all the same, and says later how much was dropped. Every line that
- * comes out is whole. */
+/* If the pipe is full, logging must not block. The writer drops records and later logs how many it
+ * dropped. Every line that it does write is complete. */
 static void a_full_pipe_drops_and_counts(void **state UNUSED)
 {
     static char text[MIB(1)];

@@ -1,3 +1,4 @@
+/* Tests the event loop's timers, posted callbacks and signals, and the worker pool. */
 #include "common/io/sys/loop.h"
 #include "common/io/sys/worker.h"
 
@@ -190,7 +191,8 @@ static void the_pool_is_bounded_and_finishes_what_it_took(void **state)
         if (worker_submit(pool, job_work, job_done, &jobs[taken]) == 0)
             taken++;
     }
-    assert_in_range(taken, 3, 5); /* three wait, and none to two were fetched meanwhile */
+    /* The queue holds three jobs, and the two workers may have started up to two more. */
+    assert_in_range(taken, 3, 5);
     assert_int_equal(f->log_n, 0);
     pthread_mutex_unlock(&gate);
     worker_pool_free(pool);

@@ -1,4 +1,5 @@
-/* Files that can't be taken: told once, for as long as the same is wrong. */
+/* Tests that a failure to reload a file is reported only once as long as the reason stays the
+ * same. */
 #include "common/io/sys/reload_status.h"
 
 #include "tests/lib/test.h"

@@ -1,3 +1,4 @@
+/* Tests the status notifications sent to systemd. */
 #include "common/io/sys/systemd.h"
 
 #include "common/base/buf.h"
@@ -10,7 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* A manager that is busy has a full queue; a lost READY=1 would end the service. */
+/* If systemd is busy and its socket queue is full, notifications must be delivered later. Losing
+ * READY=1 would make systemd stop the service. */
 static void a_busy_manager_hears_it_later(void **state UNUSED)
 {
     static const char *const said[] = {"READY=1", "RELOADING=1", "READY=1"};

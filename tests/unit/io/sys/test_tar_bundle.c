@@ -1,4 +1,5 @@
-/* Bundles: what goes in comes out, and nothing else does. */
+/* Tests writing and unpacking tar bundles, and the rejection of corrupt bundles and unsafe file
+ * names. */
 #include "common/io/sys/tar_bundle.h"
 
 #include "common/io/sys/files.h"
@@ -49,7 +50,7 @@ static void empty_out(const struct world *w)
     }
 }
 
-/* A text, a file of that size, and nothing at all. */
+/* Writes a bundle with a short text file, a file of the given size, and an empty file. */
 static void make(const struct world *w, size_t size)
 {
     char *big = folder_file(w->folder, "source");
@@ -101,7 +102,7 @@ static void what_goes_in_comes_out(void **state)
     }
 }
 
-/* Everybody has these two. */
+/* Users must be able to unpack and verify a bundle with standard tools. */
 static void tar_and_sha256sum_understand_it(void **state)
 {
     struct world *w = *state;

@@ -1,3 +1,4 @@
+/* Tests loading time zones from the system database and from zip files. */
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
@@ -8,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Against the C library, which reads the same files. */
+/* Compares the results with those of the C library, which reads the same zone files. */
 static void offsets_are_those_of_the_c_library(void **state)
 {
     (void)state;
@@ -21,11 +22,11 @@ static void offsets_are_those_of_the_c_library(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(zones); i++) {
         struct str name = str_from(zones[i]);
 
-        if (!zoneinfo_known(name, z)) /* a machine without the database, or with less of it */
+        if (!zoneinfo_known(name, z)) /* Skip zones that are not installed on this machine. */
             continue;
         assert_int_equal(setenv("TZ", zones[i], 1), 0);
         tzset();
-        /* 1975 to 2100, each 4 h 10 min */
+        /* Check from 1975 to 2100 in steps of 4 hours and 10 minutes. */
         for (time_t t = 157766400; t < 4102444800; t += 15000) {
             struct tm tm;
             int got = zoneinfo_offset_s(name, (int64_t)t * 1000, z), again = 0;
@@ -126,7 +127,8 @@ static void local_is_what_the_environment_says(void **state)
     free(path);
 }
 
-/* One member "A", stored; `at` and `to` change a byte of it. */
+/* Writes a zip file with one uncompressed member named "A". If `at` is not 0, the byte at that
+ * distance from the end of the file is replaced by `to`. */
 static void write_zip(const char *path, size_t at, char to)
 {
     static const char member[] = "PK\3\4"
@@ -161,7 +163,7 @@ static void write_zip(const char *path, size_t at, char to)
     buf_clear(&b);
 }
 
-/* Go goes on with the usual folders when $ZONEINFO does not have a zone. */
+/* As in Go, the standard directories are searched if a zone is not found in $ZONEINFO. */
 static void zoneinfo_may_name_a_zip_or_nothing(void **state)
 {
     static const struct {

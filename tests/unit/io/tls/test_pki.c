@@ -1,4 +1,5 @@
-/* The private CA: what it issues verifies, carries one identity, and can be revoked. */
+/* Tests that the certificates issued by the private CA are valid, contain exactly one identity, and
+ * can be revoked. */
 #include "tests/lib/folder.h"
 #include "tests/lib/test.h"
 
@@ -77,7 +78,8 @@ static X509 *read_cert(const char *file)
     return x;
 }
 
-/* X509_V_OK or why not, with the folder's CA and CRL. */
+/* Verifies a certificate against the CA and CRL in the test directory. Returns X509_V_OK or the
+ * verification error. */
 static int verify(const char *file, int purpose)
 {
     char *ca_file = folder_file(dir, "ca.pem"), *crl_file = folder_file(dir, "ca.crl");
@@ -192,7 +194,7 @@ static void a_revoked_certificate_stays_revoked(void **state)
         assert_int_equal(n, 1);
         assert_int_equal(verify(old.file, X509_PURPOSE_SSL_CLIENT), X509_V_ERR_CERT_REVOKED);
         assert_int_equal(withdraw(old.serial, &n), -EEXIST);
-        issue(edge, days(-1, 30), &new); /* the name can be used again */
+        issue(edge, days(-1, 30), &new); /* A revoked identity can get a new certificate. */
         assert_int_equal(verify(new.file, X509_PURPOSE_SSL_CLIENT), X509_V_OK);
         assert_int_equal(withdraw(new.serial, &n), 0);
         free(old.file);

@@ -1,4 +1,4 @@
-/* The uplink's TLS: who is let in, and what a change of the files does. */
+/* Tests which servers the uplink's TLS client accepts, and how it reloads its certificate files. */
 #include "common/io/tls/tls_client.h"
 
 #include "common/io/client/client.h"
@@ -40,7 +40,7 @@ static struct pki_term days(int64_t from, int64_t until)
     return (struct pki_term){now_ms() + from * MS_PER_DAY, now_ms() + until * MS_PER_DAY};
 }
 
-/* --- Certificates, by tocsin's own CA --- */
+/* ---- Certificates issued by tocsin's CA ---- */
 
 static void make_ca(const char *dir)
 {
@@ -82,17 +82,17 @@ static struct identity edge(const char *node)
     return id;
 }
 
-/* A CRL that ends so many days from now. */
+/* Writes a CRL that expires `end_days` days from now. The value may be negative. */
 static void make_crl(struct fixture *f, int64_t end_days)
 {
     struct err err;
 
-    /* Made as if long ago, so that it can have ended. */
+    /* Backdate the CRL by 30 days, so that its expiration can be in the past. */
     assert_int_equal(
         pki_crl(f->dir, now_ms() - 30 * MS_PER_DAY, now_ms() + end_days * MS_PER_DAY, &err), 0);
 }
 
-/* --- The two ends --- */
+/* ---- Client and server setup ---- */
 
 static void load(SSL_CTX *ctx, const char *dir, const char *cert, const char *key)
 {
@@ -104,7 +104,7 @@ static void load(SSL_CTX *ctx, const char *dir, const char *cert, const char *ke
     free(key_file);
 }
 
-/* A server with the folder's server.pem, which asks for a certificate of the folder's CA. */
+/* Starts a server that presents server.pem and requires a client certificate from the test CA. */
 static void serve(struct fixture *f, int version_max)
 {
     char *ca_file = folder_file(f->dir, "ca.pem");
@@ -163,7 +163,7 @@ static void ask_with(struct fixture *f, const char *peer, struct tls_client *tls
     loop_enter(f->loop);
     if (client_send(f->client, &r, &err) < 0)
         fail_msg("%s", err.text);
-    while (!f->done) /* ends by the request's time-out at the latest */
+    while (!f->done) /* The request timeout guarantees that this loop ends. */
         loop_step(f->loop);
 }
 
@@ -216,7 +216,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* --- Who is let in --- */
+/* ---- Server verification ---- */
 
 static void the_right_identity_is_served(void **state)
 {
@@ -244,7 +244,8 @@ static void a_connection_checked_for_one_peer_serves_no_other(void **state)
     assert_served(f, G1);
     ask_with(f, "spiffe://example.org/global/g2", f->tls);
     assert_int_equal(f->outcome, CLIENT_TLS);
-    ask_with(f, "", NULL); /* without a profile the system's CAs decide */
+    /* Without a tls_client, the server is verified against the system CAs. */
+    ask_with(f, "", NULL);
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_int_equal(raw_server_requests(f->server), 1);
 }
@@ -256,7 +257,8 @@ static void an_identity_is_never_left_unchecked(void **state)
         .url = STR("http://127.0.0.1:1/"), .timeout_ms = 1, .tls = f->tls, .peer = STR(G1)};
     struct err err;
 
-    assert_int_equal(client_send(f->client, &r, &err), -EINVAL); /* in clear text */
+    /* An identity cannot be verified over plain HTTP. */
+    assert_int_equal(client_send(f->client, &r, &err), -EINVAL);
     r.url = STR("https://127.0.0.1:1/");
     r.peer = STR_EMPTY;
     assert_int_equal(client_send(f->client, &r, &err), -EINVAL);
@@ -292,7 +294,7 @@ static void another_cas_server_is_refused(void **state)
     char *other = folder_new();
     struct err err;
 
-    make_ca(other); /* of the same names */
+    make_ca(other); /* This CA has the same name but a different key. */
     assert_int_equal(make_tls(f, other, false, &err), 0);
     assert_refused(f, G1, "certificate");
     folder_remove(other);
@@ -308,7 +310,7 @@ static void a_revoked_server_is_refused_once_the_crl_is_here(void **state)
     assert_int_equal(
         pki_revoke(f->dir, STR("global/g1"), now_ms(), now_ms() + MS_PER_DAY, &n, &err), 0);
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
-    ask_with(f, G1, f->tls); /* not on the old connection either */
+    ask_with(f, G1, f->tls); /* The existing connection must not be reused. */
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_non_null(strstr(f->error, "revoked"));
     assert_int_equal(raw_server_requests(f->server), 1);
@@ -342,7 +344,7 @@ static void an_older_tls_is_refused(void **state)
     assert_int_equal(raw_server_requests(f->server), 0);
 }
 
-/* --- Files that change --- */
+/* ---- Reloading certificate files ---- */
 
 static void new_files_mean_new_connections(void **state)
 {
@@ -396,7 +398,7 @@ static void a_bad_set_leaves_the_old_one_in_force(void **state)
         buf_clear(&before);
         free(path);
     }
-    issue(f, edge("e2"), days(-3, -2), "edge"); /* whole, but expired */
+    issue(f, edge("e2"), days(-3, -2), "edge"); /* The certificate is well-formed but expired. */
     assert_int_equal(tls_client_reload(f->tls, &err), -EKEYEXPIRED);
     tls_client_info_get(f->tls, &info);
     assert_int_equal(info.generation, 1);
@@ -443,7 +445,8 @@ static void the_poll_tries_each_change_once(void **state)
     assert_int_equal(info.reloads_failed, 1);
 }
 
-/* What was wrong may be the time, which no file tells of. */
+/* A failed reload is retried even if no file changes, because a certificate that is not yet valid
+ * becomes valid over time. */
 static void a_set_that_failed_is_tried_again(void **state)
 {
     struct fixture *f = *state;

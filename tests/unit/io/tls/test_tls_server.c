@@ -1,4 +1,4 @@
-/* The listener's TLS, by handshakes in memory and over the HTTP server. */
+/* Tests the TLS listener, both with in-memory handshakes and through the HTTP server. */
 #include "common/io/server/http_server.h"
 #include "common/io/sys/clock.h"
 #include "common/io/tls/peer_identity.h"
@@ -25,8 +25,8 @@ struct fixture {
     struct test_cert ca, own;
     struct tls_server_options options;
     struct tls_server *tls;
-    SSL *server, *client; /* of the last handshake */
-    struct err err;       /* of the last refusal */
+    SSL *server, *client; /* The two sides of the last handshake. */
+    struct err err;       /* Reason for the last rejection. */
 };
 
 static int setup(void **state)
@@ -97,7 +97,8 @@ static SSL_CTX *client_ctx(const struct test_cert *c)
     return ctx;
 }
 
-/* Both ends in turn until neither moves. True when the server's end is done. */
+/* Runs an in-memory handshake by stepping the client and the server alternately. Returns true if
+ * the server completed it. */
 static bool handshake_ctx(struct fixture *f, SSL_CTX *ctx, SSL_SESSION *session)
 {
     BIO *a, *b;
@@ -118,7 +119,7 @@ static bool handshake_ctx(struct fixture *f, SSL_CTX *ctx, SSL_SESSION *session)
     }
     if (SSL_is_init_finished(f->server))
         assert_int_equal(SSL_write(f->server, "x", 1), 1);
-    (void)SSL_read(f->client, &c, 1); /* takes tickets, if there were any */
+    (void)SSL_read(f->client, &c, 1); /* Reading makes the client process any session tickets. */
     ERR_clear_error();
     return SSL_is_init_finished(f->server);
 }
@@ -132,7 +133,8 @@ static bool handshake(struct fixture *f, const struct test_cert *c)
     return done;
 }
 
-/* Handshake and tls_peer_new: whether this client is let in, and as whom. */
+/* Runs the handshake and tls_peer_new with the given client certificate. Returns the peer, or NULL
+ * if the client was rejected or presented no certificate. */
 static struct tls_peer *let_in(struct fixture *f, const struct test_cert *c)
 {
     struct tls_peer *peer = NULL;
@@ -222,7 +224,7 @@ static void who_is_not_one_edge_is_refused(void **state)
     refused(f, cert(f, (struct test_cert_options){.san = EDGE, .extended = "serverAuth"}), "");
 }
 
-/* Two CAs at once, then one: what a change of CA looks like. */
+/* Simulates a CA rotation, in which the server first trusts both CAs and then only the new one. */
 static void a_ca_can_be_replaced(void **state)
 {
     struct fixture *f = *state;
@@ -238,7 +240,7 @@ static void a_ca_can_be_replaced(void **state)
     assert_null(let_in(f, &next));
     test_cert_write(both, &next_ca);
     (void)snprintf(command, sizeof(command), "cat '%s' >> '%s'", both, f->ca_file);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): names are ours */
+    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): the paths are trusted. */
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
     old_peer = let_in(f, &old);
     next_peer = let_in(f, &next);
@@ -311,7 +313,7 @@ static void a_stale_crl_counts_for_a_week(void **state)
     tls_peer_free(peer);
     test_crl_write(f->crl_file, &f->ca, serials, 1, -9 * DAY_S, -6 * DAY_S);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
-    assert_null(let_in(f, &c)); /* stale, but it still revokes */
+    assert_null(let_in(f, &c)); /* The revocations in an expired CRL still apply. */
     test_crl_write(f->crl_file, &f->ca, NULL, 0, -20 * DAY_S, -8 * DAY_S);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
     assert_null(let_in(f, &c));
@@ -354,7 +356,7 @@ static void a_new_certificate_is_used_at_once(void **state)
     X509 *shown;
 
     start(f);
-    test_cert_write(f->cert_file, &next); /* the key is still the old one's */
+    test_cert_write(f->cert_file, &next); /* The key file does not match the new certificate yet. */
     assert_true(tls_server_poll(f->tls, &f->err) < 0);
     assert_true(handshake(f, &c));
     test_key_write(f->key_file, &next);
@@ -412,12 +414,12 @@ static void a_bad_set_leaves_the_old_one(void **state)
                       .san = "URI:spiffe://example.org/global/g1", .from_s = -20, .until_s = -10});
     test_cert_write(f->cert_file, &bad);
     test_key_write(f->key_file, &bad);
-    STILL_WORKS(); /* expired */
+    STILL_WORKS(); /* The certificate has expired. */
     test_cert_clear(&bad);
     bad = cert(f, (struct test_cert_options){.san = "DNS:g1"});
     test_cert_write(f->cert_file, &bad);
     test_key_write(f->key_file, &bad);
-    STILL_WORKS(); /* no identity */
+    STILL_WORKS(); /* The certificate has no SPIFFE identity. */
     test_cert_clear(&bad);
     test_cert_write(f->cert_file, &f->own);
     test_key_write(f->key_file, &f->own);
@@ -483,7 +485,8 @@ static void web_listeners_follow_client_auth(void **state)
     test_cert_clear(&foreign);
 }
 
-/* As in Go the file need not lead to a root, be it only the leaf's own. The federation's does. */
+/* As in Go, the CA file of a web listener may contain only an intermediate or even the leaf
+ * certificate. The federation listener requires a chain to a root CA. */
 static void any_certificate_of_a_web_ca_is_an_anchor(void **state)
 {
     struct fixture *f = *state;
@@ -544,7 +547,8 @@ static void allowed_sans_are_asked_for(void **state)
     test_cert_clear(&ip);
 }
 
-/* Whatever else the certificate says: a long one must not pass for its common name. */
+/* A SPIFFE ID must be detected regardless of other SANs and of its length. Otherwise a certificate
+ * with a very long ID would be identified by its common name. */
 static void a_spiffe_id_is_seen_at_a_web_listener(void **state)
 {
     struct fixture *f = *state;
@@ -579,14 +583,15 @@ static void a_spiffe_id_is_seen_at_a_web_listener(void **state)
     }
 }
 
-/* Over the HTTP server */
+/* ---- Tests through the HTTP server ---- */
 
 struct web {
     struct loop *loop;
     struct http_server *server;
     int fd;
     SSL *ssl;
-    unsigned gone_before; /* clients that connect and leave before this one */
+    /* Number of clients that connect and disconnect before the test client. */
+    unsigned gone_before;
     bool impatient;
     unsigned requests, closes;
     uint64_t held;
@@ -768,7 +773,9 @@ static void who_fails_the_handshake_never_asks(void **state)
     char answer[4096];
 
     start(f);
-    web_start(&w, f, ctx); /* in TLS 1.3 the client's end is done before the server has looked */
+    /* In TLS 1.3, the client finishes its handshake before the server checks the client
+     * certificate. */
+    web_start(&w, f, ctx);
     (void)SSL_write(w.ssl, get, sizeof(get) - 1);
     assert_int_equal(web_hear(&w, 1, answer, sizeof(answer)), 0);
     assert_int_equal(w.requests, 0);
@@ -778,7 +785,8 @@ static void who_fails_the_handshake_never_asks(void **state)
     test_cert_clear(&c);
 }
 
-/* Who has left while waiting in a crowd costs no handshake; who is still there is let in. */
+/* With a long accept backlog, the server skips the handshake for clients that have already
+ * disconnected, and still serves clients that are waiting. */
 static void those_who_left_a_crowd_are_passed_over(void **state)
 {
     struct fixture *f = *state;
@@ -786,7 +794,9 @@ static void those_who_left_a_crowd_are_passed_over(void **state)
     SSL_CTX *ctx = client_ctx(&c);
 
     start(f);
-    for (int impatient = 0; impatient < 2; impatient++) { /* sources of alerts are not */
+    for (int impatient = 0; impatient < 2; impatient++) {
+        /* Clients are skipped only on listeners with `impatient` set. The web listener, which
+         * receives alerts, does not set it. */
         struct web w = {.gone_before = 50, .impatient = impatient};
 
         web_start(&w, f, ctx);
@@ -797,7 +807,7 @@ static void those_who_left_a_crowd_are_passed_over(void **state)
     test_cert_clear(&c);
 }
 
-/* Kubernetes and load balancers check a port by connecting and closing again. */
+/* Kubernetes and load balancers check a port by connecting and then disconnecting. */
 static void a_tcp_probe_is_not_a_failed_handshake(void **state)
 {
     struct fixture *f = *state;
