@@ -37,8 +37,8 @@ static struct str read_file(struct arena *a, const char *path)
     return text;
 }
 
-static bool judge(const char *path, struct str text, enum matcher_mode mode, bool tell,
-                  bool with_text)
+static bool check_config(const char *path, struct str text, enum matcher_mode mode,
+                         bool print_result, bool with_text)
 {
     struct arena *a = arena_new(0);
     struct config_report report;
@@ -46,24 +46,24 @@ static bool judge(const char *path, struct str text, enum matcher_mode mode, boo
 
     config_report_init(&report, str_from(path));
 
-    bool good = am_config_parse(text, mode, &c, &report) == 0;
+    bool valid = am_config_parse(text, mode, &c, &report) == 0;
 
-    assert(good == (report.mistakes.n == 0));
-    if (good)
+    assert(valid == (report.mistakes.n == 0));
+    if (valid)
         config_again(c, mode);
-    if (tell) {
-        (void)printf("%s %s", path, good ? "valid\n" : "invalid:");
+    if (print_result) {
+        (void)printf("%s %s", path, valid ? "valid\n" : "invalid:");
         for (size_t i = 0; i < report.mistakes.n; i++)
             (void)printf("%s%s", i > 0 ? " | " : " ", report.mistakes.v[i].text);
-        if (!good)
+        if (!valid)
             (void)printf("\n");
-        if (good && with_text)
+        if (valid && with_text)
             (void)printf(STR_FMT, STR_ARG(config_text(c, a)));
     }
     am_config_free(c);
     config_report_clear(&report);
     arena_free(a);
-    return good;
+    return valid;
 }
 
 /* ---- Mutations ---- */
@@ -71,7 +71,7 @@ static bool judge(const char *path, struct str text, enum matcher_mode mode, boo
 static uint64_t seed;
 
 /* Returns a random number below n. Uses xorshift to get the same mutations on every platform. */
-static size_t below(size_t n)
+static size_t random_below(size_t n)
 {
     seed ^= seed << 13;
     seed ^= seed >> 7;
@@ -94,12 +94,12 @@ static void mutate(struct buf *to, struct str text)
                                          "1h30m",      "<secret>",
                                          "\"\\u0000\""};
     size_t lines = 1, victim, n = 0;
-    unsigned kind = (unsigned)below(7);
+    unsigned kind = (unsigned)random_below(7);
     struct str rest = text, line;
 
     for (size_t i = 0; i < text.n; i++)
         lines += text.p[i] == '\n';
-    victim = below(lines);
+    victim = random_below(lines);
     while (str_split(&rest, '\n', &line)) {
         size_t colon = str_find_char(line, ':');
         bool hit = n++ == victim;
@@ -113,10 +113,10 @@ static void mutate(struct buf *to, struct str text)
             buf_add_char(to, '\n');
         }
         if (hit && kind == 3 && line.n > 0)
-            line = str_sub(line, 0, below(line.n));
+            line = str_sub(line, 0, random_below(line.n));
         if (hit && kind >= 4 && colon < line.n) {
             buf_add_str(to, str_sub(line, 0, colon + 1));
-            buf_add_fmt(to, " %s", values[below(ARRAY_SIZE(values))]);
+            buf_add_fmt(to, " %s", values[random_below(ARRAY_SIZE(values))]);
             line = STR_EMPTY;
         }
         buf_add_str(to, line);
@@ -124,9 +124,9 @@ static void mutate(struct buf *to, struct str text)
     }
 }
 
-static void mutants(const char *path, struct str text, enum matcher_mode mode, size_t n)
+static void check_mutations(const char *path, struct str text, enum matcher_mode mode, size_t n)
 {
-    size_t good = 0;
+    size_t valid = 0;
     struct buf b;
 
     buf_init(&b, 0);
@@ -134,9 +134,9 @@ static void mutants(const char *path, struct str text, enum matcher_mode mode, s
     for (size_t i = 0; i < n; i++) {
         buf_reset(&b);
         mutate(&b, text);
-        good += judge(path, buf_str(&b), mode, false, false);
+        valid += check_config(path, buf_str(&b), mode, false, false);
     }
-    (void)printf("%s %zu mutants, %zu valid\n", path, n, good);
+    (void)printf("%s %zu mutants, %zu valid\n", path, n, valid);
     buf_clear(&b);
 }
 
@@ -164,9 +164,9 @@ int main(int argc, char **argv)
         struct str text = read_file(a, argv[i]);
 
         if (n > 0)
-            mutants(argv[i], text, mode, n);
+            check_mutations(argv[i], text, mode, n);
         else
-            (void)judge(argv[i], text, mode, true, with_text);
+            (void)check_config(argv[i], text, mode, true, with_text);
         arena_free(a);
     }
     return 0;

@@ -21,14 +21,14 @@ static struct global_config *read_config(const char *path, struct zoneinfo *zone
     struct global_config *c = NULL;
     struct config_report report;
     struct buf text CLEARED = BUF_EMPTY;
-    struct buf said CLEARED = BUF_EMPTY;
+    struct buf errors CLEARED = BUF_EMPTY;
 
     config_report_init(&report, str_from(path));
     if (file_read(path, YAML_BYTES_MAX, &text, NULL) < 0 ||
         global_config_parse(buf_str(&text), MATCHER_FALLBACK, &c, &report) < 0 ||
         global_config_check_zones(c, &report, zoneinfo_known, zones) < 0) {
-        config_report_add_mistakes(&said, &report);
-        (void)fwrite(said.p, 1, said.n, stderr);
+        config_report_add_mistakes(&errors, &report);
+        (void)fwrite(errors.p, 1, errors.n, stderr);
         exit(2);
     }
     config_report_clear(&report);
@@ -59,8 +59,8 @@ static struct schedule_overrides read_overrides(const char *path, const struct g
     return ret;
 }
 
-static void follow(const struct schedule *s, struct schedule_overrides o, int64_t from, int64_t to,
-                   struct interval_zones zones)
+static void print_shifts(const struct schedule *s, struct schedule_overrides o, int64_t from,
+                         int64_t to, struct interval_zones zones)
 {
     while (from < to) {
         struct shift shift = schedule_at(s, o, from * MS_PER_MIN, zones);
@@ -85,8 +85,8 @@ int main(int argc, char **argv)
     c = read_config(argv[1], zones);
     o = read_overrides(argv[2], c);
     for (size_t i = 0; i < c->schedules_n; i++)
-        follow(&c->schedules[i], o, strtoll(argv[3], NULL, 10), strtoll(argv[4], NULL, 10),
-               (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones});
+        print_shifts(&c->schedules[i], o, strtoll(argv[3], NULL, 10), strtoll(argv[4], NULL, 10),
+                     (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones});
     global_config_unref(c);
     zoneinfo_free(zones);
     return 0;

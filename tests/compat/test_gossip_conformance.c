@@ -88,7 +88,7 @@ static struct str label_of(struct str datagram)
                                                 : STR_EMPTY;
 }
 
-static struct str write_again(const char *name, struct str label, const struct packet *p)
+static struct str reencode_packet(const char *name, struct str label, const struct packet *p)
 {
     struct str again[PACKET_PARTS_MAX];
     struct buf b, packed;
@@ -125,18 +125,18 @@ static struct str write_again(const char *name, struct str label, const struct p
 
 static void check_datagram(const char *name, struct str bytes, bool exact)
 {
-    struct packet p, once_more;
+    struct packet p, reparsed;
     const char *why;
     struct str again;
 
     if (packet_read(bytes, label_of(bytes), arena, &p, &why) < 0)
         fail_msg("%s: %s", name, why);
     assert_false(p.truncated);
-    again = write_again(name, label_of(bytes), &p);
+    again = reencode_packet(name, label_of(bytes), &p);
     if (exact)
         assert_bytes(name, again, bytes);
-    assert_int_equal(packet_read(again, label_of(bytes), arena, &once_more, &why), 0);
-    assert_bytes(name, write_again(name, label_of(bytes), &once_more), again);
+    assert_int_equal(packet_read(again, label_of(bytes), arena, &reparsed, &why), 0);
+    assert_bytes(name, reencode_packet(name, label_of(bytes), &reparsed), again);
 }
 
 /* ---- TCP conversations ---- */
@@ -169,9 +169,9 @@ static struct str write_message(const char *name, const struct conn_message *m)
     return s;
 }
 
-static void check_conversation(const char *name, struct str bytes, bool from_dialler, bool exact)
+static void check_conversation(const char *name, struct str bytes, bool from_client, bool exact)
 {
-    struct str label = from_dialler ? label_of(bytes) : STR_EMPTY;
+    struct str label = from_client ? label_of(bytes) : STR_EMPTY;
 
     for (size_t piece = 1; piece <= bytes.n; piece = piece == 1 ? bytes.n : bytes.n + 1) {
         struct conn_reader r;
@@ -181,7 +181,7 @@ static void check_conversation(const char *name, struct str bytes, bool from_dia
         struct buf b;
         int done = 0;
 
-        conn_reader_init(&r, from_dialler, label);
+        conn_reader_init(&r, from_client, label);
         for (size_t at = 0; at < bytes.n; at += piece) {
             assert_int_equal(done, 0);
             done = conn_reader_add(&r, str_sub(bytes, at, at + piece), &why);
@@ -225,11 +225,11 @@ static struct str message_of(struct str frame)
     return STR_EMPTY;
 }
 
-static size_t check_tls_side(const char *name, struct str bytes, bool from_dialler)
+static size_t check_tls_side(const char *name, struct str bytes, bool from_client)
 {
     size_t at = 0, packets = 0;
 
-    while (from_dialler && at + 4 <= bytes.n) {
+    while (from_client && at + 4 <= bytes.n) {
         const uint8_t *u = (const uint8_t *)bytes.p + at;
         size_t n = (size_t)u[0] | (size_t)u[1] << 8 | (size_t)u[2] << 16;
         struct str message = message_of(str_sub(bytes, at + 4, at + 4 + n));
@@ -242,7 +242,7 @@ static size_t check_tls_side(const char *name, struct str bytes, bool from_diall
         packets++;
     }
     if (at < bytes.n)
-        check_conversation(name, str_sub(bytes, at, bytes.n), from_dialler, true);
+        check_conversation(name, str_sub(bytes, at, bytes.n), from_client, true);
     return packets;
 }
 
@@ -268,7 +268,7 @@ static void check_tls(const char *name)
 
 static const struct {
     const char *name, *why;
-} refused[] = {
+} invalid_vectors[] = {
     {"n01-bad-crc.hex", "the CRC does not agree"},
     {"n10-compress-in-compress.hex", "an envelope within another, out of order"},
     {"t08-errmsg.c2s.hex", "the other side encrypts, which this one does not"},
@@ -278,14 +278,14 @@ static const struct {
 static const char *const inexact[] = {"n02-", "n03-", "t11-v2-integer-forms-accepted.c2s",
                                       "t15-version-mismatch.c2s"};
 
-static bool check_refused(const char *name)
+static bool check_invalid_vector(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(invalid_vectors); i++) {
         struct conn_reader r;
         struct packet p;
         const char *why = NULL;
 
-        if (strcmp(name, refused[i].name) != 0)
+        if (strcmp(name, invalid_vectors[i].name) != 0)
             continue;
         if (name[0] == 't') {
             conn_reader_init(&r, true, STR_EMPTY);
@@ -295,7 +295,7 @@ static bool check_refused(const char *name)
         } else {
             assert_int_equal(packet_read(hex_file(name), STR_EMPTY, arena, &p, &why), -EINVAL);
         }
-        assert_str_eq(str_from(why), refused[i].why);
+        assert_str_eq(str_from(why), invalid_vectors[i].why);
         return true;
     }
     return false;
@@ -308,7 +308,7 @@ static void check_file(const char *name)
     for (size_t i = 0; i < ARRAY_SIZE(inexact); i++)
         if (strncmp(name, inexact[i], strlen(inexact[i])) == 0)
             exact = false;
-    if (check_refused(name))
+    if (check_invalid_vector(name))
         return;
     if (name[0] == 'x')
         check_tls(name);
@@ -318,7 +318,7 @@ static void check_file(const char *name)
         check_datagram(name, hex_file(name), exact);
 }
 
-static void test_every_vector_is_read_and_written_again(void **state)
+static void every_vector_round_trips(void **state)
 {
     struct dirent **entries;
     size_t checked = 0;
@@ -349,7 +349,7 @@ static void test_every_vector_is_read_and_written_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_vector_is_read_and_written_again),
+        cmocka_unit_test(every_vector_round_trips),
     };
     int failed;
 

@@ -17,7 +17,7 @@ enum { COMPOUND = 7, USER = 8, COMPRESS = 9, CRC = 12, PUSH_PULL = 6, LABEL = 24
 static struct {
     struct arena *arena;
     const char *name; /* Name of the file being checked. */
-    size_t silences, entries, sorted, refused;
+    size_t silences, entries, reordered, rejected;
 } run;
 
 static unsigned byte_at(struct str s, size_t i)
@@ -89,7 +89,7 @@ static void lzw_decode(struct str in, struct buf *out)
 
 /* ---- Records ---- */
 
-static bool one_annotation_at_most(const struct silence *s)
+static bool has_at_most_one_annotation(const struct silence *s)
 {
     return s->annotations.n < 2;
 }
@@ -102,7 +102,7 @@ static void check_silence(const struct pb_field *f)
 
     if (silence_record_read(f->bytes, 0, run.arena, &s, &err) < 0) {
         printf("%s: %s\n", run.name, err.text);
-        run.refused++;
+        run.rejected++;
         return;
     }
     buf_init(&b, 0);
@@ -111,9 +111,9 @@ static void check_silence(const struct pb_field *f)
         fail_msg("%s: %s", run.name, err.text);
     assert_true(silence_hash(&s) == silence_hash(&again));
     if (!str_eq(buf_str(&b), f->bytes)) {
-        if (one_annotation_at_most(&s))
+        if (has_at_most_one_annotation(&s))
             fail_msg("%s: silence " STR_FMT " is written otherwise", run.name, STR_ARG(s.id));
-        run.sorted++;
+        run.reordered++;
     }
     run.silences++;
     buf_clear(&b);
@@ -191,27 +191,27 @@ static size_t msgpack_number(struct str s, const char *key, size_t *at)
     return value;
 }
 
-static void peel(struct str s, unsigned depth);
+static void unwrap(struct str s, unsigned depth);
 
-static void peel_compressed(struct str s, unsigned depth)
+static void unwrap_compressed(struct str s, unsigned depth)
 {
     size_t at, n = msgpack_number(s, "Buf", &at);
     struct buf plain;
 
     buf_init(&plain, 0);
     lzw_decode(str_sub(s, at, at + n), &plain);
-    peel(arena_str(run.arena, buf_str(&plain)), depth + 1);
+    unwrap(arena_str(run.arena, buf_str(&plain)), depth + 1);
     buf_clear(&plain);
 }
 
-static void peel_compound(struct str s, unsigned depth)
+static void unwrap_compound(struct str s, unsigned depth)
 {
     size_t parts = byte_at(s, 1), at = 2 + 2 * parts;
 
     for (size_t i = 0; i < parts; i++) {
         size_t n = byte_at(s, 2 + 2 * i) << 8 | byte_at(s, 3 + 2 * i);
 
-        peel(str_sub(s, at, at + n), depth + 1);
+        unwrap(str_sub(s, at, at + n), depth + 1);
         at += n;
     }
 }
@@ -239,22 +239,22 @@ static void check_push_pull(struct str s)
         fail_msg("%s: %s", run.name, err.text);
 }
 
-static void peel(struct str s, unsigned depth)
+static void unwrap(struct str s, unsigned depth)
 {
     if (depth > 5)
         return;
     switch (byte_at(s, 0)) {
     case LABEL:
-        peel(str_sub(s, 2 + byte_at(s, 1), s.n), depth + 1);
+        unwrap(str_sub(s, 2 + byte_at(s, 1), s.n), depth + 1);
         break;
     case CRC:
-        peel(str_sub(s, 5, s.n), depth + 1);
+        unwrap(str_sub(s, 5, s.n), depth + 1);
         break;
     case COMPRESS:
-        peel_compressed(s, depth);
+        unwrap_compressed(s, depth);
         break;
     case COMPOUND:
-        peel_compound(s, depth);
+        unwrap_compound(s, depth);
         break;
     case USER:
         if (byte_at(s, 1) == 0x81) {
@@ -281,9 +281,9 @@ static int hex_digit(int c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-static void check_file(const char *folder, const char *name)
+static void check_file(const char *dir, const char *name)
 {
-    FILE *f = fopen(arena_fmt(run.arena, "%s/gossip/%s", folder, name).p, "rb");
+    FILE *f = fopen(arena_fmt(run.arena, "%s/gossip/%s", dir, name).p, "rb");
     struct buf b;
     int c, high = -1;
 
@@ -300,42 +300,42 @@ static void check_file(const char *folder, const char *name)
     }
     (void)fclose(f);
     run.name = name;
-    peel(arena_str(run.arena, buf_str(&b)), 0);
+    unwrap(arena_str(run.arena, buf_str(&b)), 0);
     buf_clear(&b);
 }
 
-static void every_record_is_written_as_it_was_read(void **state)
+static void every_record_round_trips(void **state)
 {
-    const char *folder = getenv("TOCSIN_CONFORMANCE"); /* NOLINT(concurrency-mt-unsafe) */
+    const char *dir = getenv("TOCSIN_CONFORMANCE"); /* NOLINT(concurrency-mt-unsafe) */
     struct dirent **entries;
     int n;
 
     (void)state;
-    if (folder == NULL)
+    if (dir == NULL)
         skip();
     run.arena = arena_new(0);
-    n = scandir(arena_fmt(run.arena, "%s/gossip", folder).p, &entries, NULL, alphasort);
+    n = scandir(arena_fmt(run.arena, "%s/gossip", dir).p, &entries, NULL, alphasort);
     assert_true(n > 0);
     for (int i = 0; i < n; i++) {
         struct str name = str_from(entries[i]->d_name);
 
         if (str_ends(name, STR(".hex")) && !str_ends(name, STR(".records.hex")))
-            check_file(folder, entries[i]->d_name);
+            check_file(dir, entries[i]->d_name);
         free(entries[i]);
     }
     free(entries);
     arena_free(run.arena);
     printf(
         "%zu silences, %zu of them with annotations in another order; %zu entries; %zu refused\n",
-        run.silences, run.sorted, run.entries, run.refused);
+        run.silences, run.reordered, run.entries, run.rejected);
     /* One captured silence has a comment that is invalid UTF-8. */
-    assert_int_equal(run.refused, 1);
+    assert_int_equal(run.rejected, 1);
     assert_true(run.silences > 60 && run.entries >= 4);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_record_is_written_as_it_was_read)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_record_round_trips)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,7 +177,7 @@ static bool has_digest(struct str got, struct json_object *c)
     return str_eq_c(text_of(c, "expect_sha256"), hex);
 }
 
-static bool judge(struct json_object *datasets, struct json_object *c)
+static bool run_case(struct json_object *datasets, struct json_object *c)
 {
     struct arena *a = arena_new(0);
     bool want_error = member(c, "error") != NULL, good;
@@ -205,7 +205,7 @@ static bool judge(struct json_object *datasets, struct json_object *c)
 
 static void every_case_passes(void **state)
 {
-    const char *folder = getenv("TOCSIN_CONFORMANCE"); /* NOLINT(concurrency-mt-unsafe) */
+    const char *dir = getenv("TOCSIN_CONFORMANCE"); /* NOLINT(concurrency-mt-unsafe) */
     struct arena *a = arena_new(0);
     struct json_object *root = NULL, *cases;
     size_t passed = 0, failed = 0, html = 0;
@@ -213,11 +213,11 @@ static void every_case_passes(void **state)
     struct str text;
 
     (void)state;
-    if (folder == NULL) {
+    if (dir == NULL) {
         arena_free(a);
         skip();
     }
-    text = read_file(a, arena_fmt(a, "%s/templates.json", folder).p);
+    text = read_file(a, arena_fmt(a, "%s/templates.json", dir).p);
     if (json_parse(text, (struct json_opt){0}, &root, &err) < 0)
         fail_msg("%s", err.text);
     cases = member(root, "cases");
@@ -226,7 +226,7 @@ static void every_case_passes(void **state)
         bool good;
 
         html += str_eq_c(text_of(c, "mode"), "html");
-        good = judge(member(root, "datasets"), c);
+        good = run_case(member(root, "datasets"), c);
         passed += good;
         failed += !good;
     }

@@ -33,10 +33,10 @@ static uint64_t env_number(const char *name, uint64_t fallback)
     return text != NULL && text[0] != '\0' ? strtoull(text, NULL, 10) : fallback;
 }
 
-__attribute__((constructor)) static void take_over(void)
+__attribute__((constructor)) static void install_crash_vfs(void)
 {
     uint64_t seed = 1;
-    uint64_t most = env_number("CRASHVFS_CRASH_AFTER", 0);
+    uint64_t max_calls = env_number("CRASHVFS_CRASH_AFTER", 0);
 
     if (getrandom(&seed, sizeof(seed), 0) != sizeof(seed))
         abort();
@@ -49,8 +49,9 @@ __attribute__((constructor)) static void take_over(void)
     crash_vfs_stall_while(getenv("CRASHVFS_STALL_WHILE"));
     crash_vfs_ignore_sync(env_number("CRASHVFS_IGNORE_SYNC", 0) != 0);
     /* Mix the seed as in splitmix64, so that consecutive seeds crash at different points. */
-    if (most > 0)
+    if (max_calls > 0)
         crash_vfs_crash_after(
-            1 + ((seed + UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9) >> 20) % most,
+            1 + ((seed + UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9) >> 20) %
+                    max_calls,
             die);
 }

@@ -57,16 +57,16 @@ static int count(const char *path)
  * error. */
 static int run(const char *self, const char *library, const char *synchronous, const char *env)
 {
-    char folder[] = "/tmp/tocsin-crashvfs-XXXXXX";
+    char dir[] = "/tmp/tocsin-crashvfs-XXXXXX";
     char path[128];
     sqlite3 *db = NULL;
     int status = 0;
     int left = -1;
     pid_t pid;
 
-    if (mkdtemp(folder) == NULL)
+    if (mkdtemp(dir) == NULL)
         return -1;
-    (void)snprintf(path, sizeof(path), "%s/db", folder);
+    (void)snprintf(path, sizeof(path), "%s/db", dir);
     check(sqlite3_open(path, &db), "open");
     check(sqlite3_exec(db, "CREATE TABLE t(x)", NULL, NULL, NULL), "make");
     sqlite3_close(db);
@@ -88,7 +88,7 @@ static int run(const char *self, const char *library, const char *synchronous, c
         (void)snprintf(name, sizeof(name), "%s%s", path, suffixes[i]);
         (void)unlink(name);
     }
-    (void)rmdir(folder);
+    (void)rmdir(dir);
     return left;
 }
 

@@ -41,7 +41,7 @@ static bool is_wanted(struct str metric)
     return false;
 }
 
-static void add(const char *name, struct str value)
+static void add_sample(const char *name, struct str value)
 {
     struct series *v;
 
@@ -61,8 +61,8 @@ static void add(const char *name, struct str value)
 }
 
 /* Records a sample from a node, adding the target labels that Prometheus would attach. */
-static void add_of_node(const struct sim_node *n, struct str metric, struct str labels,
-                        struct str value)
+static void add_node_sample(const struct sim_node *n, struct str metric, struct str labels,
+                            struct str value)
 {
     char name[400], target[100];
 
@@ -71,7 +71,7 @@ static void add_of_node(const struct sim_node *n, struct str metric, struct str 
                    n->edge ? "\"" : "");
     (void)snprintf(name, sizeof(name), STR_FMT "{%s%s" STR_FMT "}", STR_ARG(metric), target,
                    labels.n > 0 ? "," : "", STR_ARG(labels));
-    add(name, value);
+    add_sample(name, value);
 }
 
 static void on_metrics(struct sim *s, struct sim_call *c, enum send_outcome outcome)
@@ -94,7 +94,7 @@ static void on_metrics(struct sim *s, struct sim_call *c, enum send_outcome outc
             labels = str_sub(line, brace + 1, end);
             space = end + 1;
         }
-        add_of_node(&s->nodes[c->to], metric, labels, str_sub(line, space + 1, line.n));
+        add_node_sample(&s->nodes[c->to], metric, labels, str_sub(line, space + 1, line.n));
     }
 }
 
@@ -105,7 +105,7 @@ static void on_scrape(struct sim *s, struct sim_event *e)
     for (int i = 0; i < s->nodes_n; i++) {
         bool up = s->nodes[i].engine != NULL;
 
-        add_of_node(&s->nodes[i], STR("up"), STR_EMPTY, up ? STR("1") : STR("0"));
+        add_node_sample(&s->nodes[i], STR("up"), STR_EMPTY, up ? STR("1") : STR("0"));
         if (up)
             net_web(s, i, "GET", "/metrics", "", "", "alice")->on_answer = on_metrics;
     }
@@ -125,7 +125,7 @@ static void on_alert(struct sim *s, struct sim_event *e)
     sim_file(s, s->now + rand_between(&s->rand.work, MS_PER_H, 12 * MS_PER_H), on_alert)->a = e->a;
 }
 
-static void on_back(struct sim *s, struct sim_event *e)
+static void on_restart(struct sim *s, struct sim_event *e)
 {
     node_start(s, &s->nodes[e->a]);
 }
@@ -133,7 +133,7 @@ static void on_back(struct sim *s, struct sim_event *e)
 static void on_upgrade(struct sim *s, struct sim_event *e)
 {
     node_stop(s, &s->nodes[e->a]);
-    sim_file(s, s->now + DOWN_MS, on_back)->a = e->a;
+    sim_file(s, s->now + DOWN_MS, on_restart)->a = e->a;
 }
 
 int main(int argc, char **argv)

@@ -6,7 +6,7 @@
 #define SECRET STR("a secret of the cluster")
 #define PURPOSE STR("test")
 
-static void only_the_same_secret_and_purpose_decrypt(void **state)
+static void decryption_requires_the_same_secret_and_purpose(void **state)
 {
     struct buf sealed CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
 
@@ -38,7 +38,7 @@ static void damaged_input_is_rejected(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_same_secret_and_purpose_decrypt),
+        cmocka_unit_test(decryption_requires_the_same_secret_and_purpose),
         cmocka_unit_test(damaged_input_is_rejected),
     };
 

@@ -7,7 +7,7 @@
 #include <ctype.h>
 #include <limits.h>
 
-static void a_byte_beyond_ascii_is_in_no_class(void **state UNUSED)
+static void non_ascii_bytes_belong_to_no_class(void **state UNUSED)
 {
     for (int c = CHAR_MIN; c <= CHAR_MAX; c++) {
         char ch = (char)c;
@@ -21,13 +21,13 @@ static void a_byte_beyond_ascii_is_in_no_class(void **state UNUSED)
     }
 }
 
-static void base64_is_read_as_go_reads_it(void **state UNUSED)
+static void base64_decoding_matches_go(void **state UNUSED)
 {
     static const struct {
         const char *text;
         bool for_url;
-        const char *want; /* NULL if decoding must fail at the offset in the next member. */
-        size_t wrong;
+        const char *want; /* NULL if decoding must fail at `error_offset`. */
+        size_t error_offset;
     } cases[] = {
         {"", false, "", 0},
         {"YQ==", false, "a", 0},
@@ -48,21 +48,21 @@ static void base64_is_read_as_go_reads_it(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        size_t wrong = 99;
+        size_t error_offset = 99;
         struct buf b;
 
         buf_init(&b, 0);
-        assert_int_equal(base64_read(&b, str_from(cases[i].text), cases[i].for_url, &wrong),
+        assert_int_equal(base64_read(&b, str_from(cases[i].text), cases[i].for_url, &error_offset),
                          cases[i].want != NULL);
         if (cases[i].want != NULL)
             assert_string_equal(b.p, cases[i].want);
         else
-            assert_int_equal(wrong, cases[i].wrong);
+            assert_int_equal(error_offset, cases[i].error_offset);
         buf_clear(&b);
     }
 }
 
-static void base64_comes_back(void **state UNUSED)
+static void base64_round_trips(void **state UNUSED)
 {
     char bytes[256];
     struct buf text, b;
@@ -83,7 +83,7 @@ static void base64_comes_back(void **state UNUSED)
     }
 }
 
-static void urls_keep_what_they_are_told_to(void **state UNUSED)
+static void url_escape_preserves_the_listed_characters(void **state UNUSED)
 {
     static const struct {
         const char *text, *also, *want;
@@ -108,22 +108,22 @@ static void urls_keep_what_they_are_told_to(void **state UNUSED)
     }
 }
 
-static void a_percent_wants_two_digits(void **state UNUSED)
+static void percent_escape_requires_two_hex_digits(void **state UNUSED)
 {
     static const char *const cases[] = {"ab%", "ab%4", "ab%4g", "ab%g4"};
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        size_t wrong = 99;
+        size_t error_offset = 99;
         struct buf b;
 
         buf_init(&b, 0);
-        assert_false(url_unescape(&b, str_from(cases[i]), false, &wrong));
-        assert_int_equal(wrong, 2);
+        assert_false(url_unescape(&b, str_from(cases[i]), false, &error_offset));
+        assert_int_equal(error_offset, 2);
         buf_clear(&b);
     }
 }
 
-static void base62_comes_back(void **state)
+static void base62_round_trips(void **state)
 {
     (void)state;
     struct arena *a = arena_new(0);
@@ -148,7 +148,7 @@ static void base62_comes_back(void **state)
     arena_free(a);
 }
 
-static void what_is_no_base62_is_refused(void **state)
+static void invalid_base62_is_rejected(void **state)
 {
     (void)state;
     static const char *const cases[] = {"", "0", "2", "a_b", "a-", "\xc3\xa4", "zz"};
@@ -163,13 +163,13 @@ static void what_is_no_base62_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_byte_beyond_ascii_is_in_no_class),
-        cmocka_unit_test(base64_is_read_as_go_reads_it),
-        cmocka_unit_test(base64_comes_back),
-        cmocka_unit_test(base62_comes_back),
-        cmocka_unit_test(what_is_no_base62_is_refused),
-        cmocka_unit_test(urls_keep_what_they_are_told_to),
-        cmocka_unit_test(a_percent_wants_two_digits),
+        cmocka_unit_test(non_ascii_bytes_belong_to_no_class),
+        cmocka_unit_test(base64_decoding_matches_go),
+        cmocka_unit_test(base64_round_trips),
+        cmocka_unit_test(base62_round_trips),
+        cmocka_unit_test(invalid_base62_is_rejected),
+        cmocka_unit_test(url_escape_preserves_the_listed_characters),
+        cmocka_unit_test(percent_escape_requires_two_hex_digits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

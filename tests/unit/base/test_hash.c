@@ -9,7 +9,7 @@
 
 /* The inputs are label sets serialized as Prometheus does for hashing. Labels are sorted by name,
  * and each name and value is followed by the byte 0xFF. */
-static void label_hashes_agree_with_the_ecosystem(void **state UNUSED)
+static void label_hashes_match_prometheus(void **state UNUSED)
 {
     static const struct {
         struct str bytes;
@@ -36,14 +36,14 @@ static void label_hashes_agree_with_the_ecosystem(void **state UNUSED)
         assert_true(fnv1a_64(FNV1A_64_BASIS, s.p, s.n) == cases[i].fnv);
         if (cases[i].xxh != 0)
             assert_true(xxh64(s.p, s.n, 0) == cases[i].xxh);
-        for (size_t cut = 0; cut <= s.n; cut++)
-            assert_true(fnv1a_64(fnv1a_64(FNV1A_64_BASIS, s.p, cut), s.p + cut, s.n - cut) ==
+        for (size_t split = 0; split <= s.n; split++)
+            assert_true(fnv1a_64(fnv1a_64(FNV1A_64_BASIS, s.p, split), s.p + split, s.n - split) ==
                         cases[i].fnv);
     }
 }
 
 /* The input buffer and the expected hashes come from xxHash's own self-test, xsum_sanity_check. */
-static void xxh64_agrees_with_its_own_vectors(void **state UNUSED)
+static void xxh64_matches_the_reference_vectors(void **state UNUSED)
 {
     static const struct {
         size_t n;
@@ -70,7 +70,7 @@ static void xxh64_agrees_with_its_own_vectors(void **state UNUSED)
         assert_true(xxh64(bytes, cases[i].n, cases[i].seed) == cases[i].want);
 }
 
-static void crc32c_agrees_with_rfc_3720_and_chains(void **state UNUSED)
+static void crc32c_matches_rfc_3720_and_can_be_chained(void **state UNUSED)
 {
     uint8_t zeros[32] = {0}, ones[32], up[32], random[300];
     struct rand r;
@@ -86,15 +86,16 @@ static void crc32c_agrees_with_rfc_3720_and_chains(void **state UNUSED)
     rand_seed(&r, 3);
     for (size_t i = 0; i < sizeof(random); i++)
         random[i] = (uint8_t)rand_u64(&r);
-    for (size_t cut = 0; cut <= sizeof(random); cut++) {
+    for (size_t split = 0; split <= sizeof(random); split++) {
         uint32_t whole = crc32c(0, random, sizeof(random));
 
-        assert_true(crc32c_portable(0, random, cut) == crc32c(0, random, cut));
-        assert_true(crc32c(crc32c(0, random, cut), random + cut, sizeof(random) - cut) == whole);
+        assert_true(crc32c_portable(0, random, split) == crc32c(0, random, split));
+        assert_true(crc32c(crc32c(0, random, split), random + split, sizeof(random) - split) ==
+                    whole);
     }
 }
 
-static void sha256_and_hmac_agree_with_the_standards(void **state UNUSED)
+static void sha256_and_hmac_match_the_standard_vectors(void **state UNUSED)
 {
     /* The expected values are from FIPS 180-2 appendix B.1 and RFC 4231 test case 2. */
     static const uint8_t want[SHA256_BYTES] = {0x5b, 0xdc, 0xc1, 0x46, 0xbf, 0x60, 0x75, 0x4e,
@@ -119,14 +120,14 @@ static void sha256_and_hmac_agree_with_the_standards(void **state UNUSED)
 
 /* According to RFC 1321, MD5("abc") starts with 900150983cd2. md5_48 reads these six bytes as a
  * little-endian number. */
-static void md5_48_takes_six_bytes(void **state)
+static void md5_48_uses_the_first_six_bytes(void **state)
 {
     (void)state;
     assert_true(md5_48("abc", 3) == UINT64_C(0xd23c98500190));
     assert_true(md5_48("", 0) == UINT64_C(0x8fd98c1dd4));
 }
 
-static void rendezvous_spreads_keys_and_moves_few(void **state UNUSED)
+static void rendezvous_hashing_spreads_keys_evenly(void **state UNUSED)
 {
     static const struct str nodes[] = {STR_INIT("a"), STR_INIT("b"), STR_INIT("c")};
     size_t owned[ARRAY_SIZE(nodes)] = {0};
@@ -145,7 +146,7 @@ static void rendezvous_spreads_keys_and_moves_few(void **state UNUSED)
         assert_in_range(owned[i], 900, 1100);
 }
 
-static void random_numbers_repeat_by_seed(void **state UNUSED)
+static void same_seed_gives_the_same_random_numbers(void **state UNUSED)
 {
     /* The expected values come from the reference implementations of splitmix64, which expands seed
      * 0 into the state, and xoshiro256**, which produces the output. */
@@ -179,7 +180,7 @@ static void random_numbers_repeat_by_seed(void **state UNUSED)
     assert_string_not_equal(one, two);
 }
 
-static void a_map_iterates_in_the_order_of_insertion(void **state UNUSED)
+static void hash_map_iterates_in_insertion_order(void **state UNUSED)
 {
     struct number {
         uint64_t key;
@@ -203,14 +204,14 @@ static void a_map_iterates_in_the_order_of_insertion(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(label_hashes_agree_with_the_ecosystem),
-        cmocka_unit_test(xxh64_agrees_with_its_own_vectors),
-        cmocka_unit_test(crc32c_agrees_with_rfc_3720_and_chains),
-        cmocka_unit_test(sha256_and_hmac_agree_with_the_standards),
-        cmocka_unit_test(md5_48_takes_six_bytes),
-        cmocka_unit_test(rendezvous_spreads_keys_and_moves_few),
-        cmocka_unit_test(random_numbers_repeat_by_seed),
-        cmocka_unit_test(a_map_iterates_in_the_order_of_insertion),
+        cmocka_unit_test(label_hashes_match_prometheus),
+        cmocka_unit_test(xxh64_matches_the_reference_vectors),
+        cmocka_unit_test(crc32c_matches_rfc_3720_and_can_be_chained),
+        cmocka_unit_test(sha256_and_hmac_match_the_standard_vectors),
+        cmocka_unit_test(md5_48_uses_the_first_six_bytes),
+        cmocka_unit_test(rendezvous_hashing_spreads_keys_evenly),
+        cmocka_unit_test(same_seed_gives_the_same_random_numbers),
+        cmocka_unit_test(hash_map_iterates_in_insertion_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,8 +8,8 @@
 struct item {
     struct heap_node node;
     int64_t want_ms;
-    size_t put; /* Step at which the item was last inserted. */
-    bool in;
+    size_t inserted_at; /* Step at which the item was last inserted. */
+    bool in_heap;
 };
 
 /* Finds the item that should be at the top of the heap by linear search. */
@@ -18,16 +18,16 @@ static struct item *expected_first(struct item *items, size_t n)
     struct item *first = NULL;
 
     for (size_t i = 0; i < n; i++) {
-        if (!items[i].in)
+        if (!items[i].in_heap)
             continue;
         if (first == NULL || items[i].want_ms < first->want_ms ||
-            (items[i].want_ms == first->want_ms && items[i].put < first->put))
+            (items[i].want_ms == first->want_ms && items[i].inserted_at < first->inserted_at))
             first = &items[i];
     }
     return first;
 }
 
-static void the_heap_agrees_with_a_plain_search(void **state UNUSED)
+static void heap_matches_a_linear_search(void **state UNUSED)
 {
     struct item items[60] = {0};
     struct heap h;
@@ -40,15 +40,15 @@ static void the_heap_agrees_with_a_plain_search(void **state UNUSED)
 
         if (rand_chance(&r, 6000)) {
             item->want_ms = rand_between(&r, -5, 5);
-            item->put = step;
-            item->in = true;
+            item->inserted_at = step;
+            item->in_heap = true;
             heap_set(&h, &item->node, item->want_ms);
         } else {
-            item->in = false;
+            item->in_heap = false;
             heap_remove(&h, &item->node);
         }
         first = expected_first(items, ARRAY_SIZE(items));
-        assert_int_equal(heap_has(&item->node), item->in);
+        assert_int_equal(heap_has(&item->node), item->in_heap);
         assert_ptr_equal(heap_first(&h), first != NULL ? &first->node : NULL);
         assert_true(heap_next_ms(&h) == (first != NULL ? first->want_ms : TIME_NEVER));
     }
@@ -58,7 +58,7 @@ static void the_heap_agrees_with_a_plain_search(void **state UNUSED)
         assert_false(heap_has(&items[i].node));
 }
 
-static void equal_deadlines_come_in_the_order_they_were_put_in(void **state UNUSED)
+static void equal_deadlines_keep_insertion_order(void **state UNUSED)
 {
     struct heap_node nodes[50] = {0};
     struct heap h;
@@ -78,8 +78,8 @@ static void equal_deadlines_come_in_the_order_they_were_put_in(void **state UNUS
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_heap_agrees_with_a_plain_search),
-        cmocka_unit_test(equal_deadlines_come_in_the_order_they_were_put_in),
+        cmocka_unit_test(heap_matches_a_linear_search),
+        cmocka_unit_test(equal_deadlines_keep_insertion_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,10 +22,10 @@ static uint64_t id_of(uint64_t value)
     return value % 30 < 3 ? UINT32_MAX - value / 30 : value / 3 * 2654435761U;
 }
 
-static void values_of_one_id_are_all_found_whatever_comes_and_goes(void **state UNUSED)
+static void colliding_values_are_found_after_random_updates(void **state UNUSED)
 {
     struct id_map t = {0};
-    bool there[VALUES + 1] = {false};
+    bool present[VALUES + 1] = {false};
     struct rand rand;
 
     rand_seed(&rand, 1);
@@ -33,11 +33,11 @@ static void values_of_one_id_are_all_found_whatever_comes_and_goes(void **state 
         uint64_t value = 1 + rand_below(&rand, VALUES);
         struct id_slot *p = find(&t, id_of(value), value);
 
-        assert_int_equal(p != NULL, there[value]);
-        there[value] = rand_chance(&rand, i / 20000 == 1 ? 100 : 8000);
-        if (p == NULL && there[value])
+        assert_int_equal(p != NULL, present[value]);
+        present[value] = rand_chance(&rand, i / 20000 == 1 ? 100 : 8000);
+        if (p == NULL && present[value])
             id_map_add(&t, id_of(value), value);
-        else if (p != NULL && !there[value])
+        else if (p != NULL && !present[value])
             id_map_drop(&t, id_of(value), value);
         if (i == 39999)
             assert_in_range(t.cap, 256, 1024);
@@ -48,7 +48,7 @@ static void values_of_one_id_are_all_found_whatever_comes_and_goes(void **state 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_of_one_id_are_all_found_whatever_comes_and_goes),
+        cmocka_unit_test(colliding_values_are_found_after_random_updates),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 
 #include <errno.h>
 
-static void pieces_of_an_arena_are_zeroed_aligned_and_apart(void **state UNUSED)
+static void arena_allocations_are_zeroed_aligned_and_disjoint(void **state UNUSED)
 {
     static const size_t sizes[] = {1, 0, 3, 16, 17, 1000, 40000, 5, 16384, 16383, 8};
     struct arena *a = arena_new(0);
@@ -35,7 +35,7 @@ static void pieces_of_an_arena_are_zeroed_aligned_and_apart(void **state UNUSED)
     arena_free(NULL);
 }
 
-static void arena_texts_are_terminated(void **state UNUSED)
+static void arena_strings_are_nul_terminated(void **state UNUSED)
 {
     struct arena *a = arena_new(64);
     struct str s = arena_str(a, str_sub(STR("abcdef"), 1, 3));
@@ -55,7 +55,7 @@ static void arena_texts_are_terminated(void **state UNUSED)
     arena_free(a);
 }
 
-static void a_buffer_keeps_a_prefix_when_it_overflows(void **state UNUSED)
+static void buffer_keeps_a_prefix_when_it_overflows(void **state UNUSED)
 {
     struct buf b;
 
@@ -83,7 +83,7 @@ static void a_buffer_keeps_a_prefix_when_it_overflows(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void a_buffer_takes_exactly_its_maximum(void **state UNUSED)
+static void buffer_accepts_exactly_its_maximum_size(void **state UNUSED)
 {
     struct buf b;
 
@@ -100,7 +100,7 @@ static void a_buffer_takes_exactly_its_maximum(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void numbers_in_a_buffer(void **state UNUSED)
+static void buffer_formats_numbers(void **state UNUSED)
 {
     struct buf b;
 
@@ -126,7 +126,7 @@ static void numbers_in_a_buffer(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void a_vector_keeps_its_order(void **state UNUSED)
+static void vector_removal_preserves_order(void **state UNUSED)
 {
     struct {
         int *v;
@@ -151,7 +151,7 @@ static void a_vector_keeps_its_order(void **state UNUSED)
         fail_msg("nothing is left, but %d", *it);
 }
 
-static void errors_say_where_they_went_wrong(void **state UNUSED)
+static void err_wrap_prepends_context(void **state UNUSED)
 {
     struct err err = {0};
 
@@ -165,7 +165,7 @@ static void errors_say_where_they_went_wrong(void **state UNUSED)
 
 /* Uses a long message of 4-byte characters, shifted so that truncation hits every offset within a
  * character. Adding a prefix with err_wrap truncates it again. */
-static void a_cut_error_is_valid_utf8(void **state UNUSED)
+static void truncated_error_is_valid_utf8(void **state UNUSED)
 {
     char text[1400];
 
@@ -189,7 +189,7 @@ static void a_cut_error_is_valid_utf8(void **state UNUSED)
     }
 }
 
-static void bytes_that_are_no_text_become_question_marks(void **state UNUSED)
+static void invalid_utf8_in_errors_becomes_question_marks(void **state UNUSED)
 {
     struct err err = {0};
 
@@ -197,7 +197,7 @@ static void bytes_that_are_no_text_become_question_marks(void **state UNUSED)
     assert_string_equal(err.text, "got ?\?( ??? \xC3\xA4 \xEF\xBF\xBD");
 }
 
-static void mistakes_are_bounded(void **state UNUSED)
+static void error_list_size_is_limited(void **state UNUSED)
 {
     struct mistakes m;
 
@@ -216,16 +216,16 @@ static void mistakes_are_bounded(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pieces_of_an_arena_are_zeroed_aligned_and_apart),
-        cmocka_unit_test(arena_texts_are_terminated),
-        cmocka_unit_test(a_buffer_keeps_a_prefix_when_it_overflows),
-        cmocka_unit_test(a_buffer_takes_exactly_its_maximum),
-        cmocka_unit_test(numbers_in_a_buffer),
-        cmocka_unit_test(a_vector_keeps_its_order),
-        cmocka_unit_test(errors_say_where_they_went_wrong),
-        cmocka_unit_test(a_cut_error_is_valid_utf8),
-        cmocka_unit_test(bytes_that_are_no_text_become_question_marks),
-        cmocka_unit_test(mistakes_are_bounded),
+        cmocka_unit_test(arena_allocations_are_zeroed_aligned_and_disjoint),
+        cmocka_unit_test(arena_strings_are_nul_terminated),
+        cmocka_unit_test(buffer_keeps_a_prefix_when_it_overflows),
+        cmocka_unit_test(buffer_accepts_exactly_its_maximum_size),
+        cmocka_unit_test(buffer_formats_numbers),
+        cmocka_unit_test(vector_removal_preserves_order),
+        cmocka_unit_test(err_wrap_prepends_context),
+        cmocka_unit_test(truncated_error_is_valid_utf8),
+        cmocka_unit_test(invalid_utf8_in_errors_becomes_question_marks),
+        cmocka_unit_test(error_list_size_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@ static struct str bytes(struct arena *a, const char *hex)
 }
 
 /* Uses test vectors 2 and 3 from RFC 8032 §7.1. */
-static void signatures_are_those_of_the_rfc(void **state UNUSED)
+static void signatures_match_the_rfc_8032_vectors(void **state UNUSED)
 {
     static const struct {
         const char *seed, *text, *signature;
@@ -46,7 +46,7 @@ static void signatures_are_those_of_the_rfc(void **state UNUSED)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(signatures_are_those_of_the_rfc)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(signatures_match_the_rfc_8032_vectors)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ static void check(const struct skip *s, const struct item *items)
     }
 }
 
-static void it_is_sorted_whatever_comes_and_goes(void **state)
+static void list_stays_sorted_after_random_updates(void **state)
 {
     static struct item items[N];
     struct skip s;
@@ -77,7 +77,7 @@ static void it_is_sorted_whatever_comes_and_goes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_sorted_whatever_comes_and_goes),
+        cmocka_unit_test(list_stays_sorted_after_random_updates),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

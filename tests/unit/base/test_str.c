@@ -1,7 +1,7 @@
 /* Tests number parsing, comparison, searching and splitting of struct str. */
 #include "tests/lib/test.h"
 
-static void conversions_take_whole_numbers_only(void **state UNUSED)
+static void integer_parsing_accepts_only_integers_in_range(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -39,7 +39,7 @@ static void conversions_take_whole_numbers_only(void **state UNUSED)
     }
 }
 
-static void hexadecimal_has_sixteen_digits(void **state UNUSED)
+static void hex_parsing_requires_sixteen_digits(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -63,7 +63,7 @@ static void hexadecimal_has_sixteen_digits(void **state UNUSED)
     }
 }
 
-static void comparison_is_by_bytes_and_shorter_first(void **state UNUSED)
+static void comparison_is_bytewise_with_prefixes_first(void **state UNUSED)
 {
     static const struct {
         const char *a, *b;
@@ -88,7 +88,7 @@ static void comparison_is_by_bytes_and_shorter_first(void **state UNUSED)
     assert_false(str_eq_nocase(STR("@"), STR("`")));
 }
 
-static void searches_know_the_empty_string(void **state UNUSED)
+static void searches_handle_empty_strings(void **state UNUSED)
 {
     struct str none = {.p = NULL, .n = 0};
 
@@ -113,7 +113,7 @@ static void searches_know_the_empty_string(void **state UNUSED)
     assert_int_equal(str_from(NULL).n, 0);
 }
 
-static void split_gives_every_part_once(void **state UNUSED)
+static void split_returns_every_part_once(void **state UNUSED)
 {
     static const struct {
         const char *text, *want; /* `want` has each expected part followed by '|'. */
@@ -137,11 +137,11 @@ static void split_gives_every_part_once(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(conversions_take_whole_numbers_only),
-        cmocka_unit_test(hexadecimal_has_sixteen_digits),
-        cmocka_unit_test(comparison_is_by_bytes_and_shorter_first),
-        cmocka_unit_test(searches_know_the_empty_string),
-        cmocka_unit_test(split_gives_every_part_once),
+        cmocka_unit_test(integer_parsing_accepts_only_integers_in_range),
+        cmocka_unit_test(hex_parsing_requires_sixteen_digits),
+        cmocka_unit_test(comparison_is_bytewise_with_prefixes_first),
+        cmocka_unit_test(searches_handle_empty_strings),
+        cmocka_unit_test(split_returns_every_part_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #include "common/base/utf8.h"
 
-static void decoding_agrees_with_the_unicode_table(void **state UNUSED)
+static void decoding_follows_the_unicode_standard(void **state UNUSED)
 {
     static const struct {
         struct str bytes;
@@ -55,7 +55,7 @@ static void decoding_agrees_with_the_unicode_table(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void every_rune_comes_back(void **state UNUSED)
+static void every_code_point_round_trips(void **state UNUSED)
 {
     struct buf b;
 
@@ -72,7 +72,7 @@ static void every_rune_comes_back(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void a_cut_splits_no_rune(void **state UNUSED)
+static void truncation_never_splits_a_code_point(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -95,7 +95,7 @@ static void a_cut_splits_no_rune(void **state UNUSED)
         assert_int_equal(utf8_cut(cases[i].text, cases[i].max), cases[i].want);
 }
 
-static void quoting_agrees_with_go(void **state UNUSED)
+static void quoting_matches_go(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -126,10 +126,10 @@ static void quoting_agrees_with_go(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decoding_agrees_with_the_unicode_table),
-        cmocka_unit_test(every_rune_comes_back),
-        cmocka_unit_test(a_cut_splits_no_rune),
-        cmocka_unit_test(quoting_agrees_with_go),
+        cmocka_unit_test(decoding_follows_the_unicode_standard),
+        cmocka_unit_test(every_code_point_round_trips),
+        cmocka_unit_test(truncation_never_splits_a_code_point),
+        cmocka_unit_test(quoting_matches_go),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 #include "tests/lib/test.h"
 
-static void gets_are_bounded(void **state)
+static void concurrent_get_requests_are_limited(void **state)
 {
     struct exchanges x;
     struct exchange *a, *b;
@@ -33,7 +33,7 @@ static void gets_are_bounded(void **state)
     exchanges_clear(&x);
 }
 
-static void nobody_outside_makes_series(void **state)
+static void clients_cannot_create_arbitrary_metric_series(void **state)
 {
     struct exchanges x;
     struct buf b;
@@ -64,7 +64,7 @@ static void nobody_outside_makes_series(void **state)
     exchanges_clear(&x);
 }
 
-static void a_slash_too_many_is_understood(void **state)
+static void wrong_trailing_slash_or_case_is_corrected(void **state)
 {
     static const struct {
         const char *path, *want;
@@ -86,20 +86,20 @@ static void a_slash_too_many_is_understood(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *meant = exchange_page_meant(str_from(cases[i].path));
+        const char *corrected = exchange_page_meant(str_from(cases[i].path));
 
-        if ((meant == NULL) != (cases[i].want == NULL) ||
-            (meant != NULL && strcmp(meant, cases[i].want) != 0))
-            fail_msg("%s: %s", cases[i].path, meant != NULL ? meant : "none");
+        if ((corrected == NULL) != (cases[i].want == NULL) ||
+            (corrected != NULL && strcmp(corrected, cases[i].want) != 0))
+            fail_msg("%s: %s", cases[i].path, corrected != NULL ? corrected : "none");
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(gets_are_bounded),
-        cmocka_unit_test(nobody_outside_makes_series),
-        cmocka_unit_test(a_slash_too_many_is_understood),
+        cmocka_unit_test(concurrent_get_requests_are_limited),
+        cmocka_unit_test(clients_cannot_create_arbitrary_metric_series),
+        cmocka_unit_test(wrong_trailing_slash_or_case_is_corrected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static enum options_result parse(struct values *v, int argc, const char *const *
     parse((v), (int)ARRAY_SIZE(((const char *const[]){__VA_ARGS__})), \
           (const char *const[]){__VA_ARGS__})
 
-static void values_are_taken_in_every_form(void **state)
+static void values_are_accepted_in_every_syntax(void **state)
 {
     struct values v = {0};
 
@@ -81,7 +81,7 @@ static void values_are_taken_in_every_form(void **state)
     assert_false(v.flag);
 }
 
-static void mistakes_are_refused(void **state)
+static void invalid_arguments_are_rejected(void **state)
 {
     static const char *const bad[][3] = {
         {"--b.text=1"},
@@ -129,7 +129,7 @@ static struct cluster_settings cluster(void)
                                      .reconnect_timeout_ms = 1000};
 }
 
-static void a_member_finds_its_name_and_address(void **state)
+static void cluster_node_determines_its_name_and_address(void **state)
 {
     struct cluster_settings c = cluster();
     struct cluster_self self, again;
@@ -186,7 +186,7 @@ static void a_member_finds_its_name_and_address(void **state)
 
 /* A peer that requests a large state waits for up to the TCP timeout, so the transport must allow
  * the same time for sending the response. */
-static void an_answer_may_be_read_for_the_time_out_of_streams(void **state)
+static void tcp_timeout_also_applies_to_sending_a_response(void **state)
 {
     struct cluster_settings c = cluster();
     struct cluster_self self = {0};
@@ -200,10 +200,10 @@ static void an_answer_may_be_read_for_the_time_out_of_streams(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_are_taken_in_every_form),
-        cmocka_unit_test(mistakes_are_refused),
-        cmocka_unit_test(a_member_finds_its_name_and_address),
-        cmocka_unit_test(an_answer_may_be_read_for_the_time_out_of_streams),
+        cmocka_unit_test(values_are_accepted_in_every_syntax),
+        cmocka_unit_test(invalid_arguments_are_rejected),
+        cmocka_unit_test(cluster_node_determines_its_name_and_address),
+        cmocka_unit_test(tcp_timeout_also_applies_to_sending_a_response),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,7 +31,7 @@ static void on_change(struct secret_files *files, void *arg)
     f->changes++;
 }
 
-static void put(const char *path, const char *text)
+static void write_file(const char *path, const char *text)
 {
     struct err err;
 
@@ -129,12 +129,12 @@ static void wait_for_change(struct fixture *f)
         loop_step(f->loop);
 }
 
-static void files_of_receivers_are_read(void **state)
+static void receiver_secret_files_are_read(void **state)
 {
     struct fixture *f = *state;
 
-    put(f->url, "http://a/\n");
-    put(f->token, "io reads it\n");
+    write_file(f->url, "http://a/\n");
+    write_file(f->token, "io reads it\n");
     load(f, receivers(f));
     assert_file(f, f->url, "http://a/\n");
     assert_file(f, f->key, NULL);
@@ -143,14 +143,14 @@ static void files_of_receivers_are_read(void **state)
     assert_stats(f, 2, 1);
 }
 
-static void a_change_is_told(void **state)
+static void file_changes_are_reported(void **state)
 {
     struct fixture *f = *state;
 
-    put(f->url, "one");
-    put(f->key, "k");
+    write_file(f->url, "one");
+    write_file(f->key, "k");
     load(f, receivers(f));
-    put(f->url, "two");
+    write_file(f->url, "two");
     wait_for_change(f);
     assert_file(f, f->url, "two");
     assert_file(f, f->key, "k");
@@ -158,37 +158,37 @@ static void a_change_is_told(void **state)
     wait_for_change(f);
     assert_file(f, f->key, NULL);
     assert_stats(f, 2, 1);
-    put(f->key, "new");
+    write_file(f->key, "new");
     wait_for_change(f);
     assert_file(f, f->key, "new");
     assert_stats(f, 2, 0);
 }
 
-static void another_configuration_has_other_files(void **state)
+static void reload_replaces_the_watched_files(void **state)
 {
     struct fixture *f = *state;
 
-    put(f->url, "one");
+    write_file(f->url, "one");
     load(f, receivers(f));
     load(f, "  webhook_configs: [{url: 'http://a/'}]\n");
     assert_file(f, f->url, NULL);
     assert_stats(f, 0, 0);
 }
 
-static void what_is_no_small_file_is_not_read(void **state)
+static void oversized_and_special_files_are_not_read(void **state)
 {
     static char big[SECRET_FILE_BYTES_MAX + 2];
     struct fixture *f = *state;
 
     memset(big, 'x', sizeof(big) - 1);
-    put(f->key, big);
+    write_file(f->key, big);
     /* Opening a FIFO must not block waiting for a writer. */
     assert_int_equal(mkfifo(f->url, 0600), 0);
     load(f, receivers(f));
     assert_file(f, f->key, NULL);
     assert_file(f, f->url, NULL);
     big[SECRET_FILE_BYTES_MAX] = '\0';
-    put(f->key, big);
+    write_file(f->key, big);
     wait_for_change(f);
     assert_file(f, f->key, big);
 }
@@ -197,10 +197,10 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(files_of_receivers_are_read),
-        TEST(a_change_is_told),
-        TEST(another_configuration_has_other_files),
-        TEST(what_is_no_small_file_is_not_read),
+        TEST(receiver_secret_files_are_read),
+        TEST(file_changes_are_reported),
+        TEST(reload_replaces_the_watched_files),
+        TEST(oversized_and_special_files_are_not_read),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,7 +29,7 @@ static void assert_parses(struct str text, struct json_opt opt, const char *want
     json_object_put(o);
 }
 
-static void texts_that_are_json(void **state UNUSED)
+static void valid_json_is_parsed(void **state UNUSED)
 {
     static const struct {
         const char *text, *want;
@@ -68,7 +68,7 @@ static void texts_that_are_json(void **state UNUSED)
     }
 }
 
-static void utf16_is_named(void **state UNUSED)
+static void error_for_utf16_input_names_the_encoding(void **state UNUSED)
 {
     struct json_object *o = NULL;
     struct err err = {0};
@@ -78,7 +78,7 @@ static void utf16_is_named(void **state UNUSED)
     assert_non_null(strstr(err.text, "UTF-16"));
 }
 
-static void texts_that_are_not(void **state UNUSED)
+static void invalid_json_is_rejected(void **state UNUSED)
 {
     static const struct str cases[] = {
         STR_INIT(""),
@@ -145,7 +145,7 @@ static void texts_that_are_not(void **state UNUSED)
 }
 
 /* The expected results match how Go's JSON decoder repairs invalid Unicode. */
-static void repair_makes_replacement_characters(void **state UNUSED)
+static void repair_inserts_replacement_characters(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -168,7 +168,7 @@ static void repair_makes_replacement_characters(void **state UNUSED)
         assert_parses(cases[i].text, (struct json_opt){.repair_utf8 = true}, cases[i].want);
 }
 
-static void what_trails_may_be_ignored(void **state UNUSED)
+static void trailing_data_can_be_ignored(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -188,7 +188,7 @@ static void what_trails_may_be_ignored(void **state UNUSED)
         assert_parses(cases[i].text, (struct json_opt){.ignore_trailing = true}, cases[i].want);
 }
 
-static void look_ups_check_the_type(void **state UNUSED)
+static void getters_check_the_value_type(void **state UNUSED)
 {
     struct str s = STR("preset"),
                text = STR("{\"s\":\"a\\u0000b\",\"i\":-5,\"u\":9223372036854775808,"
@@ -231,7 +231,7 @@ static void look_ups_check_the_type(void **state UNUSED)
     json_object_put(o);
 }
 
-static void keys_are_found_in_any_case(void **state UNUSED)
+static void find_nocase_ignores_the_case_of_keys(void **state UNUSED)
 {
     struct json_object *o = NULL;
 
@@ -248,7 +248,7 @@ static void keys_are_found_in_any_case(void **state UNUSED)
     json_object_put(o);
 }
 
-static void strings_are_escaped_as_go_does(void **state UNUSED)
+static void string_escaping_matches_go(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -282,7 +282,7 @@ static void strings_are_escaped_as_go_does(void **state UNUSED)
 
 /* Writes each ASCII byte at each position of a string that is longer than a SIMD vector, and checks
  * that parsing returns the same string. */
-static void every_string_comes_back(void **state UNUSED)
+static void every_ascii_byte_round_trips_in_a_string(void **state UNUSED)
 {
     struct buf b;
 
@@ -306,7 +306,7 @@ static void every_string_comes_back(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void the_writer_puts_commas_and_colons(void **state UNUSED)
+static void writer_inserts_commas_and_colons(void **state UNUSED)
 {
     struct json_writer w;
     struct buf b;
@@ -345,16 +345,16 @@ static void the_writer_puts_commas_and_colons(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(texts_that_are_json),
-        cmocka_unit_test(texts_that_are_not),
-        cmocka_unit_test(utf16_is_named),
-        cmocka_unit_test(repair_makes_replacement_characters),
-        cmocka_unit_test(what_trails_may_be_ignored),
-        cmocka_unit_test(look_ups_check_the_type),
-        cmocka_unit_test(keys_are_found_in_any_case),
-        cmocka_unit_test(strings_are_escaped_as_go_does),
-        cmocka_unit_test(every_string_comes_back),
-        cmocka_unit_test(the_writer_puts_commas_and_colons),
+        cmocka_unit_test(valid_json_is_parsed),
+        cmocka_unit_test(invalid_json_is_rejected),
+        cmocka_unit_test(error_for_utf16_input_names_the_encoding),
+        cmocka_unit_test(repair_inserts_replacement_characters),
+        cmocka_unit_test(trailing_data_can_be_ignored),
+        cmocka_unit_test(getters_check_the_value_type),
+        cmocka_unit_test(find_nocase_ignores_the_case_of_keys),
+        cmocka_unit_test(string_escaping_matches_go),
+        cmocka_unit_test(every_ascii_byte_round_trips_in_a_string),
+        cmocka_unit_test(writer_inserts_commas_and_colons),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #include "common/base/json/json_compact.h"
 
-static void values_are_copied_without_space(void **state UNUSED)
+static void whitespace_is_removed_and_invalid_json_is_rejected(void **state UNUSED)
 {
     static const struct {
         const char *text, *want; /* `want` is NULL if the input must be rejected. */
@@ -60,7 +60,7 @@ static void values_are_copied_without_space(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void depth_is_bounded(void **state UNUSED)
+static void nesting_depth_is_limited(void **state UNUSED)
 {
     char text[2 * JSON_COMPACT_DEPTH_MAX + 2];
     struct buf b;
@@ -76,8 +76,8 @@ static void depth_is_bounded(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_are_copied_without_space),
-        cmocka_unit_test(depth_is_bounded),
+        cmocka_unit_test(whitespace_is_removed_and_invalid_json_is_rejected),
+        cmocka_unit_test(nesting_depth_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

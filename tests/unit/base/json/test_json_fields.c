@@ -6,29 +6,29 @@
 #include <errno.h>
 #include <stdlib.h>
 
-struct thing {
+struct record {
     uint64_t u, hash;
     int64_t i;
     unsigned small;
     int step;
     bool on, off;
-    struct str lent;
-    char *text, *said;
+    struct str borrowed;
+    char *text, *note;
     char id[5];
 };
 
 static const struct json_field fields[] = {
-    JSON_FIELD(struct thing, "u", u),
-    JSON_FIELD_HEX(struct thing, "hash", hash),
-    JSON_FIELD(struct thing, "i", i),
-    JSON_FIELD(struct thing, "small", small),
-    JSON_FIELD(struct thing, "step", step),
-    JSON_FIELD(struct thing, "on", on),
-    JSON_FIELD(struct thing, "off", off, .optional = true),
-    JSON_FIELD(struct thing, "lent", lent),
-    JSON_FIELD(struct thing, "text", text),
-    JSON_FIELD(struct thing, "said", said, .optional = true, .max = 3),
-    JSON_FIELD(struct thing, "id", id),
+    JSON_FIELD(struct record, "u", u),
+    JSON_FIELD_HEX(struct record, "hash", hash),
+    JSON_FIELD(struct record, "i", i),
+    JSON_FIELD(struct record, "small", small),
+    JSON_FIELD(struct record, "step", step),
+    JSON_FIELD(struct record, "on", on),
+    JSON_FIELD(struct record, "off", off, .optional = true),
+    JSON_FIELD(struct record, "lent", borrowed),
+    JSON_FIELD(struct record, "text", text),
+    JSON_FIELD(struct record, "said", note, .optional = true, .max = 3),
+    JSON_FIELD(struct record, "id", id),
 };
 
 static struct json_object *parsed(const char *text)
@@ -41,10 +41,10 @@ static struct json_object *parsed(const char *text)
 
 /* Reads the fields both from a json_view and from a json-c object, and checks that the results
  * agree. Stores the json_view result in *ret, which may point into the arena. */
-static int read_thing(const char *text, struct arena *a, struct thing *ret, struct err *err)
+static int read_record(const char *text, struct arena *a, struct record *ret, struct err *err)
 {
     struct json_object *o = parsed(text);
-    struct thing other = {.lent = STR_EMPTY};
+    struct record other = {.borrowed = STR_EMPTY};
     struct buf written[2] = {BUF_EMPTY, BUF_EMPTY};
     const struct json_view *v = NULL;
     struct err other_err = {0};
@@ -66,12 +66,12 @@ static int read_thing(const char *text, struct arena *a, struct thing *ret, stru
     buf_clear(&written[0]);
     buf_clear(&written[1]);
     free(other.text);
-    free(other.said);
+    free(other.note);
     json_object_put(o);
     return r;
 }
 
-static void what_is_read_is_written(void **state)
+static void fields_round_trip(void **state)
 {
     static const struct {
         const char *text, *want; /* `want` is NULL if the output must equal the input. */
@@ -89,25 +89,25 @@ static void what_is_read_is_written(void **state)
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct arena *a CLEARED_ARENA = arena_new(0);
-        struct thing t;
+        struct record t;
         struct json_writer w;
         struct err err;
         struct buf b;
 
         buf_init(&b, 0);
         json_writer_init(&w, &b);
-        assert_int_equal(read_thing(cases[n].text, a, &t, &err), 0);
+        assert_int_equal(read_record(cases[n].text, a, &t, &err), 0);
         json_open_object(&w);
         JSON_PUT_FIELDS(&w, fields, &t);
         json_close_object(&w);
         assert_str_eq(buf_str(&b), cases[n].want != NULL ? cases[n].want : cases[n].text);
         buf_clear(&b);
         free(t.text);
-        free(t.said);
+        free(t.note);
     }
 }
 
-static void what_does_not_fit_is_named(void **state)
+static void errors_name_the_invalid_field(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -130,16 +130,16 @@ static void what_does_not_fit_is_named(void **state)
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct arena *a CLEARED_ARENA = arena_new(0);
-        struct thing t;
+        struct record t;
         struct err err;
 
-        assert_int_equal(read_thing(cases[n].text, a, &t, &err), cases[n].r);
+        assert_int_equal(read_record(cases[n].text, a, &t, &err), cases[n].r);
         assert_string_equal(err.text, cases[n].want);
         free(t.text);
     }
 }
 
-static void variables_are_read_alike(void **state)
+static void json_get_reads_members_into_variables(void **state)
 {
     struct json_object *o = parsed("{\"epoch\":7,\"lane\":\"live\",\"rows\":[1,null],\"of\":{}}");
     struct json_object *rows = NULL, *of = NULL;
@@ -171,9 +171,9 @@ static void variables_are_read_alike(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_read_is_written),
-        cmocka_unit_test(what_does_not_fit_is_named),
-        cmocka_unit_test(variables_are_read_alike),
+        cmocka_unit_test(fields_round_trip),
+        cmocka_unit_test(errors_name_the_invalid_field),
+        cmocka_unit_test(json_get_reads_members_into_variables),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

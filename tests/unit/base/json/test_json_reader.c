@@ -3,7 +3,7 @@
 
 #include "common/base/json/json_reader.h"
 
-static void a_known_shape_is_read_in_place(void **state UNUSED)
+static void document_is_read_in_place(void **state UNUSED)
 {
     struct str text =
         STR(" {\"a\" : [1, \"x\", \"\\u00e4\"], \"b\":{\"skipped\":[{}, null]}, \"c\":true}x");
@@ -48,7 +48,7 @@ static void a_known_shape_is_read_in_place(void **state UNUSED)
 }
 
 /* Skipping a value must validate it as strictly as reading it. */
-static void what_is_skipped_is_checked(void **state UNUSED)
+static void skipped_values_are_validated(void **state UNUSED)
 {
     static const char *const bad[] = {
         "[1",
@@ -81,7 +81,7 @@ static void what_is_skipped_is_checked(void **state UNUSED)
 }
 
 /* The scanner must find a quote or a control character at any position in a long string. */
-static void every_position_of_a_string_is_looked_at(void **state UNUSED)
+static void special_bytes_are_found_at_every_string_position(void **state UNUSED)
 {
     char text[72];
 
@@ -142,7 +142,7 @@ static void read_object(struct str text, size_t most, struct buf *ret)
 
 /* Replaces each byte of an object with each JSON delimiter, or truncates the object there. The fast
  * path, json_reader_plain_pairs, must give the same result as reading members one by one. */
-static void plain_pairs_are_those_that_are_read_one_by_one(void **state UNUSED)
+static void plain_pairs_fast_path_matches_the_slow_path(void **state UNUSED)
 {
     static const char whole[] =
         "{\"a\":\"b\",\"\":\"\",\"longer than sixteen bytes\":\"c\",\"d\":1}";
@@ -165,10 +165,10 @@ static void plain_pairs_are_those_that_are_read_one_by_one(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_known_shape_is_read_in_place),
-        cmocka_unit_test(what_is_skipped_is_checked),
-        cmocka_unit_test(every_position_of_a_string_is_looked_at),
-        cmocka_unit_test(plain_pairs_are_those_that_are_read_one_by_one),
+        cmocka_unit_test(document_is_read_in_place),
+        cmocka_unit_test(skipped_values_are_validated),
+        cmocka_unit_test(special_bytes_are_found_at_every_string_position),
+        cmocka_unit_test(plain_pairs_fast_path_matches_the_slow_path),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #include "common/base/log/log.h"
 
-static void a_record_is_one_line_of_logfmt_or_json(void **state UNUSED)
+static void record_is_formatted_as_one_logfmt_or_json_line(void **state UNUSED)
 {
     const struct kv kv[] = {
         KV("peer", "eu-2"),
@@ -47,7 +47,7 @@ static void a_record_is_one_line_of_logfmt_or_json(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void levels_have_names(void **state UNUSED)
+static void level_names_are_parsed_and_printed(void **state UNUSED)
 {
     static const char *const names[] = {"debug", "info", "warn", "error"};
     enum log_level level = LOG_WARN;
@@ -69,8 +69,8 @@ static void levels_have_names(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_record_is_one_line_of_logfmt_or_json),
-        cmocka_unit_test(levels_have_names),
+        cmocka_unit_test(record_is_formatted_as_one_logfmt_or_json_line),
+        cmocka_unit_test(level_names_are_parsed_and_printed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static bool matches(const char *pattern, struct str text)
     return result;
 }
 
-static void patterns_match_the_whole_text(void **state UNUSED)
+static void patterns_must_match_the_whole_string(void **state UNUSED)
 {
     static const struct {
         const char *pattern, *text;
@@ -81,7 +81,7 @@ static void patterns_match_the_whole_text(void **state UNUSED)
     assert_true(matches("", (struct str){0}));
 }
 
-static void what_go_would_not_take_is_refused(void **state UNUSED)
+static void patterns_invalid_in_go_are_rejected(void **state UNUSED)
 {
     static const char *const cases[] = {
         "(",       ")",       "a)",    "[",
@@ -105,7 +105,7 @@ static void what_go_would_not_take_is_refused(void **state UNUSED)
     regex_free(NULL);
 }
 
-static void patterns_and_time_are_bounded(void **state UNUSED)
+static void pattern_size_and_matching_time_are_limited(void **state UNUSED)
 {
     size_t n = REGEX_BYTES_MAX + 1;
     char *text = malloc(n);
@@ -121,8 +121,8 @@ static void patterns_and_time_are_bounded(void **state UNUSED)
 
 /* Compiles a pattern of more than 64 KiB. It consists of `first`, then n alternatives of the form
  * "<before>host-<number><after>", and then `last`. */
-static struct regex *list_of(size_t n, const char *first, const char *before, const char *after,
-                             const char *last)
+static struct regex *compile_long_list(size_t n, const char *first, const char *before,
+                                       const char *after, const char *last)
 {
     struct regex *r = NULL;
     struct err err = {0};
@@ -141,12 +141,12 @@ static struct regex *list_of(size_t n, const char *first, const char *before, co
 }
 
 /* Scripts generate long lists of alternatives like these for silence matchers. */
-static void a_long_list_means_what_a_short_one_does(void **state UNUSED)
+static void long_lists_of_alternatives_match_correctly(void **state UNUSED)
 {
-    struct regex *plain = list_of(6000, "", "", "\\.example", ""),
-                 *loose = list_of(6000, "", ".*", ".*", ""),
-                 *any_case = list_of(6000, "first|(?i)", "", "|x\\|y", ""),
-                 *in_group = list_of(6000, "db-(?:", "x", "", ")\\.example");
+    struct regex *plain = compile_long_list(6000, "", "", "\\.example", ""),
+                 *loose = compile_long_list(6000, "", ".*", ".*", ""),
+                 *any_case = compile_long_list(6000, "first|(?i)", "", "|x\\|y", ""),
+                 *in_group = compile_long_list(6000, "db-(?:", "x", "", ")\\.example");
 
     assert_true(regex_match(plain, STR("host-00000.example")));
     assert_true(regex_match(plain, STR("host-05999.example")));
@@ -170,7 +170,7 @@ static void a_long_list_means_what_a_short_one_does(void **state UNUSED)
 }
 
 /* Compiles the pattern `shape` with each # replaced by the number. */
-static struct regex *numbered(const char *shape, size_t number)
+static struct regex *compile_numbered(const char *shape, size_t number)
 {
     struct regex *r = NULL;
     struct buf b;
@@ -190,7 +190,7 @@ static struct regex *numbered(const char *shape, size_t number)
 /* Creates `copies` numbered variants of several kinds of pattern and returns their total count.
  * Many copies exceed the capacity of one automaton, and some kinds cannot share an automaton at
  * all. */
-static size_t set_patterns(struct arena *a, size_t copies, const struct regex ***ret)
+static size_t make_set_patterns(struct arena *a, size_t copies, const struct regex ***ret)
 {
     static const char *const shapes[] = {"a#",       ".*-#",        "[a-z]+#(x|y)?", "(?i)A#",
                                          "a)|(?:b#", "(?:a#|q){2}", "\\Qa#",         "^a#$"};
@@ -198,7 +198,7 @@ static size_t set_patterns(struct arena *a, size_t copies, const struct regex **
     const struct regex **v = ARENA_ARRAY(a, const struct regex *, n);
 
     for (size_t i = 0; i < n; i++) {
-        v[i] = numbered(shapes[i % ARRAY_SIZE(shapes)], i / ARRAY_SIZE(shapes));
+        v[i] = compile_numbered(shapes[i % ARRAY_SIZE(shapes)], i / ARRAY_SIZE(shapes));
     }
     *ret = v;
     return n;
@@ -218,7 +218,7 @@ static void assert_set_agrees(const struct regex_set *set, const struct regex **
     assert_int_equal(k, hits_n);
 }
 
-static void a_set_says_what_its_patterns_say(void **state UNUSED)
+static void set_matches_the_same_as_its_individual_patterns(void **state UNUSED)
 {
     static const size_t copies[] = {0, 1, 300};
     static const char *const texts[] = {"",    "a",    "a1",     "A1",     "x-1",
@@ -228,7 +228,7 @@ static void a_set_says_what_its_patterns_say(void **state UNUSED)
     for (size_t c = 0; c < ARRAY_SIZE(copies); c++) {
         struct arena *a = arena_new(0);
         const struct regex **v;
-        size_t n = set_patterns(a, copies[c], &v);
+        size_t n = make_set_patterns(a, copies[c], &v);
         struct regex_set *set = regex_set_new(v, n);
 
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
@@ -243,7 +243,7 @@ static void a_set_says_what_its_patterns_say(void **state UNUSED)
 
 /* These repetitions exceed the automaton's memory limit. The set must still give correct results
  * even though its automaton cannot be built. */
-static void a_set_too_large_for_an_automaton_answers(void **state UNUSED)
+static void set_too_large_for_an_automaton_still_matches(void **state UNUSED)
 {
     enum { N = 3 };
     const struct regex *v[N];
@@ -251,7 +251,7 @@ static void a_set_too_large_for_an_automaton_answers(void **state UNUSED)
     struct regex_set *set;
 
     for (size_t i = 0; i < N; i++)
-        v[i] = numbered("[a-m]*((x|y){30}(z{1,9}|\\pL{1,9})){20}#", i);
+        v[i] = compile_numbered("[a-m]*((x|y){30}(z{1,9}|\\pL{1,9})){20}#", i);
     set = regex_set_new(v, N);
     assert_set_agrees(set, v, N, STR("abc"), a);
     regex_set_free(set);
@@ -263,12 +263,12 @@ static void a_set_too_large_for_an_automaton_answers(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(patterns_match_the_whole_text),
-        cmocka_unit_test(what_go_would_not_take_is_refused),
-        cmocka_unit_test(patterns_and_time_are_bounded),
-        cmocka_unit_test(a_long_list_means_what_a_short_one_does),
-        cmocka_unit_test(a_set_says_what_its_patterns_say),
-        cmocka_unit_test(a_set_too_large_for_an_automaton_answers),
+        cmocka_unit_test(patterns_must_match_the_whole_string),
+        cmocka_unit_test(patterns_invalid_in_go_are_rejected),
+        cmocka_unit_test(pattern_size_and_matching_time_are_limited),
+        cmocka_unit_test(long_lists_of_alternatives_match_correctly),
+        cmocka_unit_test(set_matches_the_same_as_its_individual_patterns),
+        cmocka_unit_test(set_too_large_for_an_automaton_still_matches),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

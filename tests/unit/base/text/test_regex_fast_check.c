@@ -6,7 +6,7 @@
 #include "common/base/text/regex.h"
 #include "common/base/text/regex_fast_check.h"
 
-static void plain_ones_are_known(void **state UNUSED)
+static void simple_patterns_are_recognized(void **state UNUSED)
 {
     static const struct {
         const char *pattern;
@@ -70,7 +70,7 @@ static void add_random(struct rand *r, struct buf *b)
         buf_add_str(b, str_from(pieces[rand_below(r, ARRAY_SIZE(pieces))]));
 }
 
-static void re2_agrees(void **state UNUSED)
+static void fast_check_agrees_with_re2(void **state UNUSED)
 {
     struct buf b CLEARED = BUF_EMPTY, whole CLEARED = BUF_EMPTY;
     size_t plain = 0;
@@ -101,8 +101,8 @@ static void re2_agrees(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plain_ones_are_known),
-        cmocka_unit_test(re2_agrees),
+        cmocka_unit_test(simple_patterns_are_recognized),
+        cmocka_unit_test(fast_check_agrees_with_re2),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-static void times_are_read_as_the_api_takes_them(void **state UNUSED)
+static void api_timestamp_formats_are_parsed(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -49,7 +49,7 @@ static void times_are_read_as_the_api_takes_them(void **state UNUSED)
     }
 }
 
-static void what_is_no_time_is_refused(void **state UNUSED)
+static void invalid_timestamps_are_rejected(void **state UNUSED)
 {
     static const char *const cases[] = {
         " ",
@@ -99,7 +99,7 @@ static void what_is_no_time_is_refused(void **state UNUSED)
     }
 }
 
-static void times_are_written_in_milliseconds(void **state UNUSED)
+static void timestamps_are_formatted_with_milliseconds(void **state UNUSED)
 {
     static const struct {
         int64_t ms;
@@ -128,7 +128,7 @@ static void times_are_written_in_milliseconds(void **state UNUSED)
     arena_free(a);
 }
 
-static void prometheus_durations(void **state UNUSED)
+static void prometheus_durations_are_parsed_and_formatted(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -187,7 +187,7 @@ static void prometheus_durations(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void go_durations(void **state UNUSED)
+static void go_durations_are_parsed(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -237,7 +237,7 @@ static void go_durations(void **state UNUSED)
     }
 }
 
-static void sizes(void **state UNUSED)
+static void byte_sizes_are_parsed(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -274,7 +274,7 @@ static void sizes(void **state UNUSED)
     }
 }
 
-static void an_hour_can_have_one_digit(void **state UNUSED)
+static void hour_can_have_one_digit(void **state UNUSED)
 {
     int64_t ms = 0;
 
@@ -286,13 +286,13 @@ static void an_hour_can_have_one_digit(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(times_are_read_as_the_api_takes_them),
-        cmocka_unit_test(what_is_no_time_is_refused),
-        cmocka_unit_test(times_are_written_in_milliseconds),
-        cmocka_unit_test(prometheus_durations),
-        cmocka_unit_test(go_durations),
-        cmocka_unit_test(sizes),
-        cmocka_unit_test(an_hour_can_have_one_digit),
+        cmocka_unit_test(api_timestamp_formats_are_parsed),
+        cmocka_unit_test(invalid_timestamps_are_rejected),
+        cmocka_unit_test(timestamps_are_formatted_with_milliseconds),
+        cmocka_unit_test(prometheus_durations_are_parsed_and_formatted),
+        cmocka_unit_test(go_durations_are_parsed),
+        cmocka_unit_test(byte_sizes_are_parsed),
+        cmocka_unit_test(hour_can_have_one_digit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

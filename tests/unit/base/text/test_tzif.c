@@ -16,7 +16,7 @@ static struct tzif *rule(const char *text)
     return z;
 }
 
-static void rules_tell_summer_from_winter(void **state)
+static void rules_apply_daylight_saving_time(void **state)
 {
     (void)state;
     static const struct {
@@ -60,7 +60,7 @@ static void rules_tell_summer_from_winter(void **state)
     }
 }
 
-static void rules_name_their_times(void **state)
+static void rules_return_the_zone_abbreviation(void **state)
 {
     (void)state;
     static const struct {
@@ -73,14 +73,14 @@ static void rules_name_their_times(void **state)
                  {"AEST-10AEDT,M10.1.0,M4.1.0/3", 1768003200, "AEDT"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct str called = STR_EMPTY;
+        struct str abbreviation = STR_EMPTY;
 
-        (void)tzif_at(rule(cases[i].rule), cases[i].epoch_s, &called);
-        assert_str_eq(called, cases[i].want);
+        (void)tzif_at(rule(cases[i].rule), cases[i].epoch_s, &abbreviation);
+        assert_str_eq(abbreviation, cases[i].want);
     }
 }
 
-static void what_is_no_rule_is_refused(void **state)
+static void invalid_rules_are_rejected(void **state)
 {
     (void)state;
     static const char *const texts[] = {
@@ -139,7 +139,7 @@ static void add_header(struct buf *b, const struct zone *z, size_t times, size_t
     add_be(b, 4, 4);
 }
 
-static struct str data(const struct zone *z)
+static struct str encode_zone(const struct zone *z)
 {
     struct str text;
     struct buf b;
@@ -169,12 +169,12 @@ static const int64_t at[] = {-1000, 2000, 3000};
 static const uint8_t types[] = {1, 2, 1};
 static const int32_t offsets[] = {-75, 3600, 7200};
 
-static struct zone plain(const char *footer)
+static struct zone sample_zone(const char *footer)
 {
     return (struct zone){'2', at, types, 3, offsets, 3, footer};
 }
 
-static void the_last_transition_before_an_instant_holds(void **state)
+static void offset_comes_from_the_preceding_transition(void **state)
 {
     (void)state;
     static const struct {
@@ -182,35 +182,36 @@ static void the_last_transition_before_an_instant_holds(void **state)
         int want;
     } cases[] = {{INT64_MIN, -75}, {-1001, -75}, {-1000, 3600}, {1999, 3600},
                  {2000, 7200},     {2999, 7200}, {3000, 3600},  {INT64_MAX, 3600}};
-    struct zone z = plain("");
+    struct zone z = sample_zone("");
     struct tzif *parsed = NULL;
 
-    assert_int_equal(tzif_parse(data(&z), arena, &parsed, NULL), 0);
+    assert_int_equal(tzif_parse(encode_zone(&z), arena, &parsed, NULL), 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_int_equal(tzif_offset_s(parsed, cases[i].epoch_s), cases[i].want);
 }
 
-static void the_footer_rules_what_comes_after(void **state)
+static void footer_rule_applies_after_the_last_transition(void **state)
 {
     (void)state;
-    struct zone z = plain("<+05>-5");
+    struct zone z = sample_zone("<+05>-5");
     struct tzif *parsed = NULL;
 
-    assert_int_equal(tzif_parse(data(&z), arena, &parsed, NULL), 0);
+    assert_int_equal(tzif_parse(encode_zone(&z), arena, &parsed, NULL), 0);
     assert_int_equal(tzif_offset_s(parsed, 2999), 7200);
     assert_int_equal(tzif_offset_s(parsed, 3000), 18000);
 }
 
-static void broken_data_is_refused(void **state)
+static void corrupt_files_are_rejected(void **state)
 {
     (void)state;
     static const int64_t backwards[] = {5, 5, 6};
     static const uint8_t untyped[] = {0, 3, 0};
     static const int32_t far[] = {0, 100000, 0};
-    struct zone cases[] = {plain("x"), plain(""), plain(""), plain(""), plain(""), plain("")};
+    struct zone cases[] = {sample_zone("x"), sample_zone(""), sample_zone(""),
+                           sample_zone(""),  sample_zone(""), sample_zone("")};
     struct tzif *parsed = NULL;
-    struct zone good = plain("CET-1");
-    struct str whole = data(&good);
+    struct zone good = sample_zone("CET-1");
+    struct str whole = encode_zone(&good);
 
     cases[1].version = '\0';
     cases[2].at = backwards;
@@ -218,7 +219,7 @@ static void broken_data_is_refused(void **state)
     cases[4].offsets = far;
     cases[5].types_n = 0;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_int_equal(tzif_parse(data(&cases[i]), arena, &parsed, NULL), -EBADMSG);
+        assert_int_equal(tzif_parse(encode_zone(&cases[i]), arena, &parsed, NULL), -EBADMSG);
     assert_int_equal(tzif_parse(whole, arena, &parsed, NULL), 0);
     /* Parse a copy of each prefix, so that reading past its end is detected. */
     for (size_t n = 0; n < whole.n; n++)
@@ -243,12 +244,12 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rules_tell_summer_from_winter),
-        cmocka_unit_test(rules_name_their_times),
-        cmocka_unit_test(what_is_no_rule_is_refused),
-        cmocka_unit_test(the_last_transition_before_an_instant_holds),
-        cmocka_unit_test(the_footer_rules_what_comes_after),
-        cmocka_unit_test(broken_data_is_refused),
+        cmocka_unit_test(rules_apply_daylight_saving_time),
+        cmocka_unit_test(rules_return_the_zone_abbreviation),
+        cmocka_unit_test(invalid_rules_are_rejected),
+        cmocka_unit_test(offset_comes_from_the_preceding_transition),
+        cmocka_unit_test(footer_rule_applies_after_the_last_transition),
+        cmocka_unit_test(corrupt_files_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -37,7 +37,7 @@ typedef int parse_function(struct str text, struct arena *a, struct yaml_node **
                            struct mistakes *m);
 
 /* Parses the text and stores the rendered tree in b, or one "line: message" line per error. */
-static void read_by(parse_function *parse, struct buf *b, struct str text)
+static void parse_with(parse_function *parse, struct buf *b, struct str text)
 {
     struct arena *a = arena_new(0);
     struct yaml_node *node = NULL;
@@ -58,9 +58,9 @@ static void read_by(parse_function *parse, struct buf *b, struct str text)
     arena_free(a);
 }
 
-static void read_into(struct buf *b, struct str text)
+static void parse_and_render(struct buf *b, struct str text)
 {
-    read_by(yaml_parse, b, text);
+    parse_with(yaml_parse, b, text);
 }
 
 struct yaml_case {
@@ -73,14 +73,14 @@ static void check(const struct yaml_case *cases, size_t n)
 
     buf_init(&b, 0);
     for (size_t i = 0; i < n; i++) {
-        read_into(&b, str_from(cases[i].text));
+        parse_and_render(&b, str_from(cases[i].text));
         if (!str_eq_c(buf_str(&b), cases[i].want))
             fail_msg("%s\ngot  %s\nwant %s", cases[i].text, b.p, cases[i].want);
     }
     buf_clear(&b);
 }
 
-static void documents_become_trees(void **state UNUSED)
+static void documents_are_parsed_into_trees(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"", "~"},
@@ -110,7 +110,7 @@ static void documents_become_trees(void **state UNUSED)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void quotes_may_be_escaped_as_in_go(void **state UNUSED)
+static void single_quotes_can_be_escaped_as_in_go(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"\"it\\'s\"", "\"it's\""},
@@ -126,7 +126,7 @@ static void quotes_may_be_escaped_as_in_go(void **state UNUSED)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void aliases_are_copied_and_merges_follow_the_order(void **state UNUSED)
+static void aliases_are_copied_and_merges_apply_in_order(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"a: &x 1\nb: *x\n", "{a:1,b:1}"},
@@ -150,7 +150,7 @@ static void aliases_are_copied_and_merges_follow_the_order(void **state UNUSED)
 
 /* In files that only tocsin reads, merges follow the YAML specification. An explicit key overrides
  * a merged key regardless of the position of <<. */
-static void merges_in_our_own_files_follow_yaml(void **state UNUSED)
+static void merges_in_tocsin_files_follow_the_yaml_spec(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"m:\n  y: 3\n  <<: {x: 1, y: 2}\n", "{m:{y:3,x:1}}"},
@@ -162,13 +162,13 @@ static void merges_in_our_own_files_follow_yaml(void **state UNUSED)
 
     buf_init(&b, 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        read_by(yaml_parse_own, &b, str_from(cases[i].text));
+        parse_with(yaml_parse_own, &b, str_from(cases[i].text));
         assert_string_equal(b.p, cases[i].want);
     }
     buf_clear(&b);
 }
 
-static void files_are_read_as_windows_saves_them(void **state UNUSED)
+static void windows_encodings_are_supported(void **state UNUSED)
 {
     static const struct {
         struct str text;
@@ -192,13 +192,13 @@ static void files_are_read_as_windows_saves_them(void **state UNUSED)
 
     buf_init(&b, 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        read_into(&b, cases[i].text);
+        parse_and_render(&b, cases[i].text);
         assert_string_equal(b.p, cases[i].want);
     }
     buf_clear(&b);
 }
 
-static void a_second_document_is_noticed(void **state UNUSED)
+static void second_document_is_detected(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -218,7 +218,7 @@ static void a_second_document_is_noticed(void **state UNUSED)
     }
 }
 
-static void mistakes_have_their_lines(void **state UNUSED)
+static void errors_include_line_numbers(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"a: b\nc: !!binary \"?\"\n", "2: !!binary value contains invalid base64 data\n"},
@@ -258,7 +258,7 @@ static void mistakes_have_their_lines(void **state UNUSED)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void nodes_know_their_lines(void **state UNUSED)
+static void nodes_record_their_line_numbers(void **state UNUSED)
 {
     struct arena *a = arena_new(0);
     struct yaml_node *root = NULL;
@@ -283,7 +283,7 @@ static void nodes_know_their_lines(void **state UNUSED)
     arena_free(a);
 }
 
-static void booleans_are_unquoted_words(void **state UNUSED)
+static void only_unquoted_keywords_are_booleans(void **state UNUSED)
 {
     static const struct {
         const char *text;
@@ -314,7 +314,7 @@ static void booleans_are_unquoted_words(void **state UNUSED)
 
 /* Builds an oversized input from `count` copies of `piece` followed by `ending`, and checks that
  * parsing fails with an error that contains `want`. */
-static void assert_refused(const char *piece, size_t count, const char *ending, const char *want)
+static void assert_rejected(const char *piece, size_t count, const char *ending, const char *want)
 {
     struct buf text, got;
 
@@ -323,53 +323,53 @@ static void assert_refused(const char *piece, size_t count, const char *ending, 
     for (size_t i = 0; i < count; i++)
         buf_add_str(&text, str_from(piece));
     buf_add_str(&text, str_from(ending));
-    read_into(&got, buf_str(&text));
+    parse_and_render(&got, buf_str(&text));
     if (!str_contains(buf_str(&got), str_from(want)))
         fail_msg("%zu times \"%s\": %.200s", count, piece, got.p);
     buf_clear(&text);
     buf_clear(&got);
 }
 
-static void depth_size_and_count_are_bounded(void **state UNUSED)
+static void depth_size_and_value_count_are_limited(void **state UNUSED)
 {
     struct buf b;
     char bomb[1000];
     size_t n = 0;
 
-    assert_refused("[", 4000000, "", "nested deeper than 64");
-    assert_refused("[\n", 2000000, "", "nested deeper than 64");
-    assert_refused("{a: ", 1000000, "", "nested deeper than 64");
-    assert_refused("{? ", 1000000, "", "nested deeper than 64");
-    assert_refused("- ", 2000000, "", "nested deeper than 64");
-    assert_refused("? ", 2000000, "", "nested deeper than 64");
-    assert_refused("%TAG ! x\n", 100000, "", "%TAG");
-    assert_refused("[", 65, "]", "nested deeper than 64");
-    assert_refused("a", YAML_BYTES_MAX + 1, "", "bytes");
-    assert_refused("- \"\\'\"\n", 10000, "", "unknown escape character");
-    assert_refused("-\n", 1000001, "", "more than 1000000 values");
+    assert_rejected("[", 4000000, "", "nested deeper than 64");
+    assert_rejected("[\n", 2000000, "", "nested deeper than 64");
+    assert_rejected("{a: ", 1000000, "", "nested deeper than 64");
+    assert_rejected("{? ", 1000000, "", "nested deeper than 64");
+    assert_rejected("- ", 2000000, "", "nested deeper than 64");
+    assert_rejected("? ", 2000000, "", "nested deeper than 64");
+    assert_rejected("%TAG ! x\n", 100000, "", "%TAG");
+    assert_rejected("[", 65, "]", "nested deeper than 64");
+    assert_rejected("a", YAML_BYTES_MAX + 1, "", "bytes");
+    assert_rejected("- \"\\'\"\n", 10000, "", "unknown escape character");
+    assert_rejected("-\n", 1000001, "", "more than 1000000 values");
 
     n += (size_t)snprintf(bomb, sizeof(bomb), "a0: &a0 x\n");
     for (int i = 1; i < 20; i++)
         n += (size_t)snprintf(bomb + n, sizeof(bomb) - n, "a%d: &a%d [*a%d, *a%d, *a%d]\n", i, i,
                               i - 1, i - 1, i - 1);
-    assert_refused(bomb, 1, "", "more than 1000000 values");
+    assert_rejected(bomb, 1, "", "more than 1000000 values");
 
     buf_init(&b, 0);
     buf_add_str(&b, STR("- &a0 [x]\n"));
     for (int i = 1; i < 70; i++)
         buf_add_fmt(&b, "- &a%d [*a%d]\n", i, i - 1);
-    assert_refused(b.p, 1, "", "nested deeper than 64 by aliases");
+    assert_rejected(b.p, 1, "", "nested deeper than 64 by aliases");
 
     buf_reset(&b); /* Merged values count toward the limit even if another key overrides them. */
     buf_add_str(&b, STR("- &a0 {k: x}\n"));
     for (int i = 1; i < 20; i++)
         buf_add_fmt(&b, "- &a%d {<<: [*a%d, *a%d, *a%d], k: }\n", i, i - 1, i - 1, i - 1);
-    assert_refused(b.p, 1, "", "more than 1000000 values");
+    assert_rejected(b.p, 1, "", "more than 1000000 values");
     buf_reset(&b);
     buf_add_str(&b, STR("- &a0 {k: x}\n"));
     for (int i = 1; i < 70; i++)
         buf_add_fmt(&b, "- &a%d {<<: {k: *a%d}, k: }\n", i, i - 1);
-    assert_refused(b.p, 1, "", "nested deeper than 64 by aliases");
+    assert_rejected(b.p, 1, "", "nested deeper than 64 by aliases");
     buf_clear(&b);
 }
 
@@ -383,12 +383,12 @@ static void large_but_shallow_files_are_read(void **state UNUSED)
         buf_add_char(&text, '[');
     for (int i = 0; i < 64; i++)
         buf_add_char(&text, ']');
-    read_into(&got, buf_str(&text));
+    parse_and_render(&got, buf_str(&text));
     assert_true(str_eq(buf_str(&text), buf_str(&got)));
     buf_reset(&text);
     for (int i = 0; i < 50000; i++)
         buf_add_fmt(&text, "key%d: [[a, '[[[['], {b: \"{{{{\"}] # [[[[\n", i);
-    read_into(&got, buf_str(&text));
+    parse_and_render(&got, buf_str(&text));
     assert_true(str_ends(buf_str(&got), STR("key49999:[[a,\"[[[[\"],{b:\"{{{{\"}]}")));
     buf_clear(&text);
     buf_clear(&got);
@@ -397,16 +397,16 @@ static void large_but_shallow_files_are_read(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(documents_become_trees),
-        cmocka_unit_test(quotes_may_be_escaped_as_in_go),
-        cmocka_unit_test(aliases_are_copied_and_merges_follow_the_order),
-        cmocka_unit_test(merges_in_our_own_files_follow_yaml),
-        cmocka_unit_test(files_are_read_as_windows_saves_them),
-        cmocka_unit_test(a_second_document_is_noticed),
-        cmocka_unit_test(mistakes_have_their_lines),
-        cmocka_unit_test(nodes_know_their_lines),
-        cmocka_unit_test(booleans_are_unquoted_words),
-        cmocka_unit_test(depth_size_and_count_are_bounded),
+        cmocka_unit_test(documents_are_parsed_into_trees),
+        cmocka_unit_test(single_quotes_can_be_escaped_as_in_go),
+        cmocka_unit_test(aliases_are_copied_and_merges_apply_in_order),
+        cmocka_unit_test(merges_in_tocsin_files_follow_the_yaml_spec),
+        cmocka_unit_test(windows_encodings_are_supported),
+        cmocka_unit_test(second_document_is_detected),
+        cmocka_unit_test(errors_include_line_numbers),
+        cmocka_unit_test(nodes_record_their_line_numbers),
+        cmocka_unit_test(only_unquoted_keywords_are_booleans),
+        cmocka_unit_test(depth_size_and_value_count_are_limited),
         cmocka_unit_test(large_but_shallow_files_are_read),
     };
 

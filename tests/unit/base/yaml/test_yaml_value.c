@@ -23,7 +23,7 @@ static void describe(struct buf *b, const struct yaml_value *v)
         buf_add_fmt(b, " %.17g", v->f);
 }
 
-static void plain_scalars_mean_what_go_reads(void **state UNUSED)
+static void plain_scalars_resolve_as_in_go(void **state UNUSED)
 {
     static const struct {
         const char *text, *want;
@@ -111,7 +111,7 @@ static void plain_scalars_mean_what_go_reads(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void tags_decide(void **state UNUSED)
+static void explicit_tags_determine_the_type(void **state UNUSED)
 {
     static const struct {
         const char *tag, *text, *want; /* `want` is NULL if the value must be rejected. */
@@ -147,7 +147,7 @@ static void tags_decide(void **state UNUSED)
     buf_clear(&b);
 }
 
-static void quoted_scalars_are_texts(void **state UNUSED)
+static void quoted_scalars_are_strings(void **state UNUSED)
 {
     struct yaml_node n = {.kind = YAML_SCALAR, .text = STR("12"), .quoted = true};
     struct yaml_value v;
@@ -156,7 +156,7 @@ static void quoted_scalars_are_texts(void **state UNUSED)
     assert_int_equal(v.type, YAML_IS_TEXT);
 }
 
-static void binaries_are_decoded(void **state UNUSED)
+static void binary_values_are_decoded(void **state UNUSED)
 {
     static const struct {
         const char *text, *want; /* `want` is NULL if the input must be rejected. */
@@ -181,10 +181,10 @@ static void binaries_are_decoded(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plain_scalars_mean_what_go_reads),
-        cmocka_unit_test(tags_decide),
-        cmocka_unit_test(quoted_scalars_are_texts),
-        cmocka_unit_test(binaries_are_decoded),
+        cmocka_unit_test(plain_scalars_resolve_as_in_go),
+        cmocka_unit_test(explicit_tags_determine_the_type),
+        cmocka_unit_test(quoted_scalars_are_strings),
+        cmocka_unit_test(binary_values_are_decoded),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

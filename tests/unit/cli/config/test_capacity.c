@@ -8,7 +8,7 @@
 #define WORDS_MAX 16
 
 /* Parses a command line such as "--alerts 5 --sites 2" in the same way as `tocsinctl capacity`. */
-static int read_line(const char *line, struct capacity_load *ret, struct err *err)
+static int parse_command_line(const char *line, struct capacity_load *ret, struct err *err)
 {
     static struct cli_args a;
     char text[256], *words[WORDS_MAX], *next = text;
@@ -25,25 +25,26 @@ static int read_line(const char *line, struct capacity_load *ret, struct err *er
     return n;
 }
 
-static void what_is_not_given_follows_from_the_alerts(void **state)
+static void defaults_are_derived_from_the_alert_count(void **state)
 {
     struct capacity_load l;
     struct err err;
 
     (void)state;
-    assert_int_equal(read_line("--alerts 5000 --sites 3", &l, &err), 0);
+    assert_int_equal(parse_command_line("--alerts 5000 --sites 3", &l, &err), 0);
     assert_true(l.groups == 500 && l.critical == 500 && l.incidents == 150 && l.begun == 5000);
     assert_true(l.edges == 2 && l.globals == 2 && l.cut_h == 6 && l.retention_h == 720);
-    assert_int_equal(read_line("--alerts 1", &l, &err), 0);
+    assert_int_equal(parse_command_line("--alerts 1", &l, &err), 0);
     assert_true(l.groups == 1 && l.critical == 1 && l.incidents == 1);
-    assert_int_equal(read_line("--alerts 10 --critical 0 --cut 90m --resend 30s", &l, &err), 0);
+    assert_int_equal(
+        parse_command_line("--alerts 10 --critical 0 --cut 90m --resend 30s", &l, &err), 0);
     assert_true(l.critical == 0 && l.incidents == 0 && l.cut_h == 1.5 && l.resend_s == 30);
 }
 
-static void what_cannot_be_is_refused(void **state)
+static void invalid_options_are_rejected(void **state)
 {
     static const struct {
-        const char *line, *says;
+        const char *line, *error;
     } cases[] = {
         {"--alerts 0", "--alerts 0: is no number from 1 to 2000000"},
         {"--alerts -1", "--alerts -1: is no number"},
@@ -70,15 +71,15 @@ static void what_cannot_be_is_refused(void **state)
         struct capacity_load l;
         struct err err = {0};
 
-        if (read_line(cases[i].line, &l, &err) == 0)
+        if (parse_command_line(cases[i].line, &l, &err) == 0)
             fail_msg("%s is taken", cases[i].line);
-        assert_contains(err.text, cases[i].says);
+        assert_contains(err.text, cases[i].error);
     }
 }
 
 /* Fraction of new alerts that open an incident instead of joining one, if an open incident has 2.5
  * alerts on average. It equals exp(-x), where x = 2.5 (1 - exp(-x)). */
-#define ALONE 0.107355246
+#define INCIDENTS_PER_ALERT 0.107355246
 
 /* The base load for the estimates. The tests set one unit cost to 1 and all others to 0, so that
  * the estimate equals the number of those units. */
@@ -99,7 +100,7 @@ static const struct capacity_load load = {
     .retention_h = 100,
 };
 
-static void near(double got, double want)
+static void assert_near(double got, double want)
 {
     if (fabs(got - want) > 1e-6 * fabs(want))
         fail_msg("%f, not %f", got, want);
@@ -108,67 +109,67 @@ static void near(double got, double want)
 #define COUNT(field, ...) \
     (capacity_estimate(&load, &(const struct capacity_costs){__VA_ARGS__}, &n), n.field)
 
-static void each_piece_is_counted(void **state)
+static void each_unit_cost_is_multiplied_by_its_count(void **state)
 {
     struct capacity_needs n;
 
     (void)state;
-    near(COUNT(edge.memory, .edge_memory.node = 1), 1);
+    assert_near(COUNT(edge.memory, .edge_memory.node = 1), 1);
     /* An edge keeps the firing alerts and the alerts resolved in the last 20 minutes. */
-    near(COUNT(edge.memory, .edge_memory.alert = 1), 1000 + 200 / 3.0);
-    near(COUNT(edge.memory, .edge_memory.group = 1), 100);
-    near(COUNT(edge.memory, .edge_memory.silence = 1), 7);
+    assert_near(COUNT(edge.memory, .edge_memory.alert = 1), 1000 + 200 / 3.0);
+    assert_near(COUNT(edge.memory, .edge_memory.group = 1), 100);
+    assert_near(COUNT(edge.memory, .edge_memory.silence = 1), 7);
     /* The spool holds the 50 firing critical alerts, plus 10 per hour during the 6-hour network
      * partition. */
-    near(COUNT(edge.store, .edge_store.row = 1), 50 + 60);
-    near(COUNT(edge.store, .edge_store.text = 1), (1000 + 200 / 3.0 + 110) * 300);
-    near(COUNT(edge.memory, .edge_memory.incident = 1), 20 * 4);
-    near(COUNT(edge.cpu, .edge_cpu.second = 1e6), 1);
-    near(COUNT(edge.cpu, .edge_cpu.repeat = 1e6), 1000.0 / 60);
-    near(COUNT(edge.cpu, .edge_cpu.flush = 1e6), 100.0 / 300);
-    near(COUNT(edge.cpu, .edge_cpu.look = 1e6), 1000.0 / 300);
-    near(COUNT(edge.cpu, .edge_cpu.change = 3600e6), 2 * 200);
-    near(COUNT(edge.cpu, .edge_cpu.report = 3600e6), 2 * 10);
-    near(COUNT(edge.cpu, .edge_cpu.incident = 3600e6), 20 * ALONE * 4);
-    near(COUNT(edge.cpu, .edge_cpu.joined = 3600e6), 20 * ALONE * 4 * 2);
-    near(COUNT(edge.history, .edge_history.change = 1), 100 * 2 * 200);
+    assert_near(COUNT(edge.store, .edge_store.row = 1), 50 + 60);
+    assert_near(COUNT(edge.store, .edge_store.text = 1), (1000 + 200 / 3.0 + 110) * 300);
+    assert_near(COUNT(edge.memory, .edge_memory.incident = 1), 20 * 4);
+    assert_near(COUNT(edge.cpu, .edge_cpu.second = 1e6), 1);
+    assert_near(COUNT(edge.cpu, .edge_cpu.repeat = 1e6), 1000.0 / 60);
+    assert_near(COUNT(edge.cpu, .edge_cpu.flush = 1e6), 100.0 / 300);
+    assert_near(COUNT(edge.cpu, .edge_cpu.look = 1e6), 1000.0 / 300);
+    assert_near(COUNT(edge.cpu, .edge_cpu.change = 3600e6), 2 * 200);
+    assert_near(COUNT(edge.cpu, .edge_cpu.report = 3600e6), 2 * 10);
+    assert_near(COUNT(edge.cpu, .edge_cpu.incident = 3600e6), 20 * INCIDENTS_PER_ALERT * 4);
+    assert_near(COUNT(edge.cpu, .edge_cpu.joined = 3600e6), 20 * INCIDENTS_PER_ALERT * 4 * 2);
+    assert_near(COUNT(edge.history, .edge_history.change = 1), 100 * 2 * 200);
 
     /* A global node stores the firing alerts and 100 hours of resolved ones, once for each of the 6
      * edges (3 sites with 2 edges each). */
-    near(COUNT(global.memory, .global_memory.alert = 1), (50 + 1000) * 6);
-    near(COUNT(global.memory, .global_memory.edge = 1), 6);
-    near(COUNT(global.store, .global_store.incident = 1), 20 + 1000 * ALONE);
-    near(COUNT(global.cpu, .global_cpu.second = 1e6), 1);
-    near(COUNT(global.cpu, .global_cpu.edge = 1e6), 6);
-    near(COUNT(global.cpu, .global_cpu.report = 3600e6), 20 * 6);
-    near(COUNT(global.cpu, .global_cpu.incident = 3600e6), 20 * ALONE);
+    assert_near(COUNT(global.memory, .global_memory.alert = 1), (50 + 1000) * 6);
+    assert_near(COUNT(global.memory, .global_memory.edge = 1), 6);
+    assert_near(COUNT(global.store, .global_store.incident = 1), 20 + 1000 * INCIDENTS_PER_ALERT);
+    assert_near(COUNT(global.cpu, .global_cpu.second = 1e6), 1);
+    assert_near(COUNT(global.cpu, .global_cpu.edge = 1e6), 6);
+    assert_near(COUNT(global.cpu, .global_cpu.report = 3600e6), 20 * 6);
+    assert_near(COUNT(global.cpu, .global_cpu.incident = 3600e6), 20 * INCIDENTS_PER_ALERT);
 
-    near(COUNT(way_hour, .way.second = 1), 3600);
-    near(COUNT(way_hour, .way.report = 1), 20);
-    near(COUNT(way_hour, .way.carried = 1), 20 * ALONE * 3);
-    near(COUNT(way_hour, .way.joined = 1), 20 * ALONE * 2);
-    near(COUNT(way_after, .way.report = 1), 0);
+    assert_near(COUNT(way_hour, .way.second = 1), 3600);
+    assert_near(COUNT(way_hour, .way.report = 1), 20);
+    assert_near(COUNT(way_hour, .way.carried = 1), 20 * INCIDENTS_PER_ALERT * 3);
+    assert_near(COUNT(way_hour, .way.joined = 1), 20 * INCIDENTS_PER_ALERT * 2);
+    assert_near(COUNT(way_after, .way.report = 1), 0);
     /* 60 alerts started and 50 resolved during the network partition. */
-    near(COUNT(way_after, .way.waited = 1), 60 + 50);
+    assert_near(COUNT(way_after, .way.waited = 1), 60 + 50);
 }
 
 /* If the sites share no incidents, an alert that fires in all three sites opens three incidents. */
-static void an_alert_may_begin_several_incidents(void **state)
+static void one_alert_can_open_an_incident_per_site(void **state)
 {
-    struct capacity_load apart = load;
+    struct capacity_load unshared = load;
     struct capacity_needs n;
 
     (void)state;
-    apart.incidents = 150;
-    capacity_estimate(&apart, &(const struct capacity_costs){.global_cpu.incident = 3600e6}, &n);
-    near(n.global.cpu, 20 * 3);
-    apart.incidents = apart.critical = 0;
-    capacity_estimate(&apart, &(const struct capacity_costs){.global_cpu.incident = 3600e6}, &n);
-    near(n.global.cpu, 0);
+    unshared.incidents = 150;
+    capacity_estimate(&unshared, &(const struct capacity_costs){.global_cpu.incident = 3600e6}, &n);
+    assert_near(n.global.cpu, 20 * 3);
+    unshared.incidents = unshared.critical = 0;
+    capacity_estimate(&unshared, &(const struct capacity_costs){.global_cpu.incident = 3600e6}, &n);
+    assert_near(n.global.cpu, 0);
 }
 
 /* Changes within the same second share one commit and one batch of reports. */
-static void what_comes_together_is_stored_together(void **state)
+static void simultaneous_changes_share_a_commit(void **state)
 {
     struct capacity_load some = load;
     struct capacity_needs n;
@@ -180,12 +181,12 @@ static void what_comes_together_is_stored_together(void **state)
     assert_true(n.edge.cpu > 1.999 && n.edge.cpu < 2);
     some.begun = 1e8;
     capacity_estimate(&some, &(const struct capacity_costs){.edge_cpu.commit = 3600e6}, &n);
-    near(n.edge.cpu, 2 * 3600);
+    assert_near(n.edge.cpu, 2 * 3600);
     capacity_estimate(&some, &(const struct capacity_costs){.way.batch = 1}, &n);
-    near(n.way_hour, 2 * 3600);
+    assert_near(n.way_hour, 2 * 3600);
 }
 
-static void a_group_is_notified_once_an_interval(void **state)
+static void group_is_notified_at_most_once_per_interval(void **state)
 {
     struct capacity_load busy = load;
     struct capacity_needs n;
@@ -193,30 +194,30 @@ static void a_group_is_notified_once_an_interval(void **state)
     (void)state;
     busy.begun = 1e8;
     capacity_estimate(&busy, &capacity_costs, &n);
-    near(n.messages_hour, 100 * 12);
+    assert_near(n.messages_hour, 100 * 12);
     busy.begun = 0;
     capacity_estimate(&busy, &capacity_costs, &n);
-    near(n.messages_hour, 0);
+    assert_near(n.messages_hour, 0);
     busy.begun = 1; /* One alert causes two changes, which fall into different group intervals. */
     capacity_estimate(&busy, &capacity_costs, &n);
     assert_true(n.messages_hour > 1.99 && n.messages_hour < 2);
 }
 
-static void what_is_kept_has_limits(void **state)
+static void estimates_are_capped_at_the_storage_limits(void **state)
 {
-    struct capacity_load most = load;
+    struct capacity_load huge = load;
     struct capacity_needs n;
 
     (void)state;
-    most.begun = 1e8;
-    capacity_estimate(&most, &(const struct capacity_costs){.global_memory.alert = 1}, &n);
-    near(n.global.memory, CAPACITY_MEMBERS_MAX);
+    huge.begun = 1e8;
+    capacity_estimate(&huge, &(const struct capacity_costs){.global_memory.alert = 1}, &n);
+    assert_near(n.global.memory, CAPACITY_MEMBERS_MAX);
     assert_true(n.members > CAPACITY_MEMBERS_MAX);
-    capacity_estimate(&most, &(const struct capacity_costs){.edge_history.change = 1000}, &n);
-    near(n.edge.history, CAPACITY_HISTORY_MAX);
+    capacity_estimate(&huge, &(const struct capacity_costs){.edge_history.change = 1000}, &n);
+    assert_near(n.edge.history, CAPACITY_HISTORY_MAX);
 }
 
-static void the_incident_limit_shortens_the_retention(void **state)
+static void incident_limit_shortens_the_retention(void **state)
 {
     struct capacity_load l;
     struct capacity_needs n;
@@ -224,19 +225,20 @@ static void the_incident_limit_shortens_the_retention(void **state)
 
     (void)state;
     /* Each of the three sites opens 600 incidents per hour, one for each alert. */
-    assert_int_equal(
-        read_line("--alerts 100 --groups 100 --critical 100 --new 600 --sites 3", &l, &err), 0);
+    assert_int_equal(parse_command_line(
+                         "--alerts 100 --groups 100 --critical 100 --new 600 --sites 3", &l, &err),
+                     0);
     capacity_estimate(&l, &capacity_costs, &n);
-    near(n.retention_h, (CAPACITY_INCIDENTS_MAX - 300) / 1800);
+    assert_near(n.retention_h, (CAPACITY_INCIDENTS_MAX - 300) / 1800);
     l.retention_h = 48;
     capacity_estimate(&l, &capacity_costs, &n);
-    near(n.retention_h, 48);
+    assert_near(n.retention_h, 48);
     l.begun = 0;
     capacity_estimate(&l, &capacity_costs, &n);
-    near(n.retention_h, 48);
+    assert_near(n.retention_h, 48);
 }
 
-static void more_of_anything_needs_no_less(void **state)
+static void higher_load_needs_more_resources(void **state)
 {
     struct capacity_load l = load;
     struct capacity_needs before, n;
@@ -256,7 +258,7 @@ static void more_of_anything_needs_no_less(void **state)
     assert_true(n.global.memory > before.global.memory && n.way_hour > before.way_hour);
 }
 
-static void an_edge_pays_nothing_for_the_incidents_of_other_sites(void **state)
+static void incidents_of_other_sites_cost_an_edge_nothing(void **state)
 {
     struct capacity_load few = load, many = load;
     struct capacity_needs a, b;
@@ -267,24 +269,24 @@ static void an_edge_pays_nothing_for_the_incidents_of_other_sites(void **state)
     many.incidents = many.critical * many.sites;
     capacity_estimate(&few, &capacity_costs, &a);
     capacity_estimate(&many, &capacity_costs, &b);
-    near(b.way_hour, a.way_hour);
-    near(b.edge.cpu, a.edge.cpu);
-    near(b.edge.memory, a.edge.memory);
+    assert_near(b.way_hour, a.way_hour);
+    assert_near(b.edge.cpu, a.edge.cpu);
+    assert_near(b.edge.memory, a.edge.memory);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_not_given_follows_from_the_alerts),
-        cmocka_unit_test(what_cannot_be_is_refused),
-        cmocka_unit_test(each_piece_is_counted),
-        cmocka_unit_test(an_alert_may_begin_several_incidents),
-        cmocka_unit_test(what_comes_together_is_stored_together),
-        cmocka_unit_test(a_group_is_notified_once_an_interval),
-        cmocka_unit_test(what_is_kept_has_limits),
-        cmocka_unit_test(the_incident_limit_shortens_the_retention),
-        cmocka_unit_test(more_of_anything_needs_no_less),
-        cmocka_unit_test(an_edge_pays_nothing_for_the_incidents_of_other_sites),
+        cmocka_unit_test(defaults_are_derived_from_the_alert_count),
+        cmocka_unit_test(invalid_options_are_rejected),
+        cmocka_unit_test(each_unit_cost_is_multiplied_by_its_count),
+        cmocka_unit_test(one_alert_can_open_an_incident_per_site),
+        cmocka_unit_test(simultaneous_changes_share_a_commit),
+        cmocka_unit_test(group_is_notified_at_most_once_per_interval),
+        cmocka_unit_test(estimates_are_capped_at_the_storage_limits),
+        cmocka_unit_test(incident_limit_shortens_the_retention),
+        cmocka_unit_test(higher_load_needs_more_resources),
+        cmocka_unit_test(incidents_of_other_sites_cost_an_edge_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

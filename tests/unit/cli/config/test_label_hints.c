@@ -39,7 +39,7 @@ static const struct {
     {"job", "x", "", ""},
 };
 
-static void each_doubt_has_a_line(void **state)
+static void suspicious_labels_produce_hints(void **state)
 {
     struct config_report report;
     struct am_config *c = NULL;
@@ -72,7 +72,7 @@ static void each_doubt_has_a_line(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_doubt_has_a_line),
+        cmocka_unit_test(suspicious_labels_produce_hints),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,7 +23,7 @@ static struct str render(struct tv data, const char *text)
     return out;
 }
 
-static void data_comes_from_json(void **state)
+static void template_data_is_read_from_json(void **state)
 {
     struct err err;
     struct tv data;
@@ -45,7 +45,7 @@ static void data_comes_from_json(void **state)
                   "team firing 1 a=1, b=2 2026-01-02 03:04:05 +0200 +0200 true 1 |http://x");
 }
 
-static void what_has_the_wrong_shape_is_named(void **state)
+static void errors_name_the_field_with_the_wrong_type(void **state)
 {
     static const struct {
         const char *json, *error;
@@ -67,7 +67,7 @@ static void what_has_the_wrong_shape_is_named(void **state)
     }
 }
 
-static void the_sample_is_amtools(void **state)
+static void sample_data_matches_amtool(void **state)
 {
     struct tv data = template_data_sample(arena, 600000);
 
@@ -95,9 +95,9 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(data_comes_from_json),
-        cmocka_unit_test(what_has_the_wrong_shape_is_named),
-        cmocka_unit_test(the_sample_is_amtools),
+        cmocka_unit_test(template_data_is_read_from_json),
+        cmocka_unit_test(errors_name_the_field_with_the_wrong_type),
+        cmocka_unit_test(sample_data_matches_amtool),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -33,7 +33,7 @@ static void check(const struct cells *lines, size_t n, const char *want)
     tabbed_clear(&t);
 }
 
-static void the_last_cell_is_padded_too(void **state)
+static void last_cell_is_padded(void **state)
 {
     const struct cells lines[] = {LINE("", "ID", "State"), LINE("", "17", "up")};
 
@@ -41,7 +41,7 @@ static void the_last_cell_is_padded_too(void **state)
     check(lines, 2, "ID  State  \n17  up     \n");
 }
 
-static void an_empty_cell_has_two_spaces(void **state)
+static void empty_cell_is_two_spaces_wide(void **state)
 {
     const struct cells lines[] = {LINE("", "a", "", "c")};
 
@@ -49,7 +49,7 @@ static void an_empty_cell_has_two_spaces(void **state)
     check(lines, 1, "a    c  \n");
 }
 
-static void widths_count_runes(void **state)
+static void widths_are_measured_in_code_points(void **state)
 {
     const struct cells lines[] = {LINE("", "ü", "x"), LINE("", "ab", "x")};
 
@@ -59,7 +59,7 @@ static void widths_count_runes(void **state)
 
 /* Uses the layout of the cluster status output, which has two name-value lines, a blank line and a
  * table. The last text on the first two lines and on the table header is not padded. */
-static void a_column_reaches_over_neighbours_only(void **state)
+static void columns_are_aligned_only_across_adjacent_lines(void **state)
 {
     const struct cells lines[] = {
         LINE("ready", "Cluster Status:"),
@@ -80,7 +80,7 @@ static void a_column_reaches_over_neighbours_only(void **state)
           "[::1]:1        bcd  \n");
 }
 
-static void a_cell_breaks_no_line_and_drives_no_terminal(void **state)
+static void control_characters_in_cells_are_replaced(void **state)
 {
     const struct cells lines[] = {LINE("", "a\nb\tc\x1b[31m", "\xff")};
 
@@ -88,7 +88,7 @@ static void a_cell_breaks_no_line_and_drives_no_terminal(void **state)
     check(lines, 1, "a?b?c?[31m  \xef\xbf\xbd  \n");
 }
 
-static void nothing_is_nothing(void **state)
+static void empty_table_prints_nothing(void **state)
 {
     (void)state;
     check(NULL, 0, "");
@@ -97,12 +97,12 @@ static void nothing_is_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_last_cell_is_padded_too),
-        cmocka_unit_test(an_empty_cell_has_two_spaces),
-        cmocka_unit_test(widths_count_runes),
-        cmocka_unit_test(a_column_reaches_over_neighbours_only),
-        cmocka_unit_test(a_cell_breaks_no_line_and_drives_no_terminal),
-        cmocka_unit_test(nothing_is_nothing),
+        cmocka_unit_test(last_cell_is_padded),
+        cmocka_unit_test(empty_cell_is_two_spaces_wide),
+        cmocka_unit_test(widths_are_measured_in_code_points),
+        cmocka_unit_test(columns_are_aligned_only_across_adjacent_lines),
+        cmocka_unit_test(control_characters_in_cells_are_replaced),
+        cmocka_unit_test(empty_table_prints_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

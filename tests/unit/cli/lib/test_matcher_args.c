@@ -5,7 +5,7 @@
 
 static struct arena *arena;
 
-static void what_is_no_matcher_is_an_alertname(void **state)
+static void non_matcher_argument_is_an_alertname(void **state)
 {
     static const struct {
         const char *text;
@@ -29,7 +29,7 @@ static void what_is_no_matcher_is_an_alertname(void **state)
         assert_string_equal(args_shorthand(cases[i].text, cases[i].mode, arena), cases[i].want);
 }
 
-static void only_the_first_may_be_short(void **state)
+static void only_the_first_argument_can_be_a_bare_alertname(void **state)
 {
     const char *good[] = {"foo", "a!=b"}, *bad[] = {"a=b", "foo"};
     struct matchers m = {0};
@@ -50,7 +50,7 @@ static void only_the_first_may_be_short(void **state)
 
 /* Matcher lists are accepted in the forms that appear in logs and in Prometheus. An argument that
  * is not a valid list is treated as an alert name. */
-static void braces_hold_matchers(void **state)
+static void matcher_lists_are_split_into_matchers(void **state)
 {
     static const char *const args[] = {"{foo=bar}",        " {a=\"b c\", d=~e}", "f=g",
                                        "h=\"1\", i=\"2\"", "Down{j=\"3\"}",      "ALERTS{k=\"4\"}",
@@ -71,7 +71,7 @@ static void braces_hold_matchers(void **state)
                         "alertname=\"{not a list\"");
 }
 
-static void labels_are_equalities(void **state)
+static void labels_must_be_key_value_pairs(void **state)
 {
     const char *good[] = {"b=1", "a=", "b=2"}, *bad[] = {"a=1", "b=~2"};
     struct labels l;
@@ -89,7 +89,7 @@ static void labels_are_equalities(void **state)
 }
 
 /* The default start time in these cases is 2026-01-01T00:00:00Z. */
-static void a_span_has_start_end_and_duration(void **state)
+static void span_is_computed_from_start_end_and_duration(void **state)
 {
     static const struct {
         struct args_span span;
@@ -136,7 +136,7 @@ static void a_span_has_start_end_and_duration(void **state)
     }
 }
 
-static void without_end_and_duration_the_end_stays(void **state)
+static void end_is_unchanged_without_end_or_duration(void **state)
 {
     struct go_time from = go_time_from_ms(1000), start, end = go_time_from_ms(5000);
     struct args_span none = {0}, late = {.start = "1970-01-01T00:00:06Z"};
@@ -165,12 +165,12 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_no_matcher_is_an_alertname),
-        cmocka_unit_test(only_the_first_may_be_short),
-        cmocka_unit_test(braces_hold_matchers),
-        cmocka_unit_test(labels_are_equalities),
-        cmocka_unit_test(a_span_has_start_end_and_duration),
-        cmocka_unit_test(without_end_and_duration_the_end_stays),
+        cmocka_unit_test(non_matcher_argument_is_an_alertname),
+        cmocka_unit_test(only_the_first_argument_can_be_a_bare_alertname),
+        cmocka_unit_test(matcher_lists_are_split_into_matchers),
+        cmocka_unit_test(labels_must_be_key_value_pairs),
+        cmocka_unit_test(span_is_computed_from_start_end_and_duration),
+        cmocka_unit_test(end_is_unchanged_without_end_or_duration),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

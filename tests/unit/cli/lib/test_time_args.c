@@ -11,7 +11,7 @@
 
 static const struct time_context local = {.now_wall_ms = NOW_S * MS_PER_S + 500};
 
-static void one_time_in_many_forms(void **state)
+static void different_formats_parse_to_the_same_time(void **state)
 {
     static const char *const same[] = {
         "2026-01-31T12:00:00Z",
@@ -54,10 +54,10 @@ static void one_time_in_many_forms(void **state)
     }
 }
 
-static void what_may_be_several_times_is_refused(void **state)
+static void invalid_or_ambiguous_times_are_rejected(void **state)
 {
     static const struct {
-        const char *text, *says;
+        const char *text, *error;
     } cases[] = {
         {"31.01.2026 13:00", "is not a valid time"},
         {"Jan 31 13:00:00", "is not a valid time"},
@@ -80,12 +80,12 @@ static void what_may_be_several_times_is_refused(void **state)
 
         if (time_arg(&local, str_from(cases[i].text), &t, &err) == 0)
             fail_msg("%s was taken", cases[i].text);
-        if (strstr(err.text, cases[i].says) == NULL)
+        if (strstr(err.text, cases[i].error) == NULL)
             fail_msg("%s", err.text);
     }
 }
 
-static void a_date_is_utcs_where_it_was_always_taken(void **state)
+static void time_arg_utc_defaults_to_utc_and_requires_a_date(void **state)
 {
     int64_t ms = 0;
 
@@ -101,7 +101,7 @@ static void a_date_is_utcs_where_it_was_always_taken(void **state)
     assert_int_equal(time_arg_utc(STR("13:00"), &ms, NULL), -EINVAL);
 }
 
-static void without_a_zone_it_is_this_machines(void **state)
+static void time_without_a_zone_is_local(void **state)
 {
     static const struct {
         const char *text;
@@ -122,7 +122,7 @@ static void without_a_zone_it_is_this_machines(void **state)
     }
 }
 
-static void a_time_without_a_date_is_relative_to_now(void **state UNUSED)
+static void time_without_a_date_is_relative_to_now(void **state UNUSED)
 {
     static const struct {
         const char *text, *zone;
@@ -144,7 +144,7 @@ static void a_time_without_a_date_is_relative_to_now(void **state UNUSED)
     }
 }
 
-static void the_server_applies_the_zone_of_a_schedule(void **state UNUSED)
+static void schedule_times_leave_the_default_zone_to_the_server(void **state UNUSED)
 {
     static const char *const cases[][2] = {
         {"2026-12-24T9:00", "2026-12-24 09:00"},
@@ -168,12 +168,12 @@ static void the_server_applies_the_zone_of_a_schedule(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_time_in_many_forms),
-        cmocka_unit_test(a_date_is_utcs_where_it_was_always_taken),
-        cmocka_unit_test(without_a_zone_it_is_this_machines),
-        cmocka_unit_test(a_time_without_a_date_is_relative_to_now),
-        cmocka_unit_test(what_may_be_several_times_is_refused),
-        cmocka_unit_test(the_server_applies_the_zone_of_a_schedule),
+        cmocka_unit_test(different_formats_parse_to_the_same_time),
+        cmocka_unit_test(time_arg_utc_defaults_to_utc_and_requires_a_date),
+        cmocka_unit_test(time_without_a_zone_is_local),
+        cmocka_unit_test(time_without_a_date_is_relative_to_now),
+        cmocka_unit_test(invalid_or_ambiguous_times_are_rejected),
+        cmocka_unit_test(schedule_times_leave_the_default_zone_to_the_server),
     };
 
     (void)setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #define RESULTS_MAX 256
-#define PATIENCE_MS 30000
+#define TEST_TIMEOUT_MS 30000
 
 struct result {
     uint64_t id;
@@ -27,7 +27,7 @@ struct fixture {
     struct client *client;
     struct result results[RESULTS_MAX];
     size_t n;
-    uint64_t then_send; /* If not 0, on_done sends another request with this ID. */
+    uint64_t follow_up_id; /* If not 0, on_done sends another request with this ID. */
 };
 
 static void send_path(struct fixture *f, uint64_t id, const char *path, struct client_request r)
@@ -43,7 +43,7 @@ static void send_path(struct fixture *f, uint64_t id, const char *path, struct c
     r.id = id;
     r.url = buf_str(&url);
     if (r.timeout_ms == 0)
-        r.timeout_ms = PATIENCE_MS;
+        r.timeout_ms = TEST_TIMEOUT_MS;
     if (client_send(f->client, &r, &err) < 0)
         fail_msg("%s", err.text);
     buf_clear(&url); /* This is safe because client_send copies the request. */
@@ -70,10 +70,10 @@ static void on_done(const struct client_result *r, void *arg)
     copy(to->body, sizeof(to->body), r->body);
     copy(to->type, sizeof(to->type), r->content_type);
     copy(to->error, sizeof(to->error), str_from(r->error));
-    if (f->then_send != 0) {
-        uint64_t id = f->then_send;
+    if (f->follow_up_id != 0) {
+        uint64_t id = f->follow_up_id;
 
-        f->then_send = 0;
+        f->follow_up_id = 0;
         send_path(f, id, "/ok", (struct client_request){0});
     }
 }
@@ -84,7 +84,7 @@ static void wait_for(struct fixture *f, size_t n)
 
     while (f->n < n) {
         loop_step(f->loop);
-        assert_true(loop_enter(f->loop).mono_ms - start < PATIENCE_MS);
+        assert_true(loop_enter(f->loop).mono_ms - start < TEST_TIMEOUT_MS);
     }
     assert_int_equal(f->n, n);
 }
@@ -107,7 +107,7 @@ static int setup(void **state)
     return start(state, NULL);
 }
 
-static int setup_narrow(void **state)
+static int setup_one_connection(void **state)
 {
     static const struct client_options opt = {
         .user_agent = "Alertmanager/0.34.0", .queue_connections = 1, .queue_max = 4};
@@ -126,7 +126,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static struct result *ask(struct fixture *f, const char *path, struct client_request r)
+static struct result *send_and_wait(struct fixture *f, const char *path, struct client_request r)
 {
     f->n = 0;
     send_path(f, 1, path, r);
@@ -136,10 +136,10 @@ static struct result *ask(struct fixture *f, const char *path, struct client_req
     return &f->results[0];
 }
 
-static void an_answer_is_ok_whatever_its_status(void **state)
+static void any_response_status_gives_outcome_ok(void **state)
 {
     struct fixture *f = *state;
-    struct result *r = ask(f, "/ok", (struct client_request){.body = STR("x")});
+    struct result *r = send_and_wait(f, "/ok", (struct client_request){.body = STR("x")});
 
     assert_int_equal(r->outcome, CLIENT_OK);
     assert_int_equal(r->status, 200);
@@ -147,40 +147,41 @@ static void an_answer_is_ok_whatever_its_status(void **state)
     assert_string_equal(r->type, "text/plain");
     assert_string_equal(r->error, "");
     assert_int_equal(r->retry_after_ms, 0);
-    r = ask(f, "/500", (struct client_request){.body = STR("x")});
+    r = send_and_wait(f, "/500", (struct client_request){.body = STR("x")});
     assert_int_equal(r->outcome, CLIENT_OK);
     assert_int_equal(r->status, 500);
     assert_string_equal(r->body, "broken");
-    r = ask(f, "/429", (struct client_request){.body = STR("x")});
+    r = send_and_wait(f, "/429", (struct client_request){.body = STR("x")});
     assert_int_equal(r->status, 429);
     assert_int_equal(r->retry_after_ms, 7000);
 }
 
-static bool answer_next_year(struct str request UNUSED, struct buf *reply, void *arg UNUSED)
+static bool reply_with_long_retry_after(struct str request UNUSED, struct buf *reply,
+                                        void *arg UNUSED)
 {
     buf_add_str(reply, STR("HTTP/1.1 503 Maintenance\r\nRetry-After: 31536000\r\n"
                            "Content-Length: 0\r\n\r\n"));
     return true;
 }
 
-static void retry_after_is_a_day_at_most(void **state)
+static void retry_after_is_capped_at_one_day(void **state)
 {
     struct fixture *f = *state;
 
-    raw_server_answer(f->server, answer_next_year, NULL);
-    assert_int_equal(ask(f, "/", (struct client_request){0})->retry_after_ms, MS_PER_DAY);
+    raw_server_answer(f->server, reply_with_long_retry_after, NULL);
+    assert_int_equal(send_and_wait(f, "/", (struct client_request){0})->retry_after_ms, MS_PER_DAY);
 }
 
-static void a_request_carries_what_was_asked_for_and_no_more(void **state)
+static void request_has_only_the_given_method_headers_and_body(void **state)
 {
     static const struct client_header headers[] = {
         {STR_INIT("Content-Type"), STR_INIT("application/json")},
         {STR_INIT("X-Empty"), STR_INIT("")},
     };
     struct fixture *f = *state;
-    struct result *r =
-        ask(f, "/head",
-            (struct client_request){.headers = headers, .headers_n = 2, .body = STR("{\"a\":1}")});
+    struct result *r = send_and_wait(
+        f, "/head",
+        (struct client_request){.headers = headers, .headers_n = 2, .body = STR("{\"a\":1}")});
 
     assert_non_null(strstr(r->body, "POST /head HTTP/1.1\r\n"));
     assert_non_null(strstr(r->body, "User-Agent: Alertmanager/0.34.0\r\n"));
@@ -188,31 +189,31 @@ static void a_request_carries_what_was_asked_for_and_no_more(void **state)
     assert_non_null(strstr(r->body, "X-Empty:\r\n"));
     assert_non_null(strstr(r->body, "\r\n\r\n{\"a\":1}"));
     assert_null(strstr(r->body, "Expect"));
-    r = ask(f, "/head", (struct client_request){.body = STR("x"), .method = "PUT"});
+    r = send_and_wait(f, "/head", (struct client_request){.body = STR("x"), .method = "PUT"});
     assert_non_null(strstr(r->body, "PUT /head HTTP/1.1\r\n"));
     /* Headers of the previous request must not carry over. */
     assert_null(strstr(r->body, "Content-Type"));
     assert_null(strstr(r->body, "X-Empty"));
-    r = ask(f, "/head", (struct client_request){0});
+    r = send_and_wait(f, "/head", (struct client_request){0});
     assert_non_null(strstr(r->body, "GET /head HTTP/1.1\r\n"));
     assert_null(strstr(r->body, "Content-Length"));
-    r = ask(f, "/head", (struct client_request){.method = "DELETE"});
+    r = send_and_wait(f, "/head", (struct client_request){.method = "DELETE"});
     assert_non_null(strstr(r->body, "DELETE /head HTTP/1.1\r\n"));
-    r = ask(f, "/ok", (struct client_request){.method = "HEAD"});
+    r = send_and_wait(f, "/ok", (struct client_request){.method = "HEAD"});
     assert_int_equal(r->status, 200);
     assert_string_equal(r->body, "");
-    r = ask(f, "/head", (struct client_request){.method = "POST"});
+    r = send_and_wait(f, "/head", (struct client_request){.method = "POST"});
     assert_non_null(strstr(r->body, "Content-Length: 0\r\n"));
-    r = ask(f, "/head", (struct client_request){0});
+    r = send_and_wait(f, "/head", (struct client_request){0});
     assert_non_null(strstr(r->body, "GET /head HTTP/1.1\r\n"));
 }
 
-static void the_environments_proxy_is_not_asked(void **state)
+static void proxy_environment_variable_is_ignored(void **state)
 {
     struct fixture *f = *state;
 
     setenv("http_proxy", "http://127.0.0.1:1", 1);
-    assert_int_equal(ask(f, "/ok", (struct client_request){0})->outcome, CLIENT_OK);
+    assert_int_equal(send_and_wait(f, "/ok", (struct client_request){0})->outcome, CLIENT_OK);
     unsetenv("http_proxy");
 }
 
@@ -222,8 +223,8 @@ static void connections_are_reused(void **state)
     struct client_stats stats;
 
     for (int i = 0; i < 50; i++)
-        assert_int_equal(ask(f, "/ok", (struct client_request){.body = STR("x")})->outcome,
-                         CLIENT_OK);
+        assert_int_equal(
+            send_and_wait(f, "/ok", (struct client_request){.body = STR("x")})->outcome, CLIENT_OK);
     assert_int_equal(raw_server_connections(f->server), 1);
     client_stats_get(f->client, &stats);
     assert_int_equal(stats.connections, 1);
@@ -231,7 +232,7 @@ static void connections_are_reused(void **state)
     assert_int_equal(stats.done[CLIENT_OK], 50);
 }
 
-static void nothing_sent_is_told_from_perhaps_delivered(void **state)
+static void unsent_and_possibly_delivered_are_distinguished(void **state)
 {
     static const struct {
         const char *path, *url, *method;
@@ -252,7 +253,7 @@ static void nothing_sent_is_told_from_perhaps_delivered(void **state)
                                    .method = cases[i].method,
                                    .body = STR("x"),
                                    .timeout_ms = cases[i].timed_out ? 50 : 20000};
-        struct result *got = ask(f, cases[i].path, r);
+        struct result *got = send_and_wait(f, cases[i].path, r);
 
         assert_int_equal(got->outcome, cases[i].want);
         assert_int_equal(got->status, cases[i].status);
@@ -261,7 +262,7 @@ static void nothing_sent_is_told_from_perhaps_delivered(void **state)
     }
 }
 
-static void a_handshake_that_hangs_times_out_unsent(void **state)
+static void hung_handshake_times_out_as_unsent(void **state)
 {
     struct fixture *f = *state;
     struct client_request r = {.timeout_ms = 50, .body = STR("x")};
@@ -272,41 +273,41 @@ static void a_handshake_that_hangs_times_out_unsent(void **state)
     /* The plain HTTP server never answers the TLS handshake, because it waits for a complete
      * request line. */
     r.url = str_from(url);
-    got = ask(f, NULL, r);
+    got = send_and_wait(f, NULL, r);
     assert_int_equal(got->outcome, CLIENT_TIMEOUT);
     assert_true(got->timed_out);
 }
 
-static void a_long_answer_is_an_error_not_a_cut(void **state)
+static void oversized_response_is_an_error(void **state)
 {
     struct fixture *f = *state;
-    struct result *r = ask(f, "/big", (struct client_request){0});
+    struct result *r = send_and_wait(f, "/big", (struct client_request){0});
 
     assert_int_equal(r->outcome, CLIENT_TOO_LARGE);
     assert_int_equal(r->status, 200);
-    r = ask(f, "/big", (struct client_request){.response_bytes_max = KIB(100)});
+    r = send_and_wait(f, "/big", (struct client_request){.response_bytes_max = KIB(100)});
     assert_int_equal(r->outcome, CLIENT_OK);
-    r = ask(f, "/big", (struct client_request){.response_bytes_max = KIB(100) - 1});
+    r = send_and_wait(f, "/big", (struct client_request){.response_bytes_max = KIB(100) - 1});
     assert_int_equal(r->outcome, CLIENT_TOO_LARGE);
 }
 
-static void a_post_is_never_sent_twice_in_silence(void **state)
+static void post_is_not_retried_automatically(void **state)
 {
     struct fixture *f = *state;
     struct result *r;
 
-    assert_int_equal(ask(f, "/once", (struct client_request){.body = STR("x")})->outcome,
+    assert_int_equal(send_and_wait(f, "/once", (struct client_request){.body = STR("x")})->outcome,
                      CLIENT_OK);
-    r = ask(f, "/once", (struct client_request){.body = STR("x")});
+    r = send_and_wait(f, "/once", (struct client_request){.body = STR("x")});
     assert_int_equal(r->outcome, CLIENT_SENT_UNKNOWN);
     assert_int_equal(raw_server_requests(f->server), 2);
     /* Unlike a POST, an idempotent GET is retried automatically. */
-    assert_int_equal(ask(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
-    assert_int_equal(ask(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
+    assert_int_equal(send_and_wait(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
+    assert_int_equal(send_and_wait(f, "/once", (struct client_request){0})->outcome, CLIENT_OK);
     assert_int_equal(raw_server_requests(f->server), 5);
 }
 
-static void a_hung_receiver_delays_no_other_lane(void **state)
+static void hung_receiver_does_not_delay_other_queues(void **state)
 {
     struct client_request r = {.body = STR("x"), .queue = STR("slow"), .timeout_ms = 300};
     struct fixture *f = *state;
@@ -330,7 +331,7 @@ static void a_hung_receiver_delays_no_other_lane(void **state)
 
 /* Time spent waiting for a free connection does not reduce the time that a receiver has to
  * respond. */
-static void a_receivers_time_begins_when_its_request_leaves(void **state)
+static void receiver_timeout_restarts_when_the_request_is_sent(void **state)
 {
     struct client_request r = {.body = STR("x"), .receiver = true, .timeout_ms = 100};
     struct fixture *f = *state;
@@ -351,7 +352,7 @@ static void a_receivers_time_begins_when_its_request_leaves(void **state)
     assert_true(f->results[2].took_ms >= 1100);
 }
 
-static int setup_impatient(void **state)
+static int setup_short_patience(void **state)
 {
     static const struct client_options opt = {
         .queue_connections = 1, .patience_ms = 50, .in_flight_max = 4};
@@ -361,7 +362,7 @@ static int setup_impatient(void **state)
 
 /* Slow requests stop counting toward the connection limit of their queue. Only two get this
  * exemption, because half of in_flight_max is reserved for responsive servers. */
-static void hung_requests_make_room_in_their_lane(void **state)
+static void slow_requests_stop_blocking_their_queue(void **state)
 {
     struct fixture *f = *state;
     struct client_stats stats;
@@ -386,28 +387,28 @@ static void hung_requests_make_room_in_their_lane(void **state)
     assert_int_equal(stats.in_flight, 2);
 }
 
-static bool answer_too_little(struct str request UNUSED, struct buf *reply, void *arg UNUSED)
+static bool reply_with_partial_body(struct str request UNUSED, struct buf *reply, void *arg UNUSED)
 {
     buf_add_str(reply, STR("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello"));
     return true;
 }
 
-static void an_answer_that_stops_in_its_middle_is_not_waited_for(void **state)
+static void stalled_response_body_times_out_early(void **state)
 {
     struct fixture *f = *state;
     struct result *r;
 
-    raw_server_answer(f->server, answer_too_little, NULL);
-    r = ask(f, "/", (struct client_request){.body = STR("x"), .receiver = true});
+    raw_server_answer(f->server, reply_with_partial_body, NULL);
+    r = send_and_wait(f, "/", (struct client_request){.body = STR("x"), .receiver = true});
     assert_int_equal(r->outcome, CLIENT_SENT_UNKNOWN);
     assert_int_equal(r->status, 200);
-    assert_true(r->took_ms < PATIENCE_MS);
+    assert_true(r->took_ms < TEST_TIMEOUT_MS);
     raw_server_answer(f->server, NULL, NULL);
-    r = ask(f, "/ok", (struct client_request){.body = STR("x"), .receiver = true});
+    r = send_and_wait(f, "/ok", (struct client_request){.body = STR("x"), .receiver = true});
     assert_int_equal(r->outcome, CLIENT_OK);
 }
 
-static void a_full_queue_refuses_but_not_what_need_not_wait(void **state)
+static void full_queue_rejects_only_requests_that_must_wait(void **state)
 {
     struct client_request r = {.id = 4, .url = STR("http://127.0.0.1:1/"), .timeout_ms = 1000};
     struct client_request slow = {.queue = STR("slow")};
@@ -437,14 +438,14 @@ static void a_full_queue_refuses_but_not_what_need_not_wait(void **state)
     assert_int_equal(f->results[0].id, 20);
 }
 
-static int setup_small(void **state)
+static int setup_small_queue(void **state)
 {
     static const struct client_options opt = {.queue_connections = 1, .queue_bytes_max = KIB(64)};
 
     return start(state, &opt);
 }
 
-static void the_queues_bytes_are_bounded(void **state)
+static void queued_bytes_are_limited(void **state)
 {
     static char body[KIB(20)];
     struct client_request r = {.body = {.p = body, .n = sizeof(body)}};
@@ -468,7 +469,7 @@ static void the_queues_bytes_are_bounded(void **state)
     assert_int_equal(client_send(f->client, &r, &err), 0);
 }
 
-static void a_cancelled_request_is_not_heard_of_again(void **state)
+static void canceled_request_does_not_call_on_done(void **state)
 {
     struct fixture *f = *state;
     struct client_stats stats;
@@ -489,22 +490,22 @@ static void a_cancelled_request_is_not_heard_of_again(void **state)
     assert_int_equal(stats.in_flight + stats.queued, 0);
 }
 
-static void on_done_may_send(void **state)
+static void on_done_can_send_another_request(void **state)
 {
     struct fixture *f = *state;
 
-    f->then_send = 2;
+    f->follow_up_id = 2;
     send_path(f, 1, "/ok", (struct client_request){0});
     wait_for(f, 2);
     assert_int_equal(f->results[1].id, 2);
     assert_int_equal(f->results[1].outcome, CLIENT_OK);
 }
 
-static void bad_requests_are_refused_at_once(void **state)
+static void invalid_requests_are_rejected_immediately(void **state)
 {
     static const struct client_header split = {STR_INIT("X"), STR_INIT("a\r\nY: b")};
     static const struct client_header name = {STR_INIT("X Y"), STR_INIT("a")};
-    static const struct client_header ours = {STR_INIT("content-length"), STR_INIT("1")};
+    static const struct client_header reserved = {STR_INIT("content-length"), STR_INIT("1")};
     static const struct client_request cases[] = {
         {.url = STR_INIT("ftp://a/"), .timeout_ms = 1},
         {.url = STR_INIT("file:///etc/passwd"), .timeout_ms = 1},
@@ -518,7 +519,7 @@ static void bad_requests_are_refused_at_once(void **state)
         {.url = STR_INIT("http://a/"), .timeout_ms = 1, .method = "GE T"},
         {.url = STR_INIT("http://a/"), .timeout_ms = 1, .headers = &split, .headers_n = 1},
         {.url = STR_INIT("http://a/"), .timeout_ms = 1, .headers = &name, .headers_n = 1},
-        {.url = STR_INIT("http://a/"), .timeout_ms = 1, .headers = &ours, .headers_n = 1},
+        {.url = STR_INIT("http://a/"), .timeout_ms = 1, .headers = &reserved, .headers_n = 1},
     };
     struct client_request twice = {.id = 7, .url = STR("http://127.0.0.1:1/"), .timeout_ms = 1000};
     struct fixture *f = *state;
@@ -533,7 +534,7 @@ static void bad_requests_are_refused_at_once(void **state)
     assert_int_equal(stats.accepted, 1);
 }
 
-static void freeing_drops_what_is_under_way(void **state)
+static void freeing_the_client_drops_pending_requests(void **state)
 {
     struct fixture *f = *state;
     size_t before;
@@ -552,7 +553,7 @@ static void freeing_drops_what_is_under_way(void **state)
     assert_int_equal(f->n, before);
 }
 
-static void many_requests_at_once_all_end(void **state)
+static void many_concurrent_requests_all_complete(void **state)
 {
     struct fixture *f = *state;
 
@@ -569,30 +570,30 @@ static void many_requests_at_once_all_end(void **state)
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-#define NARROW(f) cmocka_unit_test_setup_teardown(f, setup_narrow, teardown)
+#define ONE_CONNECTION(f) cmocka_unit_test_setup_teardown(f, setup_one_connection, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(an_answer_is_ok_whatever_its_status),
-        TEST(retry_after_is_a_day_at_most),
-        NARROW(a_request_carries_what_was_asked_for_and_no_more),
-        TEST(the_environments_proxy_is_not_asked),
+        TEST(any_response_status_gives_outcome_ok),
+        TEST(retry_after_is_capped_at_one_day),
+        ONE_CONNECTION(request_has_only_the_given_method_headers_and_body),
+        TEST(proxy_environment_variable_is_ignored),
         TEST(connections_are_reused),
-        TEST(nothing_sent_is_told_from_perhaps_delivered),
-        TEST(a_handshake_that_hangs_times_out_unsent),
-        TEST(a_long_answer_is_an_error_not_a_cut),
-        NARROW(a_post_is_never_sent_twice_in_silence),
-        NARROW(a_hung_receiver_delays_no_other_lane),
-        NARROW(a_receivers_time_begins_when_its_request_leaves),
-        cmocka_unit_test_setup_teardown(hung_requests_make_room_in_their_lane, setup_impatient,
+        TEST(unsent_and_possibly_delivered_are_distinguished),
+        TEST(hung_handshake_times_out_as_unsent),
+        TEST(oversized_response_is_an_error),
+        ONE_CONNECTION(post_is_not_retried_automatically),
+        ONE_CONNECTION(hung_receiver_does_not_delay_other_queues),
+        ONE_CONNECTION(receiver_timeout_restarts_when_the_request_is_sent),
+        cmocka_unit_test_setup_teardown(slow_requests_stop_blocking_their_queue,
+                                        setup_short_patience, teardown),
+        cmocka_unit_test_setup_teardown(stalled_response_body_times_out_early, setup_short_patience,
                                         teardown),
-        cmocka_unit_test_setup_teardown(an_answer_that_stops_in_its_middle_is_not_waited_for,
-                                        setup_impatient, teardown),
-        NARROW(a_full_queue_refuses_but_not_what_need_not_wait),
-        cmocka_unit_test_setup_teardown(the_queues_bytes_are_bounded, setup_small, teardown),
-        NARROW(a_cancelled_request_is_not_heard_of_again),
-        TEST(on_done_may_send),
-        TEST(bad_requests_are_refused_at_once),
-        NARROW(freeing_drops_what_is_under_way),
-        TEST(many_requests_at_once_all_end),
+        ONE_CONNECTION(full_queue_rejects_only_requests_that_must_wait),
+        cmocka_unit_test_setup_teardown(queued_bytes_are_limited, setup_small_queue, teardown),
+        ONE_CONNECTION(canceled_request_does_not_call_on_done),
+        TEST(on_done_can_send_another_request),
+        TEST(invalid_requests_are_rejected_immediately),
+        ONE_CONNECTION(freeing_the_client_drops_pending_requests),
+        TEST(many_concurrent_requests_all_complete),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

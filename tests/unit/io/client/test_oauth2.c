@@ -21,9 +21,10 @@ struct fixture {
     struct oauth2_config oauth2;
     struct http_config config;
     struct destinations destinations;
-    struct buf seen, asked; /* Requests to the receiver and to the token server. */
-    unsigned asked_n;
-    bool header_refused; /* If true, the token server requires the credentials in the form body. */
+    struct buf received, asked; /* Requests to the receiver and to the token server. */
+    unsigned token_requests;
+    bool reject_basic_auth; /* If true, the token server requires the credentials in the form body.
+                             */
     bool hang;
     const char *answer; /* Response body of the token server, or NULL for a valid token. */
     const char *type;
@@ -37,7 +38,7 @@ static bool on_receiver(struct str request, struct buf *reply, void *arg)
     struct fixture *f = arg;
 
     (void)reply;
-    buf_add_str(&f->seen, request);
+    buf_add_str(&f->received, request);
     return false;
 }
 
@@ -48,16 +49,16 @@ static bool on_token(struct str request, struct buf *reply, void *arg)
 
     buf_reset(&f->asked);
     buf_add_str(&f->asked, request);
-    f->asked_n++;
+    f->token_requests++;
     if (f->hang)
         return true;
-    if (f->header_refused && str_contains(request, STR("Authorization: Basic"))) {
+    if (f->reject_basic_auth && str_contains(request, STR("Authorization: Basic"))) {
         buf_add_fmt(reply, "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n");
         return true;
     }
     (void)snprintf(body, sizeof(body),
                    "{\"access_token\":\"t%u\",\"token_type\":\"bearer\",\"expires_in\":%d}",
-                   f->asked_n, f->expires_in);
+                   f->token_requests, f->expires_in);
     if (f->answer != NULL)
         (void)snprintf(body, sizeof(body), "%s", f->answer);
     buf_add_fmt(reply, "HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %zu\r\n\r\n%s",
@@ -76,7 +77,7 @@ static int setup(void **state)
     f->tokens = raw_server_new(loop_base(f->asker->loop), NULL);
     raw_server_answer(f->receiver, on_receiver, f);
     raw_server_answer(f->tokens, on_token, f);
-    buf_init(&f->seen, 0);
+    buf_init(&f->received, 0);
     buf_init(&f->asked, 0);
     f->status = "200 OK";
     f->type = "application/json";
@@ -100,7 +101,7 @@ static int teardown(void **state)
     raw_server_free(f->receiver);
     raw_server_free(f->tokens);
     asker_free(f->asker);
-    buf_clear(&f->seen);
+    buf_clear(&f->received);
     buf_clear(&f->asked);
     destinations_clear(&f->destinations);
     arena_free(f->arena);
@@ -117,13 +118,13 @@ static struct client_request request(struct fixture *f)
                                    .body = STR("hello")};
 }
 
-static const struct asked *ask(struct fixture *f)
+static const struct asked *send_and_wait(struct fixture *f)
 {
-    buf_reset(&f->seen);
+    buf_reset(&f->received);
     return asker_ask(f->asker, request(f));
 }
 
-static struct str form_of(struct fixture *f)
+static struct str token_request_form(struct fixture *f)
 {
     const char *body = strstr(f->asked.p, "\r\n\r\n");
 
@@ -131,21 +132,21 @@ static struct str form_of(struct fixture *f)
     return str_from(body + 4);
 }
 
-static void a_token_is_fetched_once(void **state)
+static void token_is_fetched_only_once(void **state)
 {
     struct fixture *f = *state;
     struct client_stats stats;
 
     for (int i = 0; i < 3; i++) {
-        assert_int_equal(ask(f)->status, 200);
-        assert_non_null(strstr(f->seen.p, "Authorization: Bearer t1\r\n"));
+        assert_int_equal(send_and_wait(f)->status, 200);
+        assert_non_null(strstr(f->received.p, "Authorization: Bearer t1\r\n"));
     }
-    assert_int_equal(f->asked_n, 1);
+    assert_int_equal(f->token_requests, 1);
     assert_non_null(strstr(f->asked.p, "POST /token HTTP/1.1\r\n"));
     assert_non_null(strstr(f->asked.p, "Content-Type: application/x-www-form-urlencoded\r\n"));
     assert_non_null(strstr(f->asked.p, /* The credentials decode to "me+%26+you:a+secret". */
                            "Authorization: Basic bWUrJTI2K3lvdTphK3NlY3JldA==\r\n"));
-    assert_str_eq(form_of(f), "grant_type=client_credentials");
+    assert_str_eq(token_request_form(f), "grant_type=client_credentials");
     asker_stats(f->asker, &stats);
     assert_int_equal(stats.tokens, 1);
     assert_int_equal(stats.accepted, 3);
@@ -160,11 +161,11 @@ static void scopes_and_parameters_are_sent(void **state)
 
     f->oauth2.scopes = (struct str_list){scopes, 2};
     f->oauth2.endpoint_params = (struct labels){params, 2};
-    assert_int_equal(ask(f)->status, 200);
-    assert_str_eq(form_of(f), "audience=a%26b&grant_type=other&scope=read+write+all");
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_str_eq(token_request_form(f), "audience=a%26b&grant_type=other&scope=read+write+all");
 }
 
-static void a_parameter_overwrites_no_other(void **state)
+static void endpoint_param_cannot_override_the_scope(void **state)
 {
     static const struct label params[] = {{STR_INIT("scope"), STR_INIT("all")}};
     static struct str scopes[] = {STR_INIT("read")};
@@ -172,11 +173,11 @@ static void a_parameter_overwrites_no_other(void **state)
 
     f->oauth2.scopes = (struct str_list){scopes, 1};
     f->oauth2.endpoint_params = (struct labels){params, 1};
-    assert_string_equal(ask(f)->error, "oauth2: cannot overwrite parameter \"scope\"");
-    assert_int_equal(f->asked_n + f->seen.n, 0);
+    assert_string_equal(send_and_wait(f)->error, "oauth2: cannot overwrite parameter \"scope\"");
+    assert_int_equal(f->token_requests + f->received.n, 0);
 }
 
-static bool unauthorized(struct str request, struct buf *reply, void *arg)
+static bool reply_unauthorized(struct str request, struct buf *reply, void *arg)
 {
     (void)request;
     (void)arg;
@@ -184,57 +185,57 @@ static bool unauthorized(struct str request, struct buf *reply, void *arg)
     return true;
 }
 
-static void a_refused_token_is_fetched_anew(void **state)
+static void rejected_token_is_fetched_again(void **state)
 {
     struct fixture *f = *state;
 
-    raw_server_answer(f->receiver, unauthorized, NULL);
-    assert_int_equal(ask(f)->status, 401);
+    raw_server_answer(f->receiver, reply_unauthorized, NULL);
+    assert_int_equal(send_and_wait(f)->status, 401);
     raw_server_answer(f->receiver, on_receiver, f);
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(f->asked_n, 2);
-    assert_non_null(strstr(f->seen.p, "Authorization: Bearer t2\r\n"));
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(f->token_requests, 2);
+    assert_non_null(strstr(f->received.p, "Authorization: Bearer t2\r\n"));
 }
 
-static void the_style_that_works_is_kept(void **state)
+static void working_authentication_style_is_remembered(void **state)
 {
     struct fixture *f = *state;
 
-    f->header_refused = true;
-    raw_server_answer(f->receiver, unauthorized, NULL);
-    assert_int_equal(ask(f)->status, 401);
-    assert_int_equal(f->asked_n, 2);
+    f->reject_basic_auth = true;
+    raw_server_answer(f->receiver, reply_unauthorized, NULL);
+    assert_int_equal(send_and_wait(f)->status, 401);
+    assert_int_equal(f->token_requests, 2);
     assert_null(strstr(f->asked.p, "Authorization"));
-    assert_str_eq(form_of(f), "client_id=me+%26+you&client_secret=a+secret&"
-                              "grant_type=client_credentials");
-    assert_int_equal(ask(f)->status, 401);
-    assert_int_equal(f->asked_n, 3);
+    assert_str_eq(token_request_form(f), "client_id=me+%26+you&client_secret=a+secret&"
+                                         "grant_type=client_credentials");
+    assert_int_equal(send_and_wait(f)->status, 401);
+    assert_int_equal(f->token_requests, 3);
     /* Different settings create a new profile, which tries both authentication styles again. */
     f->config.enable_http2 = false;
-    assert_int_equal(ask(f)->status, 401);
-    assert_int_equal(f->asked_n, 5);
+    assert_int_equal(send_and_wait(f)->status, 401);
+    assert_int_equal(f->token_requests, 5);
 }
 
-static void a_short_life_is_long_enough_for_those_who_wait(void **state)
+static void short_lived_token_is_used_for_waiting_requests(void **state)
 {
     struct fixture *f = *state;
 
     f->expires_in = 1;
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(f->asked_n, 1);
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(f->token_requests, 1);
 }
 
-static void answers_may_be_forms(void **state)
+static void form_encoded_token_response_is_accepted(void **state)
 {
     struct fixture *f = *state;
 
     f->type = "text/plain; charset=utf-8";
     f->answer = "access_token=a%20b%2Bc&token_type=mac&expires_in=60";
-    assert_int_equal(ask(f)->status, 200);
-    assert_non_null(strstr(f->seen.p, "Authorization: MAC a b+c\r\n"));
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_non_null(strstr(f->received.p, "Authorization: MAC a b+c\r\n"));
 }
 
-static void bad_answers_fail_the_notification(void **state)
+static void invalid_token_responses_fail_the_notification(void **state)
 {
     static const struct {
         const char *status, *answer, *want;
@@ -260,21 +261,21 @@ static void bad_answers_fail_the_notification(void **state)
 
         f->status = cases[i].status;
         f->answer = cases[i].answer;
-        f->asked_n = 0;
-        got = ask(f);
+        f->token_requests = 0;
+        got = send_and_wait(f);
         assert_int_equal(got->outcome, CLIENT_FAILED);
         assert_string_equal(got->error, cases[i].want);
-        assert_int_equal(f->seen.n, 0);
-        assert_int_equal(f->asked_n, 2); /* The client tries both authentication styles. */
+        assert_int_equal(f->received.n, 0);
+        assert_int_equal(f->token_requests, 2); /* The client tries both authentication styles. */
     }
     f->status = "200 OK"; /* The client recovers once the token server works again. */
     f->answer = NULL;
-    assert_int_equal(ask(f)->status, 200);
+    assert_int_equal(send_and_wait(f)->status, 200);
     asker_stats(f->asker, &stats);
     assert_int_equal(stats.tokens_failed, ARRAY_SIZE(cases));
 }
 
-static bool huge(struct str request, struct buf *reply, void *arg)
+static bool reply_with_huge_body(struct str request, struct buf *reply, void *arg)
 {
     (void)request;
     (void)arg;
@@ -284,17 +285,17 @@ static bool huge(struct str request, struct buf *reply, void *arg)
     return true;
 }
 
-static void a_huge_answer_is_refused(void **state)
+static void oversized_token_response_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
-    raw_server_answer(f->tokens, huge, NULL);
-    assert_string_equal(ask(f)->error,
+    raw_server_answer(f->tokens, reply_with_huge_body, NULL);
+    assert_string_equal(send_and_wait(f)->error,
                         "oauth2: the request for a token: the answer is longer than allowed");
-    assert_int_equal(f->seen.n, 0);
+    assert_int_equal(f->received.n, 0);
 }
 
-static void requests_wait_within_their_own_time(void **state)
+static void requests_time_out_while_waiting_for_a_token(void **state)
 {
     struct fixture *f = *state;
     struct client_request r = request(f);
@@ -310,10 +311,10 @@ static void requests_wait_within_their_own_time(void **state)
         failed += strcmp(f->asker->results[i].error, "time ran out while waiting for a token") == 0;
     }
     assert_int_equal(failed, 5);
-    assert_int_equal(f->asked_n, 1); /* All five requests share one token request. */
+    assert_int_equal(f->token_requests, 1); /* All five requests share one token request. */
 }
 
-static void a_waiting_lane_delays_no_other(void **state)
+static void waiting_for_a_token_does_not_delay_other_requests(void **state)
 {
     struct fixture *f = *state;
     struct client_request r = request(f);
@@ -327,17 +328,17 @@ static void a_waiting_lane_delays_no_other(void **state)
     assert_int_equal(f->asker->results[0].status, 200);
 }
 
-static void a_cancelled_request_leaves_the_token_alone(void **state)
+static void canceling_a_request_does_not_cancel_the_token_fetch(void **state)
 {
     struct fixture *f = *state;
     uint64_t id = asker_send(f->asker, request(f));
 
     assert_true(client_cancel(f->asker->client, id));
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(f->asked_n, 1);
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(f->token_requests, 1);
 }
 
-static void a_changed_secret_discards_the_token(void **state)
+static void changed_secret_discards_the_token(void **state)
 {
     struct fixture *f = *state;
     char *dir = folder_new(), *file = folder_file(dir, "secret");
@@ -345,35 +346,36 @@ static void a_changed_secret_discards_the_token(void **state)
 
     f->oauth2.client_secret = STR_EMPTY;
     f->oauth2.client_secret_file = str_from(file);
-    assert_int_equal(ask(f)->outcome, CLIENT_FAILED);
+    assert_int_equal(send_and_wait(f)->outcome, CLIENT_FAILED);
     assert_int_equal(file_write_atomic(file, STR("one\n"), 0600, &err), 0);
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(f->asked_n, 1);
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(f->token_requests, 1);
     assert_int_equal(file_write_atomic(file, STR("two\n"), 0600, &err), 0);
-    assert_int_equal(ask(f)->status, 200);
-    assert_int_equal(f->asked_n, 2);
+    assert_int_equal(send_and_wait(f)->status, 200);
+    assert_int_equal(f->token_requests, 2);
     folder_remove(dir);
     free(file);
 }
 
-static void a_token_server_is_a_destination(void **state)
+static void token_url_is_subject_to_destination_checks(void **state)
 {
     struct fixture *f = *state;
     struct err err;
 
     f->oauth2.token_url = STR("http://10.0.0.1/token");
     assert_int_equal(networks_parse(&f->destinations.deny, STR("10.0.0.0/8"), &err), 0);
-    assert_string_equal(ask(f)->error, "oauth2: the request for a token: the destination "
-                                       "10.0.0.1 is in --receivers.deny-networks");
+    assert_string_equal(send_and_wait(f)->error, "oauth2: the request for a token: the destination "
+                                                 "10.0.0.1 is in --receivers.deny-networks");
     f->oauth2.token_url = STR("file:///etc/passwd");
-    assert_string_equal(ask(f)->error, "oauth2: token_url: the URL does not start with http:// or "
-                                       "https://");
+    assert_string_equal(send_and_wait(f)->error,
+                        "oauth2: token_url: the URL does not start with http:// or "
+                        "https://");
 }
 
 /* ---- JWT assertions ---- */
 
-static char *pem_of(EVP_PKEY *key)
+static char *key_to_pem(EVP_PKEY *key)
 {
     BIO *bio = BIO_new(BIO_s_mem());
     char *p, *text;
@@ -402,7 +404,7 @@ static size_t base64url_decode(struct str s, unsigned char *ret)
     return (size_t)used - (n - s.n);
 }
 
-static struct json_object *part_of(struct str *jwt)
+static struct json_object *next_jwt_part(struct str *jwt)
 {
     struct json_object *o = NULL;
     unsigned char bytes[4096];
@@ -446,7 +448,7 @@ static void assert_claim(struct json_object *o, const char *key, const char *wan
     assert_str_eq(got, want);
 }
 
-static void an_assertion_is_signed(void **state)
+static void jwt_assertion_is_signed_and_has_the_expected_claims(void **state)
 {
     static const struct {
         const char *algorithm, *want;
@@ -456,7 +458,7 @@ static void an_assertion_is_signed(void **state)
     static struct str scopes[] = {STR_INIT("read")};
     struct fixture *f = *state;
     EVP_PKEY *key = EVP_RSA_gen(2048);
-    char *pem = pem_of(key);
+    char *pem = key_to_pem(key);
 
     f->oauth2.grant_type = STR(OAUTH2_JWT_BEARER);
     f->oauth2.key = str_from(pem);
@@ -470,13 +472,14 @@ static void an_assertion_is_signed(void **state)
         struct str jwt, rest;
 
         f->oauth2.signature_algorithm = str_from(cases[i].algorithm);
-        assert_int_equal(ask(f)->status, 200);
+        assert_int_equal(send_and_wait(f)->status, 200);
         assert_null(strstr(f->asked.p, "Authorization"));
-        assert_str_eq(form_find(form_of(f), STR("grant_type"), f->arena), OAUTH2_JWT_BEARER);
-        assert_str_eq(form_find(form_of(f), STR("scope"), f->arena), "read");
-        jwt = rest = form_find(form_of(f), STR("assertion"), f->arena);
-        header = part_of(&rest);
-        claims = part_of(&rest);
+        assert_str_eq(form_find(token_request_form(f), STR("grant_type"), f->arena),
+                      OAUTH2_JWT_BEARER);
+        assert_str_eq(form_find(token_request_form(f), STR("scope"), f->arena), "read");
+        jwt = rest = form_find(token_request_form(f), STR("assertion"), f->arena);
+        header = next_jwt_part(&rest);
+        claims = next_jwt_part(&rest);
         check_signature(key, cases[i].digest(), str_sub(jwt, 0, jwt.n - rest.n - 1), rest);
         assert_claim(header, "alg", cases[i].want);
         assert_claim(header, "kid", "k1");
@@ -499,20 +502,22 @@ static void an_assertion_is_signed(void **state)
     free(pem);
 }
 
-static void a_key_that_is_none_fails_the_request(void **state)
+static void invalid_signing_key_fails_the_request(void **state)
 {
     EVP_PKEY *ec = EVP_EC_gen("P-256");
     struct fixture *f = *state;
-    char *pem = pem_of(ec);
+    char *pem = key_to_pem(ec);
 
     f->oauth2.grant_type = STR(OAUTH2_JWT_BEARER);
     f->oauth2.key = STR("nonsense");
-    assert_string_equal(ask(f)->error, "oauth2: the client_certificate_key is no RSA key in PEM");
+    assert_string_equal(send_and_wait(f)->error,
+                        "oauth2: the client_certificate_key is no RSA key in PEM");
     f->oauth2.key = str_from(pem);
-    assert_string_equal(ask(f)->error, "oauth2: the client_certificate_key is no RSA key in PEM");
+    assert_string_equal(send_and_wait(f)->error,
+                        "oauth2: the client_certificate_key is no RSA key in PEM");
     f->oauth2.key_ref = STR("vault");
-    assert_non_null(strstr(ask(f)->error, "there is no secret store"));
-    assert_int_equal(f->asked_n, 0);
+    assert_non_null(strstr(send_and_wait(f)->error, "there is no secret store"));
+    assert_int_equal(f->token_requests, 0);
     EVP_PKEY_free(ec);
     free(pem);
 }
@@ -521,22 +526,22 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_token_is_fetched_once),
+        TEST(token_is_fetched_only_once),
         TEST(scopes_and_parameters_are_sent),
-        TEST(a_parameter_overwrites_no_other),
-        TEST(the_style_that_works_is_kept),
-        TEST(a_short_life_is_long_enough_for_those_who_wait),
-        TEST(answers_may_be_forms),
-        TEST(bad_answers_fail_the_notification),
-        TEST(a_huge_answer_is_refused),
-        TEST(requests_wait_within_their_own_time),
-        TEST(a_waiting_lane_delays_no_other),
-        TEST(a_cancelled_request_leaves_the_token_alone),
-        TEST(a_changed_secret_discards_the_token),
-        TEST(a_refused_token_is_fetched_anew),
-        TEST(a_token_server_is_a_destination),
-        TEST(an_assertion_is_signed),
-        TEST(a_key_that_is_none_fails_the_request),
+        TEST(endpoint_param_cannot_override_the_scope),
+        TEST(working_authentication_style_is_remembered),
+        TEST(short_lived_token_is_used_for_waiting_requests),
+        TEST(form_encoded_token_response_is_accepted),
+        TEST(invalid_token_responses_fail_the_notification),
+        TEST(oversized_token_response_is_rejected),
+        TEST(requests_time_out_while_waiting_for_a_token),
+        TEST(waiting_for_a_token_does_not_delay_other_requests),
+        TEST(canceling_a_request_does_not_cancel_the_token_fetch),
+        TEST(changed_secret_discards_the_token),
+        TEST(rejected_token_is_fetched_again),
+        TEST(token_url_is_subject_to_destination_checks),
+        TEST(jwt_assertion_is_signed_and_has_the_expected_claims),
+        TEST(invalid_signing_key_fails_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

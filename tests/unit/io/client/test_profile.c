@@ -21,12 +21,12 @@ struct fixture {
     struct destinations destinations;
     char url[256];
     /* If not 0, the first server redirects every request to /moved on this port. */
-    unsigned moved_to;
+    unsigned redirect_port;
 };
 
 /* Answers /move/STATUS/URL with a redirect to URL, and /nowhere with a 302 that has no Location
  * header. Returns false for other paths, so that the server handles them as usual. */
-static bool move(struct str request, struct buf *reply)
+static bool reply_with_redirect(struct str request, struct buf *reply)
 {
     struct str path = str_sub(request, str_find_char(request, ' ') + 1, request.n);
 
@@ -49,18 +49,18 @@ static bool on_request(struct str request, struct buf *reply, void *arg)
     struct fixture *f = arg;
 
     buf_add_str(&f->seen, request);
-    if (f->moved_to != 0)
+    if (f->redirect_port != 0)
         buf_add_fmt(reply,
                     "HTTP/1.1 302 Found\r\nLocation: http://localhost:%u/moved/?a=b\r\n"
                     "Content-Length: 0\r\n\r\n",
-                    f->moved_to);
-    return f->moved_to != 0 || move(request, reply);
+                    f->redirect_port);
+    return f->redirect_port != 0 || reply_with_redirect(request, reply);
 }
 
 static bool on_other_request(struct str request, struct buf *reply, void *arg)
 {
     buf_add_str(arg, request);
-    return move(request, reply);
+    return reply_with_redirect(request, reply);
 }
 
 static int setup(void **state)
@@ -101,7 +101,8 @@ static struct http_config defaults(void)
     return (struct http_config){.follow_redirects = true, .enable_http2 = true};
 }
 
-static const struct asked *ask_url(struct fixture *f, const char *url, const struct http_config *c)
+static const struct asked *request_url(struct fixture *f, const char *url,
+                                       const struct http_config *c)
 {
     buf_reset(&f->seen);
     buf_reset(&f->seen_other);
@@ -110,11 +111,12 @@ static const struct asked *ask_url(struct fixture *f, const char *url, const str
                          .url = str_from(url), .receiver = true, .http = c, .body = STR("hello")});
 }
 
-static const struct asked *ask(struct fixture *f, const char *path, const struct http_config *c)
+static const struct asked *request_path(struct fixture *f, const char *path,
+                                        const struct http_config *c)
 {
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u%s", raw_server_port(f->server),
                    path);
-    return ask_url(f, f->url, c);
+    return request_url(f, f->url, c);
 }
 
 static void write_file(const char *path, const char *text)
@@ -129,11 +131,11 @@ static void write_file(const char *path, const char *text)
 
 /* ---- Credentials and headers ---- */
 
-static void a_plain_request_has_no_more_than_it_needs(void **state)
+static void default_request_has_no_extra_headers(void **state)
 {
     struct fixture *f = *state;
 
-    assert_int_equal(ask(f, "/ok", NULL)->status, 200);
+    assert_int_equal(request_path(f, "/ok", NULL)->status, 200);
     assert_sent(f, "User-Agent: Alertmanager/0.34.0\r\n");
     assert_not_sent(f, "Accept");
     assert_not_sent(f, "Authorization");
@@ -148,19 +150,19 @@ static void basic_auth_is_sent(void **state)
     char *file = folder_file(f->dir, "password");
 
     c.basic_auth = &basic;
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Basic YWw6c2VzYW1lOiBvcGVu\r\n");
     write_file(file, "  x\n");
     basic = (struct basic_auth){.username = STR("al"), .password_file = str_from(file)};
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Basic YWw6eA==\r\n");
     basic = (struct basic_auth){0}; /* Both the username and the password are optional. */
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Basic Og==\r\n");
     free(file);
 }
 
-static void credentials_of_a_file_are_read_for_each_request(void **state)
+static void credentials_file_is_read_for_each_request(void **state)
 {
     struct fixture *f = *state;
     char *file = folder_file(f->dir, "token");
@@ -170,36 +172,36 @@ static void credentials_of_a_file_are_read_for_each_request(void **state)
 
     c.authorization = &z;
     write_file(file, "one\n");
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Token one\r\n");
     write_file(file, "two\n");
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Token two\r\n");
     unlink(file);
-    got = ask(f, "/ok", &c);
+    got = request_path(f, "/ok", &c);
     assert_int_equal(got->outcome, CLIENT_FAILED);
     assert_non_null(strstr(got->error, "authorization: credentials_file"));
     assert_int_equal(f->seen.n, 0);
     write_file(file, "evil\r\nX-Injected: 1");
-    got = ask(f, "/ok", &c);
+    got = request_path(f, "/ok", &c);
     assert_int_equal(got->outcome, CLIENT_FAILED);
     assert_null(strstr(got->error, "evil")); /* The error must not leak the secret. */
     assert_int_equal(f->seen.n, 0);
     free(file);
 }
 
-static void empty_credentials_leave_the_type(void **state)
+static void empty_credentials_send_only_the_type(void **state)
 {
     struct authorization z = {.type = STR("Bearer")};
     struct http_config c = defaults();
     struct fixture *f = *state;
 
     c.authorization = &z;
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "Authorization: Bearer\r\n");
 }
 
-static void a_header_of_the_send_stands_before_http_config(void **state)
+static void request_credentials_override_http_config(void **state)
 {
     static const struct client_header own = {STR_INIT("Authorization"), STR_INIT("GenieKey k")};
     struct authorization z = {.type = STR("Bearer"), .credentials = STR("x")};
@@ -218,7 +220,7 @@ static void a_header_of_the_send_stands_before_http_config(void **state)
     assert_sent(f, "Authorization: GenieKey k\r\n");
     assert_not_sent(f, "Bearer");
     (void)snprintf(url, sizeof(url), "http://a:b@127.0.0.1:%u/ok", raw_server_port(f->server));
-    ask_url(f, url, &c); /* Credentials in the URL also override http_config. */
+    request_url(f, url, &c); /* Credentials in the URL also override http_config. */
     assert_sent(f, "Authorization: Basic YTpi\r\n");
     assert_not_sent(f, "Bearer");
 }
@@ -234,12 +236,12 @@ static void http_headers_are_added(void **state)
 
     c.headers = (struct config_map){.keys = keys, .v = &h, .n = 1};
     write_file(file, "four\n");
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_sent(f, "X-Team: one\r\nX-Team: two\r\nX-Team: three\r\nX-Team: four\r\n");
     free(file);
 }
 
-static void a_reference_fails_the_request(void **state)
+static void secret_reference_fails_the_request(void **state)
 {
     struct basic_auth basic = {.password_ref = STR("vault")};
     struct authorization z = {.type = STR("Bearer"), .credentials_ref = STR("vault")};
@@ -250,7 +252,7 @@ static void a_reference_fails_the_request(void **state)
     cs[1].authorization = &z;
     cs[2].tls.ca_ref = STR("vault");
     for (size_t i = 0; i < ARRAY_SIZE(cs); i++) {
-        const struct asked *got = ask(f, "/ok", &cs[i]);
+        const struct asked *got = request_path(f, "/ok", &cs[i]);
 
         assert_int_equal(got->outcome, i == 2 ? CLIENT_TLS : CLIENT_FAILED);
         assert_non_null(strstr(got->error, "there is no secret store"));
@@ -258,21 +260,22 @@ static void a_reference_fails_the_request(void **state)
     }
 }
 
-static void what_templates_make_of_urls_is_escaped(void **state)
+static void unsafe_characters_in_urls_are_escaped(void **state)
 {
     struct client_request r = {
         .id = 1, .receiver = true, .timeout_ms = 1000, .url = STR("http://127.0.0.1/a\r\nX: y")};
     struct fixture *f = *state;
     struct err err;
 
-    assert_int_equal(ask(f, "/ok Disk \xc3\xbc {\"a\"}?q=a b&p=100%25#x y", NULL)->status, 200);
+    assert_int_equal(request_path(f, "/ok Disk \xc3\xbc {\"a\"}?q=a b&p=100%25#x y", NULL)->status,
+                     200);
     assert_sent(f, "POST /ok%20Disk%20%C3%BC%20%7B%22a%22%7D?q=a%20b&p=100%25 HTTP/1.1\r\n");
     assert_int_equal(client_send(f->asker->client, &r, &err), -EINVAL);
     r.url = STR("http://127.0.0.1 .example/");
     assert_int_equal(client_send(f->asker->client, &r, &err), -EINVAL);
 }
 
-static void names_beyond_ascii_are_found(void **state)
+static void international_host_names_use_punycode(void **state)
 {
     struct fixture *f = *state;
     char url[80];
@@ -299,12 +302,12 @@ static void equal_settings_share_connections(void **state)
     c.authorization = &a;
     d.authorization = &b; /* Equal settings in a different object, as after a reload. */
     for (int i = 0; i < 10; i++) {
-        ask(f, "/ok", &c);
-        ask(f, "/ok", &d);
+        request_path(f, "/ok", &c);
+        request_path(f, "/ok", &d);
     }
     assert_int_equal(raw_server_connections(f->server), 1);
     e.enable_http2 = false; /* Different settings need a separate connection. */
-    ask(f, "/ok", &e);
+    request_path(f, "/ok", &e);
     assert_int_equal(raw_server_connections(f->server), 2);
 }
 
@@ -327,7 +330,7 @@ static void redirects_are_followed(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got = ask(f, cases[i].path, &c);
+        const struct asked *got = request_path(f, cases[i].path, &c);
 
         assert_int_equal(got->outcome, CLIENT_OK);
         assert_int_equal(got->status, 200);
@@ -341,32 +344,32 @@ static void redirects_are_followed(void **state)
 /* A 302 to the same path on another origin, such as from http to https, means that the message has
  * not been processed, so the client repeats the POST. A 302 to a different path points to the
  * response, and is followed with a GET. */
-static void who_is_elsewhere_gets_the_message_there(void **state)
+static void redirect_to_the_same_path_repeats_the_post(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
     const struct asked *got;
 
-    f->moved_to = raw_server_port(f->other);
-    got = ask(f, "/moved?a=b", &c);
+    f->redirect_port = raw_server_port(f->other);
+    got = request_path(f, "/moved?a=b", &c);
     assert_int_equal(got->status, 200);
     assert_false(got->elsewhere);
     assert_non_null(strstr(f->seen_other.p, "POST /moved/?a=b HTTP/1.1\r\n"));
     assert_non_null(strstr(f->seen_other.p, "hello"));
 }
 
-static void a_redirect_that_is_not_followed_is_the_answer(void **state)
+static void unfollowed_redirect_is_returned_as_the_response(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
 
-    assert_int_equal(ask(f, "/nowhere", &c)->status, 302);
-    assert_int_equal(ask(f, "/move/304//ok", &c)->status, 304);
+    assert_int_equal(request_path(f, "/nowhere", &c)->status, 302);
+    assert_int_equal(request_path(f, "/move/304//ok", &c)->status, 304);
     c.follow_redirects = false;
-    assert_int_equal(ask(f, "/move/302//ok", &c)->status, 302);
+    assert_int_equal(request_path(f, "/move/302//ok", &c)->status, 302);
 }
 
-static void a_loop_of_redirects_ends(void **state)
+static void redirect_loop_stops_after_ten_hops(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
@@ -378,18 +381,18 @@ static void a_loop_of_redirects_ends(void **state)
     for (int i = 0; i < 11; i++)
         buf_add_fmt(&path, "/move/307/");
     buf_add_fmt(&path, "/ok");
-    got = ask(f, path.p, &c);
+    got = request_path(f, path.p, &c);
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
     assert_string_equal(got->error, "stopped after 10 redirects");
     assert_int_equal(raw_server_requests(f->server), 11);
-    got = ask(f, path.p + strlen("/move/307/"), &c); /* Ten redirects are allowed. */
+    got = request_path(f, path.p + strlen("/move/307/"), &c); /* Ten redirects are allowed. */
     assert_int_equal(got->status, 200);
     asker_stats(f->asker, &stats);
     assert_int_equal(stats.redirects, 20);
     buf_clear(&path);
 }
 
-static void credentials_stay_with_their_host(void **state)
+static void credentials_are_not_redirected_to_another_host(void **state)
 {
     struct str values[] = {STR("open")}, secrets[] = {STR("hidden")}, keys[] = {STR("X-Team")};
     struct http_header h = {.values = {values, 1}, .secrets = {secrets, 1}};
@@ -403,7 +406,7 @@ static void credentials_stay_with_their_host(void **state)
     (void)snprintf(path, sizeof(path), "/move/307/http://127.0.0.1:%u/ok",
                    raw_server_port(f->other));
     /* Another port on the same host gets the credentials. */
-    assert_int_equal(ask(f, path, &c)->status, 200);
+    assert_int_equal(request_path(f, path, &c)->status, 200);
     assert_non_null(strstr(f->seen_other.p, "Bearer sesame"));
     (void)snprintf(path, sizeof(path),
                    "/move/307/http://localhost:%u/move/307/"
@@ -411,7 +414,7 @@ static void credentials_stay_with_their_host(void **state)
                    raw_server_port(f->other), raw_server_port(f->other));
     /* After a redirect to another host, credentials are not sent even if a later redirect returns
      * to the original host. */
-    assert_int_equal(ask(f, path, &c)->status, 200);
+    assert_int_equal(request_path(f, path, &c)->status, 200);
     assert_non_null(strstr(f->seen_other.p, "POST /ok"));
     assert_null(strstr(f->seen_other.p, "sesame"));
     assert_null(strstr(f->seen_other.p, "hidden"));
@@ -419,7 +422,7 @@ static void credentials_stay_with_their_host(void **state)
     assert_sent(f, "sesame");
 }
 
-static void a_redirect_leads_to_http_only(void **state)
+static void redirects_to_non_http_urls_are_rejected(void **state)
 {
     static const char *const targets[] = {"/move/302/file:///etc/passwd",
                                           "/move/302/gopher://127.0.0.1:1/",
@@ -428,7 +431,7 @@ static void a_redirect_leads_to_http_only(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-        const struct asked *got = ask(f, targets[i], &c);
+        const struct asked *got = request_path(f, targets[i], &c);
 
         assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
         assert_string_equal(got->error,
@@ -437,13 +440,14 @@ static void a_redirect_leads_to_http_only(void **state)
     }
 }
 
-static void what_breaks_after_a_redirect_may_have_arrived(void **state)
+static void failure_after_a_redirect_counts_as_possibly_delivered(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
 
-    assert_int_equal(ask(f, "/move/302/http://127.0.0.1:1/", &c)->outcome, CLIENT_SENT_UNKNOWN);
-    assert_int_equal(ask(f, "/move/302//close", &c)->outcome, CLIENT_SENT_UNKNOWN);
+    assert_int_equal(request_path(f, "/move/302/http://127.0.0.1:1/", &c)->outcome,
+                     CLIENT_SENT_UNKNOWN);
+    assert_int_equal(request_path(f, "/move/302//close", &c)->outcome, CLIENT_SENT_UNKNOWN);
 }
 
 /* ---- Allowed and denied destinations ---- */
@@ -458,20 +462,20 @@ static void destinations_are_checked_at_every_hop(void **state)
 
     assert_int_equal(networks_parse(&f->destinations.deny, STR("10.0.0.0/8,127.0.0.2/32"), &err),
                      0);
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
-    got = ask_url(f, "http://10.1.2.3:8080/", &c);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
+    got = request_url(f, "http://10.1.2.3:8080/", &c);
     assert_int_equal(got->outcome, CLIENT_CONNECT);
     assert_string_equal(got->error, "the destination 10.1.2.3 is in --receivers.deny-networks");
-    got = ask(f, "/move/307/http://127.0.0.2:1/", &c);
+    got = request_path(f, "/move/307/http://127.0.0.2:1/", &c);
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
     assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
-    got = ask(f, "/move/307/http://[::ffff:127.0.0.2]:1/", &c);
+    got = request_path(f, "/move/307/http://[::ffff:127.0.0.2]:1/", &c);
     assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
     asker_stats(f->asker, &stats);
     assert_int_equal(stats.refused_destinations, 3);
 }
 
-static void names_are_checked_by_what_they_resolve_to(void **state)
+static void host_names_are_checked_by_their_resolved_addresses(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
@@ -480,32 +484,32 @@ static void names_are_checked_by_what_they_resolve_to(void **state)
 
     assert_int_equal(networks_parse(&f->destinations.deny, STR("127.0.0.0/8, ::1"), &err), 0);
     (void)snprintf(url, sizeof(url), "http://localhost:%u/ok", raw_server_port(f->server));
-    assert_int_equal(ask_url(f, url, &c)->outcome, CLIENT_CONNECT);
+    assert_int_equal(request_url(f, url, &c)->outcome, CLIENT_CONNECT);
     (void)snprintf(url, sizeof(url), "http://0.0.0.0:%u/ok", raw_server_port(f->server));
-    assert_int_equal(ask_url(f, url, &c)->outcome, CLIENT_CONNECT);
+    assert_int_equal(request_url(f, url, &c)->outcome, CLIENT_CONNECT);
     assert_int_equal(raw_server_connections(f->server), 0);
     (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/ok", raw_server_port(f->server));
     assert_int_equal(asker_ask(f->asker, (struct client_request){.url = str_from(url)})->status,
                      200); /* The deny list applies only to requests to receivers. */
 }
 
-static void only_what_is_allowed_is_reached(void **state)
+static void allow_list_blocks_all_other_destinations(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
     struct err err;
 
     assert_int_equal(networks_parse(&f->destinations.allow, STR("192.0.2.0/24"), &err), 0);
-    assert_string_equal(ask(f, "/ok", &c)->error,
+    assert_string_equal(request_path(f, "/ok", &c)->error,
                         "the destination 127.0.0.1 is not in --receivers.allow-networks");
     assert_int_equal(networks_parse(&f->destinations.allow, STR("127.0.0.1"), &err), 0);
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
 }
 
 /* ---- Dead connections ---- */
 
 /* Returns the client-side file descriptor of the only connection to the port. */
-static int connected_to(unsigned port)
+static int find_connection(unsigned port)
 {
     for (int fd = 0; fd < 1024; fd++) {
         struct sockaddr_in peer = {0};
@@ -530,42 +534,42 @@ static int tcp_option(int fd, int name)
 
 /* Checks the socket options that make the kernel detect a dead connection. Without them, a request
  * would wait for its full timeout. */
-static void a_path_that_is_gone_is_noticed_within_a_minute(void **state)
+static void dead_connection_is_detected_within_a_minute(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
     int fd;
 
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
-    fd = connected_to(raw_server_port(f->server));
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
+    fd = find_connection(raw_server_port(f->server));
     assert_in_range(tcp_option(fd, TCP_USER_TIMEOUT), 10000, 30000);
     assert_in_range(tcp_option(fd, TCP_KEEPIDLE) + tcp_option(fd, TCP_KEEPINTVL), 10, 30);
 }
 
 struct stall {
     unsigned port;
-    int unacknowledged_ms; /* TCP_USER_TIMEOUT of the connection that carried the request. */
+    int user_timeout_ms; /* TCP_USER_TIMEOUT of the connection that carried the request. */
 };
 
-static bool note_limit(struct str request UNUSED, struct buf *reply UNUSED, void *arg)
+static bool record_user_timeout(struct str request UNUSED, struct buf *reply UNUSED, void *arg)
 {
     struct stall *s = arg;
 
-    s->unacknowledged_ms = tcp_option(connected_to(s->port), TCP_USER_TIMEOUT);
+    s->user_timeout_ms = tcp_option(find_connection(s->port), TCP_USER_TIMEOUT);
     return false;
 }
 
 /* A large request must not use TCP_USER_TIMEOUT, because Linux would then abort the connection to a
  * receiver that is reachable but slow to read. */
-static void a_receiver_that_does_not_read_yet_is_waited_for(void **state)
+static void large_request_waits_for_a_slow_reader(void **state)
 {
     static char large[KIB(40)];
     struct http_config c = defaults();
     struct fixture *f = *state;
-    struct stall s = {.port = raw_server_port(f->server), .unacknowledged_ms = -1};
+    struct stall s = {.port = raw_server_port(f->server), .user_timeout_ms = -1};
 
     memset(large, 'x', sizeof(large));
-    raw_server_answer(f->server, note_limit, &s);
+    raw_server_answer(f->server, record_user_timeout, &s);
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/ok", s.port);
     for (unsigned i = 1; i <= 2; i++) {
         /* Each large request gets a new connection, because a reused one might be dead. */
@@ -576,18 +580,18 @@ static void a_receiver_that_does_not_read_yet_is_waited_for(void **state)
                                                         .body = {large, sizeof(large)}});
 
         assert_int_equal(got->status, 200);
-        assert_int_equal(s.unacknowledged_ms, 0);
+        assert_int_equal(s.user_timeout_ms, 0);
         assert_int_equal(raw_server_connections(f->server), i);
     }
     /* A small request does not reuse the connection of a large one. */
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
-    assert_in_range(s.unacknowledged_ms, 10000, 30000);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
+    assert_in_range(s.user_timeout_ms, 10000, 30000);
     assert_int_equal(raw_server_connections(f->server), 3);
 }
 
 /* ---- Proxies ---- */
 
-static void a_proxy_is_asked_for_everything(void **state)
+static void requests_use_the_configured_proxy(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
@@ -596,19 +600,19 @@ static void a_proxy_is_asked_for_everything(void **state)
     (void)snprintf(proxy, sizeof(proxy), "http://user:pass%%20word@127.0.0.1:%u",
                    raw_server_port(f->other));
     c.proxy.url = str_from(proxy);
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_int_equal(f->seen.n, 0);
     assert_non_null(strstr(f->seen_other.p, "POST http://127.0.0.1:"));
     assert_non_null(strstr(f->seen_other.p, "Proxy-Authorization: Basic dXNlcjpwYXNzIHdvcmQ="));
     /* If no_proxy is set, loopback addresses always bypass the proxy. */
     c.proxy.no_proxy = STR("example.org");
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_int_equal(f->seen_other.n, 0);
     assert_sent(f, "POST /ok");
     assert_not_sent(f, "Proxy");
 }
 
-static void https_goes_through_connect(void **state)
+static void https_uses_a_connect_tunnel(void **state)
 {
     struct str values[] = {STR("k1"), STR("k2")}, keys[] = {STR("x-ProxyKey")};
     struct str_list lists[] = {{values, 2}};
@@ -621,26 +625,26 @@ static void https_goes_through_connect(void **state)
     c.proxy.url = str_from(proxy);
     c.proxy.connect_header = (struct config_map){.keys = keys, .v = lists, .n = 1};
     /* The mock proxy replies with plain text instead of TLS, so the request fails. */
-    got = ask_url(f, "https://hooks.example/secret-path", &c);
+    got = request_url(f, "https://hooks.example/secret-path", &c);
     assert_true(got->outcome == CLIENT_TLS || got->outcome == CLIENT_CONNECT);
     assert_int_equal(got->status, 0);
     assert_non_null(strstr(f->seen_other.p, "CONNECT hooks.example:443 HTTP/1.1\r\n"));
     assert_non_null(strstr(f->seen_other.p, "x-ProxyKey: k1\r\nx-ProxyKey: k2\r\n"));
     assert_null(strstr(f->seen_other.p, "secret-path"));
-    assert_int_equal(ask(f, "/ok", &c)->status, 200);
+    assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     assert_null(strstr(f->seen_other.p, "x-ProxyKey")); /* The header is sent only with CONNECT. */
 }
 
-static bool refuse(struct str request, struct buf *reply, void *arg)
+static bool reply_with_text(struct str request, struct buf *reply, void *arg)
 {
     (void)request;
     buf_add_str(reply, str_from(arg));
     return true;
 }
 
-static void a_proxy_that_refuses_has_sent_nothing(void **state)
+static void proxy_rejection_counts_as_unsent(void **state)
 {
-    static char refused[] = "HTTP/1.1 407 No\r\nContent-Length: 0\r\n\r\n";
+    static char auth_required[] = "HTTP/1.1 407 No\r\nContent-Length: 0\r\n\r\n";
     static char garbage[] = "\x16\x03\x01 what?\r\n\r\n\r\n\r\nSSH-2.0\r\n";
     struct http_config c = defaults();
     struct fixture *f = *state;
@@ -649,11 +653,11 @@ static void a_proxy_that_refuses_has_sent_nothing(void **state)
 
     (void)snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", raw_server_port(f->other));
     c.proxy.url = str_from(proxy);
-    raw_server_answer(f->other, refuse, refused);
-    got = ask_url(f, "https://hooks.example/", &c);
+    raw_server_answer(f->other, reply_with_text, auth_required);
+    got = request_url(f, "https://hooks.example/", &c);
     assert_int_equal(got->outcome, CLIENT_CONNECT);
     assert_int_equal(got->status, 0);
-    raw_server_answer(f->other, refuse, garbage);
+    raw_server_answer(f->other, reply_with_text, garbage);
     got = asker_ask(f->asker, (struct client_request){.url = STR("https://hooks.example/"),
                                                       .receiver = true,
                                                       .http = &c,
@@ -662,7 +666,7 @@ static void a_proxy_that_refuses_has_sent_nothing(void **state)
     assert_true(got->outcome != CLIENT_OK && got->outcome != CLIENT_SENT_UNKNOWN);
 }
 
-static void a_proxy_is_no_way_around_the_networks(void **state)
+static void proxy_does_not_bypass_the_deny_list(void **state)
 {
     static const char *const urls[] = {"http://10.0.0.1/", "http://167772161/",
                                        "http://0xa000001/"};
@@ -675,28 +679,28 @@ static void a_proxy_is_no_way_around_the_networks(void **state)
     (void)snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", raw_server_port(f->other));
     c.proxy.url = str_from(proxy);
     for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
-        assert_string_equal(ask_url(f, urls[i], &c)->error,
+        assert_string_equal(request_url(f, urls[i], &c)->error,
                             "the destination 10.0.0.1 is in --receivers.deny-networks");
         assert_int_equal(f->seen_other.n, 0);
     }
     c.proxy.url = STR("http://10.0.0.9:3128"); /* The deny list also applies to the proxy itself. */
-    assert_string_equal(ask(f, "/ok", &c)->error,
+    assert_string_equal(request_path(f, "/ok", &c)->error,
                         "the destination 10.0.0.9 is in --receivers.deny-networks");
 }
 
-static void a_proxy_of_another_kind_is_refused(void **state)
+static void unsupported_proxy_scheme_is_rejected(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
 
     c.proxy.url = STR("ftp://user:pass@127.0.0.1:1");
-    assert_string_equal(ask(f, "/ok", &c)->error,
+    assert_string_equal(request_path(f, "/ok", &c)->error,
                         "the proxy's URL is neither http, https, socks5 nor socks5h");
 }
 
 /* ---- Limits ---- */
 
-static bool endless_headers(struct str request, struct buf *reply, void *arg)
+static bool reply_with_endless_headers(struct str request, struct buf *reply, void *arg)
 {
     (void)request;
     (void)arg;
@@ -706,19 +710,19 @@ static bool endless_headers(struct str request, struct buf *reply, void *arg)
     return true;
 }
 
-static void headers_that_do_not_end_are_cut_off(void **state)
+static void oversized_response_headers_are_rejected(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
     const struct asked *got;
 
-    raw_server_answer(f->server, endless_headers, NULL);
-    got = ask(f, "/ok", &c);
+    raw_server_answer(f->server, reply_with_endless_headers, NULL);
+    got = request_path(f, "/ok", &c);
     assert_int_equal(got->outcome, CLIENT_TOO_LARGE);
     assert_string_equal(got->error, "the answer's headers are longer than allowed");
 }
 
-static bool unfinished(struct str request, struct buf *reply, void *arg)
+static bool reply_with_partial_body(struct str request, struct buf *reply, void *arg)
 {
     (void)request;
     (void)arg;
@@ -726,12 +730,12 @@ static bool unfinished(struct str request, struct buf *reply, void *arg)
     return true;
 }
 
-static void an_answer_that_does_not_end_is_not_waited_for(void **state)
+static void incomplete_response_times_out(void **state)
 {
     struct fixture *f = *state;
     const struct asked *got;
 
-    raw_server_answer(f->server, unfinished, NULL);
+    raw_server_answer(f->server, reply_with_partial_body, NULL);
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/", raw_server_port(f->server));
     got = asker_ask(f->asker, (struct client_request){.url = str_from(f->url),
                                                       .receiver = true,
@@ -741,7 +745,7 @@ static void an_answer_that_does_not_end_is_not_waited_for(void **state)
     assert_true(got->timed_out);
 }
 
-static void a_hung_receiver_delays_no_other(void **state)
+static void hung_receiver_does_not_delay_other_receivers(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
@@ -771,36 +775,36 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_plain_request_has_no_more_than_it_needs),
+        TEST(default_request_has_no_extra_headers),
         TEST(basic_auth_is_sent),
-        TEST(credentials_of_a_file_are_read_for_each_request),
-        TEST(empty_credentials_leave_the_type),
-        TEST(a_header_of_the_send_stands_before_http_config),
+        TEST(credentials_file_is_read_for_each_request),
+        TEST(empty_credentials_send_only_the_type),
+        TEST(request_credentials_override_http_config),
         TEST(http_headers_are_added),
-        TEST(a_reference_fails_the_request),
-        TEST(what_templates_make_of_urls_is_escaped),
-        TEST(names_beyond_ascii_are_found),
+        TEST(secret_reference_fails_the_request),
+        TEST(unsafe_characters_in_urls_are_escaped),
+        TEST(international_host_names_use_punycode),
         TEST(equal_settings_share_connections),
         TEST(redirects_are_followed),
-        TEST(who_is_elsewhere_gets_the_message_there),
-        TEST(a_redirect_that_is_not_followed_is_the_answer),
-        TEST(a_loop_of_redirects_ends),
-        TEST(credentials_stay_with_their_host),
-        TEST(a_redirect_leads_to_http_only),
-        TEST(what_breaks_after_a_redirect_may_have_arrived),
+        TEST(redirect_to_the_same_path_repeats_the_post),
+        TEST(unfollowed_redirect_is_returned_as_the_response),
+        TEST(redirect_loop_stops_after_ten_hops),
+        TEST(credentials_are_not_redirected_to_another_host),
+        TEST(redirects_to_non_http_urls_are_rejected),
+        TEST(failure_after_a_redirect_counts_as_possibly_delivered),
         TEST(destinations_are_checked_at_every_hop),
-        TEST(names_are_checked_by_what_they_resolve_to),
-        TEST(only_what_is_allowed_is_reached),
-        TEST(a_path_that_is_gone_is_noticed_within_a_minute),
-        TEST(a_receiver_that_does_not_read_yet_is_waited_for),
-        TEST(a_proxy_is_asked_for_everything),
-        TEST(https_goes_through_connect),
-        TEST(a_proxy_that_refuses_has_sent_nothing),
-        TEST(a_proxy_is_no_way_around_the_networks),
-        TEST(a_proxy_of_another_kind_is_refused),
-        TEST(headers_that_do_not_end_are_cut_off),
-        TEST(an_answer_that_does_not_end_is_not_waited_for),
-        TEST(a_hung_receiver_delays_no_other),
+        TEST(host_names_are_checked_by_their_resolved_addresses),
+        TEST(allow_list_blocks_all_other_destinations),
+        TEST(dead_connection_is_detected_within_a_minute),
+        TEST(large_request_waits_for_a_slow_reader),
+        TEST(requests_use_the_configured_proxy),
+        TEST(https_uses_a_connect_tunnel),
+        TEST(proxy_rejection_counts_as_unsent),
+        TEST(proxy_does_not_bypass_the_deny_list),
+        TEST(unsupported_proxy_scheme_is_rejected),
+        TEST(oversized_response_headers_are_rejected),
+        TEST(incomplete_response_times_out),
+        TEST(hung_receiver_does_not_delay_other_receivers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

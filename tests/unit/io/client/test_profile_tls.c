@@ -65,7 +65,7 @@ static struct http_config defaults(void)
     return (struct http_config){.follow_redirects = true, .enable_http2 = true};
 }
 
-static char *pem_of(X509 *cert, EVP_PKEY *key)
+static char *to_pem(X509 *cert, EVP_PKEY *key)
 {
     BIO *bio = BIO_new(BIO_s_mem());
     char *p, *text;
@@ -81,7 +81,7 @@ static char *pem_of(X509 *cert, EVP_PKEY *key)
     return text;
 }
 
-static const struct asked *ask(struct fixture *f, const struct http_config *c)
+static const struct asked *send_and_wait(struct fixture *f, const struct http_config *c)
 {
     char url[64];
 
@@ -95,29 +95,30 @@ static void servers_are_verified_by_ca_and_server_name(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
-    char *ca = pem_of(f->ca.cert, NULL);
+    char *ca = to_pem(f->ca.cert, NULL);
     const struct asked *got;
 
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS); /* The system does not trust the test CA. */
+    assert_int_equal(send_and_wait(f, &c)->outcome,
+                     CLIENT_TLS); /* The system does not trust the test CA. */
     c.tls.ca = str_from(ca);
-    got = ask(f, &c); /* The certificate is not valid for 127.0.0.1. */
+    got = send_and_wait(f, &c); /* The certificate is not valid for 127.0.0.1. */
     assert_int_equal(got->outcome, CLIENT_TLS);
     assert_null(strstr(got->error, "https://"));
     c.tls.server_name = STR("hooks.example");
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     c.tls.server_name = STR("other.example");
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
     c.tls.server_name = STR("127.0.0.1");
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
     c.tls = (struct tls_config){.insecure_skip_verify = true};
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     free(ca);
 }
 
 /* The system CAs can change, so they are loaded again for each new connection. The test selects
  * them with SSL_CERT_FILE and SSL_CERT_DIR. */
-static void the_systems_cas_are_found_as_go_finds_them(void **state)
+static void system_cas_are_located_as_in_go(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
@@ -129,14 +130,14 @@ static void the_systems_cas_are_found_as_go_finds_them(void **state)
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
     c.tls.server_name = STR("hooks.example");
     test_cert_write(ca, &f->ca);
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
     setenv("SSL_CERT_FILE", ca, 1);
-    assert_string_equal(ask(f, &c)->error, "");
+    assert_string_equal(send_and_wait(f, &c)->error, "");
     c.enable_http2 = false; /* Changing a setting forces a new connection. */
     setenv("SSL_CERT_FILE", "/nowhere", 1);
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
     setenv("SSL_CERT_DIR", list.p, 1);
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     unsetenv("SSL_CERT_FILE");
     unsetenv("SSL_CERT_DIR");
     free(ca);
@@ -145,14 +146,14 @@ static void the_systems_cas_are_found_as_go_finds_them(void **state)
 }
 
 /* As in Go, the valid certificates in a CA bundle are used even if others cannot be parsed. */
-static void damaged_certificates_of_a_ca_are_passed_over(void **state)
+static void corrupt_certificates_in_a_ca_bundle_are_skipped(void **state)
 {
     static const char *const damaged[] = {
         "-----BEGIN CERTIFICATE-----\nbm9uc2Vuc2U=\n-----END CERTIFICATE-----\n",
         "-----BEGIN CERTIFICATE-----\n!!!\n-----END CERTIFICATE-----\n",
     };
     struct fixture *f = *state;
-    char *ca = pem_of(f->ca.cert, NULL);
+    char *ca = to_pem(f->ca.cert, NULL);
     struct arena *a = arena_new(0);
 
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
@@ -161,9 +162,9 @@ static void damaged_certificates_of_a_ca_are_passed_over(void **state)
 
         c.tls.server_name = STR("hooks.example");
         c.tls.ca = arena_fmt(a, "%s%s", ca, damaged[i]);
-        assert_int_equal(ask(f, &c)->status, 200);
+        assert_int_equal(send_and_wait(f, &c)->status, 200);
         c.tls.ca = arena_fmt(a, "%s%s", damaged[i], ca);
-        assert_int_equal(ask(f, &c)->status, 200);
+        assert_int_equal(send_and_wait(f, &c)->status, 200);
     }
     arena_free(a);
     free(ca);
@@ -181,17 +182,17 @@ static int on_sni(SSL *ssl, int *alert, void *arg)
 static int on_alpn(SSL *ssl, const unsigned char **out, unsigned char *out_n,
                    const unsigned char *in, unsigned in_n, void *arg)
 {
-    static const unsigned char ours[] = "\x08http/1.1";
+    static const unsigned char supported[] = "\x08http/1.1";
 
     (void)ssl;
     buf_add(arg, in, in_n);
-    return SSL_select_next_proto((unsigned char **)(uintptr_t)out, out_n, ours, sizeof(ours) - 1,
-                                 in, in_n) == OPENSSL_NPN_NEGOTIATED
+    return SSL_select_next_proto((unsigned char **)(uintptr_t)out, out_n, supported,
+                                 sizeof(supported) - 1, in, in_n) == OPENSSL_NPN_NEGOTIATED
                ? SSL_TLSEXT_ERR_OK
                : SSL_TLSEXT_ERR_NOACK;
 }
 
-static void server_name_and_http2_are_asked_for_in_the_hello(void **state)
+static void client_hello_includes_server_name_and_http2(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
@@ -205,18 +206,18 @@ static void server_name_and_http2_are_asked_for_in_the_hello(void **state)
     SSL_CTX_set_alpn_select_cb(ctx, on_alpn, &protocols);
     f->server = raw_server_new(loop_base(f->asker->loop), ctx);
     c.tls = (struct tls_config){.insecure_skip_verify = true, .server_name = STR("hooks.example")};
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     assert_string_equal(names.p, "hooks.example;");
     assert_true(str_contains(buf_str(&protocols), STR("\x02h2")));
     buf_reset(&protocols);
     c.enable_http2 = false;
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     assert_false(str_contains(buf_str(&protocols), STR("\x02h2")));
     buf_clear(&names);
     buf_clear(&protocols);
 }
 
-static void versions_are_bounds(void **state)
+static void min_and_max_tls_versions_are_enforced(void **state)
 {
     static const struct {
         int server_max, server_min;
@@ -241,15 +242,15 @@ static void versions_are_bounds(void **state)
         c.tls = (struct tls_config){.insecure_skip_verify = true,
                                     .min_version = str_from(cases[i].min),
                                     .max_version = str_from(cases[i].max)};
-        assert_int_equal(ask(f, &c)->outcome, cases[i].works ? CLIENT_OK : CLIENT_TLS);
+        assert_int_equal(send_and_wait(f, &c)->outcome, cases[i].works ? CLIENT_OK : CLIENT_TLS);
     }
 }
 
-static void bad_settings_have_words(void **state)
+static void invalid_settings_give_descriptive_errors(void **state)
 {
     struct fixture *f = *state;
-    char *missing = folder_file(f->dir, "missing"), *key = pem_of(NULL, f->server_cert.key),
-         *cert = pem_of(f->client_cert.cert, NULL);
+    char *missing = folder_file(f->dir, "missing"), *key = to_pem(NULL, f->server_cert.key),
+         *cert = to_pem(f->client_cert.cert, NULL);
     const struct {
         struct tls_config tls;
         const char *want;
@@ -268,7 +269,7 @@ static void bad_settings_have_words(void **state)
         const struct asked *got;
 
         c.tls = cases[i].tls;
-        got = ask(f, &c);
+        got = send_and_wait(f, &c);
         assert_int_equal(got->outcome, CLIENT_TLS);
         assert_int_equal(strncmp(got->error, cases[i].want, strlen(cases[i].want)), 0);
     }
@@ -277,14 +278,14 @@ static void bad_settings_have_words(void **state)
     free(cert);
 }
 
-static void certificates_are_read_again_when_they_change(void **state)
+static void certificates_are_reloaded_when_they_change(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
     char *cert = folder_file(f->dir, "c.pem"), *key = folder_file(f->dir, "c.key");
-    struct test_cert stranger;
+    struct test_cert untrusted;
 
-    test_cert_make(&(struct test_cert_options){.common_name = "stranger"}, NULL, &stranger);
+    test_cert_make(&(struct test_cert_options){.common_name = "stranger"}, NULL, &untrusted);
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, true));
     /* In TLS 1.2, a rejected client certificate fails the handshake itself. */
     c.tls = (struct tls_config){.insecure_skip_verify = true,
@@ -293,26 +294,26 @@ static void certificates_are_read_again_when_they_change(void **state)
                                 .key_file = str_from(key)};
     test_cert_write(cert, &f->client_cert);
     test_key_write(key, &f->client_cert);
-    assert_int_equal(ask(f, &c)->status, 200);
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     assert_int_equal(raw_server_connections(f->server), 1);
-    test_cert_write(cert, &stranger);
-    test_key_write(key, &stranger);
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
+    test_cert_write(cert, &untrusted);
+    test_key_write(key, &untrusted);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
     test_cert_write(cert, &f->client_cert);
     test_key_write(key, &f->client_cert);
-    assert_int_equal(ask(f, &c)->status, 200);
+    assert_int_equal(send_and_wait(f, &c)->status, 200);
     unlink(key);
     /* A missing key file fails the request even though a connection is still open. */
-    assert_int_equal(ask(f, &c)->outcome, CLIENT_TLS);
-    test_cert_clear(&stranger);
+    assert_int_equal(send_and_wait(f, &c)->outcome, CLIENT_TLS);
+    test_cert_clear(&untrusted);
     free(cert);
     free(key);
 }
 
 /* Checks only the TLS options, because OpenSSL, unlike GnuTLS, cannot run a server without secure
  * renegotiation (RFC 5746). */
-static void servers_without_secure_renegotiation_are_talked_to(void **state UNUSED)
+static void servers_without_secure_renegotiation_are_allowed(void **state UNUSED)
 {
     struct client_transports *set = client_transports_new();
     struct client_transport *t = client_transport_get(set, NULL, NULL, false);
@@ -328,32 +329,32 @@ static void servers_without_secure_renegotiation_are_talked_to(void **state UNUS
     client_transports_free(set);
 }
 
-static int take_http2_only(SSL *ssl UNUSED, const unsigned char **out, unsigned char *out_n,
-                           const unsigned char *in, unsigned in_n, void *arg)
+static int select_http2_only(SSL *ssl UNUSED, const unsigned char **out, unsigned char *out_n,
+                             const unsigned char *in, unsigned in_n, void *arg)
 {
     static const unsigned char http2[] = "\2h2";
-    unsigned *refused = arg;
+    unsigned *rejected = arg;
 
     if (SSL_select_next_proto((unsigned char **)(uintptr_t)out, out_n, http2, sizeof(http2) - 1, in,
                               in_n) == OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_OK;
-    ++*refused;
+    ++*rejected;
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
 /* The client sends large bodies over HTTP/1.1, but falls back to HTTP/2 if the receiver supports
  * nothing else. */
-static void http2_is_offered_to_who_takes_nothing_else(void **state)
+static void large_body_falls_back_to_http2_if_required(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
     SSL_CTX *ctx = server_ctx(f, false);
     char *body = xcalloc(1, KIB(100));
     char url[64];
-    unsigned refused = 0;
+    unsigned rejected = 0;
 
     memset(body, 'x', KIB(100));
-    SSL_CTX_set_alpn_select_cb(ctx, take_http2_only, &refused);
+    SSL_CTX_set_alpn_select_cb(ctx, select_http2_only, &rejected);
     f->server = raw_server_new(loop_base(f->asker->loop), ctx);
     c.tls.insecure_skip_verify = true;
     (void)snprintf(url, sizeof(url), "https://127.0.0.1:%u/ok", raw_server_port(f->server));
@@ -361,7 +362,7 @@ static void http2_is_offered_to_who_takes_nothing_else(void **state)
                                                 .receiver = true,
                                                 .http = &c,
                                                 .body = {.p = body, .n = KIB(100)}});
-    assert_int_equal(refused, 1);
+    assert_int_equal(rejected, 1);
     assert_int_equal(raw_server_connections(f->server), 2);
     /* The HTTP/2 request arrives, although the mock server cannot parse it. */
     assert_true(raw_server_requests(f->server) > 0);
@@ -373,14 +374,14 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(servers_are_verified_by_ca_and_server_name),
-        TEST(the_systems_cas_are_found_as_go_finds_them),
-        TEST(damaged_certificates_of_a_ca_are_passed_over),
-        TEST(server_name_and_http2_are_asked_for_in_the_hello),
-        TEST(versions_are_bounds),
-        cmocka_unit_test(servers_without_secure_renegotiation_are_talked_to),
-        TEST(http2_is_offered_to_who_takes_nothing_else),
-        TEST(bad_settings_have_words),
-        TEST(certificates_are_read_again_when_they_change),
+        TEST(system_cas_are_located_as_in_go),
+        TEST(corrupt_certificates_in_a_ca_bundle_are_skipped),
+        TEST(client_hello_includes_server_name_and_http2),
+        TEST(min_and_max_tls_versions_are_enforced),
+        cmocka_unit_test(servers_without_secure_renegotiation_are_allowed),
+        TEST(large_body_falls_back_to_http2_if_required),
+        TEST(invalid_settings_give_descriptive_errors),
+        TEST(certificates_are_reloaded_when_they_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,7 +52,7 @@ static int teardown(void **state)
 
 /* Returns the errors for a configuration in which receiver `a`, on line 3, has the given
  * http_config. `used` specifies whether that receiver counts as in use. */
-static const char *mistakes(const struct fixture *f, const char *http_config, bool used)
+static const char *config_errors(const struct fixture *f, const char *http_config, bool used)
 {
     struct str text = arena_fmt(f->arena,
                                 "route: {receiver: b}\nreceivers: [{name: b},\n"
@@ -77,7 +77,7 @@ static const char *mistakes(const struct fixture *f, const char *http_config, bo
 
 #define A "3: receiver \"a\": webhook[1]: http_config: "
 
-static void what_no_client_can_be_made_of_is_a_mistake(void **state)
+static void invalid_client_settings_are_configuration_errors(void **state)
 {
     static const struct {
         const char *http_config, *want;
@@ -93,15 +93,15 @@ static void what_no_client_can_be_made_of_is_a_mistake(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *got = mistakes(*state, cases[i].http_config, true);
+        const char *got = config_errors(*state, cases[i].http_config, true);
 
         if (strncmp(got, cases[i].want, strlen(cases[i].want)) != 0)
             fail_msg("%s: %s", cases[i].http_config, got);
-        assert_string_equal(mistakes(*state, cases[i].http_config, false), "");
+        assert_string_equal(config_errors(*state, cases[i].http_config, false), "");
     }
 }
 
-static void what_may_come_later_is_none(void **state)
+static void missing_files_that_are_read_per_request_are_allowed(void **state)
 {
     static const char *const cases[] = {
         "{tls_config: {ca_file: ca.pem, cert_file: ca.pem, key_file: ca.key}}",
@@ -113,14 +113,14 @@ static void what_may_come_later_is_none(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(mistakes(*state, cases[i], true), "");
+        assert_string_equal(config_errors(*state, cases[i], true), "");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_no_client_can_be_made_of_is_a_mistake),
-        cmocka_unit_test(what_may_come_later_is_none),
+        cmocka_unit_test(invalid_client_settings_are_configuration_errors),
+        cmocka_unit_test(missing_files_that_are_read_per_request_are_allowed),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -66,7 +66,7 @@ static int teardown(void **state)
 
 enum kind { CLEAR, IMPLICIT, STARTTLS };
 
-static void serve(struct fixture *f, enum kind kind)
+static void start_server(struct fixture *f, enum kind kind)
 {
     SSL_CTX *ctx = NULL;
 
@@ -90,17 +90,17 @@ static const struct asked *mail(struct fixture *f, const char *text)
 }
 
 #define SEEN(f) smtp_server_seen((f)->server)->p
-#define assert_said(f, text) assert_non_null(strstr(SEEN(f), (text)))
-#define assert_not_said(f, text) assert_null(strstr(SEEN(f), (text)))
+#define assert_sent(f, text) assert_non_null(strstr(SEEN(f), (text)))
+#define assert_not_sent(f, text) assert_null(strstr(SEEN(f), (text)))
 
 /* ---- SMTP commands and replies ---- */
 
-static void a_mail_is_handed_over(void **state)
+static void email_is_delivered(void **state)
 {
     struct fixture *f = *state;
     const struct asked *got;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     got = mail(f, "Subject: x\r\n\r\n.\r\n..two\r\na.b\r\n");
     assert_int_equal(got->outcome, CLIENT_OK);
     assert_int_equal(got->status, 250);
@@ -116,7 +116,7 @@ static void a_mail_is_handed_over(void **state)
                                  "QUIT\n");
 }
 
-static void smtputf8_is_for_mail_that_needs_it(void **state)
+static void smtputf8_is_used_only_when_needed(void **state)
 {
     static const struct {
         const char *from, *mail;
@@ -129,7 +129,7 @@ static void smtputf8_is_for_mail_that_needs_it(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, "EHLO", "250-here\r\n250 SMTPUTF8");
         f->mail.from = str_from(cases[i].from);
         assert_int_equal(mail(f, cases[i].mail)->status, 250);
@@ -138,20 +138,20 @@ static void smtputf8_is_for_mail_that_needs_it(void **state)
     }
 }
 
-static void helo_is_the_way_of_old_servers(void **state)
+static void helo_is_used_if_ehlo_is_not_supported(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "502 never heard of it");
     f->mail.hello = STR_EMPTY;
     assert_int_equal(mail(f, "x")->status, 250);
-    assert_said(f, "EHLO localhost\nHELO localhost\nMAIL FROM:<alerts@example.org>\n");
+    assert_sent(f, "EHLO localhost\nHELO localhost\nMAIL FROM:<alerts@example.org>\n");
 }
 
 /* If a server rejects the name "localhost", the client greets it again with its IP address. Some
  * servers reject the name at HELO, but most do so only at RCPT TO. */
-static void who_dislikes_localhost_is_greeted_by_address(void **state)
+static void rejected_localhost_greeting_is_retried_with_the_ip(void **state)
 {
     static const struct {
         const char *command, *answer;
@@ -166,39 +166,39 @@ static void who_dislikes_localhost_is_greeted_by_address(void **state)
     f->mail.hello = STR("localhost");
     f->mail.username = f->mail.password = STR("me");
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *said;
+        const char *second_greeting;
 
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, "EHLO", "501 no");
         smtp_server_answer(f->server, "EHLO [127.0.0.1]", "250-here\r\n250 AUTH PLAIN");
         smtp_server_answer(f->server, cases[i].command, cases[i].answer);
         assert_int_equal(mail(f, "x")->status, cases[i].status);
-        said = strstr(SEEN(f), "EHLO [127.0.0.1]\n");
-        assert_non_null(said);
+        second_greeting = strstr(SEEN(f), "EHLO [127.0.0.1]\n");
+        assert_non_null(second_greeting);
         /* The client retries only once, even if it fails again. */
-        assert_null(strstr(said + 1, "EHLO"));
+        assert_null(strstr(second_greeting + 1, "EHLO"));
     }
     f->mail.hello = STR("edge.example.org");
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "MAIL", "550 Invalid HELO name");
     assert_int_equal(mail(f, "x")->status, 550);
-    assert_not_said(f, "EHLO [");
+    assert_not_sent(f, "EHLO [");
 }
 
-static void who_knows_us_already_is_not_told_again(void **state)
+static void second_greeting_does_not_repeat_authentication(void **state)
 {
     struct fixture *f = *state;
 
     f->mail.hello = STR("localhost");
     f->mail.username = f->mail.password = STR("me");
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH PLAIN");
     smtp_server_answer(f->server, "RCPT", "550 bad helo for mail from outside");
     assert_int_equal(mail(f, "x")->status, 550);
-    assert_said(f, "EHLO [127.0.0.1]\nMAIL");
+    assert_sent(f, "EHLO [127.0.0.1]\nMAIL");
 }
 
-static void a_refusal_is_an_answer_with_its_code(void **state)
+static void rejection_is_returned_with_its_reply_code(void **state)
 {
     static const struct {
         const char *command, *answer;
@@ -213,31 +213,31 @@ static void a_refusal_is_an_answer_with_its_code(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct asked *got;
 
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, cases[i].answer);
         got = mail(f, "x");
         assert_int_equal(got->outcome, CLIENT_OK);
         assert_int_equal(got->status, cases[i].status);
     }
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "550 no");
     smtp_server_answer(f->server, "HELO", "550 no");
     assert_int_equal(mail(f, "x")->status, 550);
 }
 
-static void one_refused_recipient_keeps_the_mail_from_nobody_else(void **state)
+static void rejected_recipient_does_not_block_the_others(void **state)
 {
     struct fixture *f = *state;
     const struct asked *got;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "RCPT TO:<a", "550-5.1.1 \"a\"\r\n550 5.1.1 is nobody");
     got = mail(f, "x");
     assert_int_equal(got->outcome, CLIENT_OK);
     assert_int_equal(got->status, 250);
     assert_string_equal(got->body, "{\"refused\":[{\"to\":0,\"code\":550,\"text\":\"5.1.1 "
                                    "\\\"a\\\"\\n5.1.1 is nobody\"}],\"answer\":\"taken as 42\"}");
-    assert_said(f, "RCPT TO:<a@example.org>\nRCPT TO:<b@example.org>\nDATA\n");
+    assert_sent(f, "RCPT TO:<a@example.org>\nRCPT TO:<b@example.org>\nDATA\n");
     assert_int_equal(smtp_server_mails(f->server), 1);
     smtp_server_answer(f->server, "RCPT TO:<b", "553 what?");
     got = mail(f, "x");
@@ -253,7 +253,7 @@ static void one_refused_recipient_keeps_the_mail_from_nobody_else(void **state)
     assert_int_equal(smtp_server_mails(f->server), 2);
 }
 
-static void success_in_the_wrong_place_is_none(void **state)
+static void unexpected_or_malformed_reply_is_a_failure(void **state)
 {
     static const char *const cases[][2] = {
         {"DATA", "250 taken"}, {"MAIL", "354 go"},         {"RCPT", "220 hm"},
@@ -265,7 +265,7 @@ static void success_in_the_wrong_place_is_none(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct asked *got;
 
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i][0], cases[i][1]);
         got = mail(f, "x");
         assert_int_equal(got->outcome, CLIENT_FAILED);
@@ -274,7 +274,7 @@ static void success_in_the_wrong_place_is_none(void **state)
     }
 }
 
-static void what_was_lost_may_have_arrived_only_after_data(void **state)
+static void disconnect_is_possibly_delivered_only_after_data(void **state)
 {
     static const struct {
         const char *command;
@@ -286,7 +286,7 @@ static void what_was_lost_may_have_arrived_only_after_data(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, SMTP_SERVER_CLOSE);
         assert_int_equal(mail(f, "x")->outcome, cases[i].want);
     }
@@ -294,7 +294,7 @@ static void what_was_lost_may_have_arrived_only_after_data(void **state)
     assert_int_equal(mail(f, "x")->outcome, CLIENT_CONNECT);
 }
 
-static void time_is_bounded_at_every_step(void **state)
+static void request_timeout_applies_at_every_step(void **state)
 {
     static const struct {
         const char *command;
@@ -305,7 +305,7 @@ static void time_is_bounded_at_every_step(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct asked *got;
 
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, SMTP_SERVER_HANG);
         got = asker_ask(
             f->asker, (struct client_request){
@@ -315,43 +315,43 @@ static void time_is_bounded_at_every_step(void **state)
     }
 }
 
-static void each_step_has_its_time(void **state)
+static void each_step_has_its_own_timeout(void **state)
 {
     static const char *const cases[] = {"", "RCPT TO:<b", "DATA"};
     struct fixture *f = *state;
 
     f->mail.step_ms = 500;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i], SMTP_SERVER_HANG);
         assert_int_equal(mail(f, "x")->outcome, CLIENT_TIMEOUT);
         assert_non_null(strstr(f->asker->results[0].error, "time ran out waiting for "));
     }
 }
 
-static void on_over(void *arg)
+static void on_timer_expired(void *arg)
 {
     *(bool *)arg = true;
 }
 
 /* The wait for the final reply is longer than for other steps, because retrying while the server is
  * still processing the email would deliver it twice. */
-static void the_answer_to_the_whole_mail_has_more_time(void **state)
+static void final_reply_has_a_longer_timeout(void **state)
 {
     struct fixture *f = *state;
     struct loop_timer timer;
-    bool over = false;
+    bool expired = false;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, ".", SMTP_SERVER_HANG);
     f->mail.step_ms = 1000;
     asker_send(f->asker,
                (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
     while (smtp_server_mails(f->server) == 0)
         loop_step(f->asker->loop);
-    loop_timer_init(&timer, f->asker->loop, on_over, &over);
+    loop_timer_init(&timer, f->asker->loop, on_timer_expired, &expired);
     loop_timer_set(&timer, loop_enter(f->asker->loop).mono_ms + f->mail.step_ms * 3 / 2);
-    while (!over)
+    while (!expired)
         loop_step(f->asker->loop);
     assert_int_equal(f->asker->n, 0);
     f->mail.end_ms = 100;
@@ -360,11 +360,11 @@ static void the_answer_to_the_whole_mail_has_more_time(void **state)
                         "smtp: time ran out waiting for the mail to be taken");
 }
 
-static void nobody_waits_for_the_answer_to_quit(void **state)
+static void client_does_not_wait_for_the_reply_to_quit(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "QUIT", SMTP_SERVER_HANG);
     for (int i = 0; i < 20; i++)
         assert_int_equal(mail(f, "x")->status, 250);
@@ -372,7 +372,7 @@ static void nobody_waits_for_the_answer_to_quit(void **state)
     assert_int_equal(smtp_server_mails(f->server), 20);
 }
 
-static void an_endless_answer_is_cut_off(void **state)
+static void oversized_reply_is_rejected(void **state)
 {
     static char lines[KIB(70)], line[KIB(10)];
     struct fixture *f = *state;
@@ -380,21 +380,21 @@ static void an_endless_answer_is_cut_off(void **state)
 
     while (n + 20 < sizeof(lines))
         n += (size_t)snprintf(lines + n, sizeof(lines) - n, "250-more\r\n");
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", lines);
     assert_int_equal(mail(f, "x")->outcome, CLIENT_FAILED);
     memset(line, '2', sizeof(line) - 1);
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", line);
     assert_int_equal(mail(f, "x")->outcome, CLIENT_FAILED);
 }
 
-static void a_mail_can_be_cancelled(void **state)
+static void email_can_be_canceled(void **state)
 {
     struct fixture *f = *state;
     uint64_t id;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "MAIL", SMTP_SERVER_HANG);
     id = asker_send(f->asker,
                     (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
@@ -407,7 +407,7 @@ static void a_mail_can_be_cancelled(void **state)
 
 /* ---- TLS ---- */
 
-static void tls_is_there_from_the_start_or_by_starttls(void **state)
+static void implicit_tls_and_starttls_verify_the_server(void **state)
 {
     static const enum kind kinds[] = {IMPLICIT, STARTTLS};
     struct fixture *f = *state;
@@ -415,12 +415,12 @@ static void tls_is_there_from_the_start_or_by_starttls(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         const struct asked *got;
 
-        serve(f, kinds[i]);
+        start_server(f, kinds[i]);
         got = mail(f, "x");
         assert_int_equal(got->outcome, CLIENT_OK);
         assert_int_equal(got->status, 250);
-        assert_not_said(f, "clear: MAIL");
-        assert_said(f, "EHLO edge.example.org\nMAIL");
+        assert_not_sent(f, "clear: MAIL");
+        assert_sent(f, "EHLO edge.example.org\nMAIL");
         f->tls.ca_file = STR_EMPTY; /* The system does not trust the test CA. */
         got = mail(f, "x");
         assert_int_equal(got->outcome, CLIENT_TLS);
@@ -440,15 +440,15 @@ static void tls_is_there_from_the_start_or_by_starttls(void **state)
     }
 }
 
-static void who_waits_for_tls_without_a_word_gets_it(void **state)
+static void implicit_tls_is_tried_if_the_server_sends_no_greeting(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, IMPLICIT);
+    start_server(f, IMPLICIT);
     f->mail.implicit_tls = false;
     f->mail.step_ms = 500;
     assert_int_equal(mail(f, "x")->status, 250);
-    assert_not_said(f, "clear: ");
+    assert_not_sent(f, "clear: ");
     /* The next email must start TLS without waiting for a greeting. */
     f->mail.step_ms = ASKER_PATIENCE_MS;
     assert_int_equal(mail(f, "x")->status, 250);
@@ -456,11 +456,11 @@ static void who_waits_for_tls_without_a_word_gets_it(void **state)
 
 /* A server that used implicit TLS can be replaced by a plaintext server on the same port. The
  * client must switch back after one failed attempt. */
-static void who_speaks_first_again_is_heard_again(void **state)
+static void client_stops_using_implicit_tls_after_it_fails(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, IMPLICIT);
+    start_server(f, IMPLICIT);
     f->mail.implicit_tls = false;
     f->mail.step_ms = 500;
     assert_int_equal(mail(f, "x")->status, 250);
@@ -469,12 +469,12 @@ static void who_speaks_first_again_is_heard_again(void **state)
     assert_int_equal(mail(f, "x")->status, 250);
 }
 
-static void required_tls_that_is_not_offered_sends_nothing(void **state)
+static void nothing_is_sent_if_required_tls_is_unavailable(void **state)
 {
     struct fixture *f = *state;
     const struct asked *got;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     f->mail.require_tls = true;
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 8BITMIME");
     got = mail(f, "x");
@@ -484,33 +484,33 @@ static void required_tls_that_is_not_offered_sends_nothing(void **state)
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 STARTTLS");
     smtp_server_answer(f->server, "STARTTLS", "454 not now");
     assert_int_equal(mail(f, "x")->status, 454);
-    assert_not_said(f, "MAIL");
+    assert_not_sent(f, "MAIL");
 }
 
-static void what_is_slipped_in_before_tls_is_refused(void **state)
+static void plaintext_injected_after_starttls_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     f->mail.require_tls = true;
     smtp_server_answer(f->server, "STARTTLS", "220 go\r\n250 injected");
     assert_string_equal(mail(f, "x")->error,
                         "smtp: the server went on in the clear after STARTTLS");
 }
 
-static void starttls_is_never_used_unasked(void **state)
+static void starttls_is_used_only_if_required(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, STARTTLS);
+    start_server(f, STARTTLS);
     f->mail.require_tls = false;
     assert_int_equal(mail(f, "x")->status, 250);
-    assert_not_said(f, "STARTTLS");
+    assert_not_sent(f, "STARTTLS");
 }
 
 /* ---- Authentication ---- */
 
-static void the_servers_order_decides(void **state)
+static void first_usable_auth_mechanism_of_the_server_is_chosen(void **state)
 {
     static const struct {
         const char *offer, *want; /* `want` is NULL if the client must not send AUTH. */
@@ -526,42 +526,42 @@ static void the_servers_order_decides(void **state)
     f->mail.password = STR("sesame");
     f->mail.secret = STR("open");
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, "EHLO", cases[i].offer);
         assert_int_equal(mail(f, "x")->status, 250);
         if (cases[i].want != NULL)
-            assert_said(f, cases[i].want);
+            assert_sent(f, cases[i].want);
         else
-            assert_not_said(f, "AUTH");
+            assert_not_sent(f, "AUTH");
     }
 }
 
-static void challenges_are_answered(void **state)
+static void login_plain_and_cram_md5_authenticate(void **state)
 {
     struct fixture *f = *state;
 
     f->mail.username = STR("me");
     f->mail.password = STR("sesame");
     f->mail.identity = STR("boss");
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH LOGIN");
     smtp_server_answer(f->server, "AUTH LOGIN", "334 dXNlcm5hbWU6"); /* "username:" */
     smtp_server_answer(f->server, "bWU=", "334 UGFzc3dvcmQ6");       /* "Password:" */
     smtp_server_answer(f->server, "c2VzYW1l", "235 yes");
     assert_int_equal(mail(f, "x")->status, 250);
-    assert_said(f, "AUTH LOGIN\nbWU=\nc2VzYW1l\nMAIL");
+    assert_sent(f, "AUTH LOGIN\nbWU=\nc2VzYW1l\nMAIL");
     /* Some servers prompt with "User Name" and "Password", each followed by a NUL byte. */
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH LOGIN");
     smtp_server_answer(f->server, "AUTH LOGIN", "334 VXNlciBOYW1lAA==");
     smtp_server_answer(f->server, "bWU=", "334 UGFzc3dvcmQA");
     smtp_server_answer(f->server, "c2VzYW1l", "235 yes");
     assert_int_equal(mail(f, "x")->status, 250);
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH PLAIN");
     assert_int_equal(mail(f, "x")->status, 250);
-    assert_said(f, "AUTH PLAIN Ym9zcwBtZQBzZXNhbWU=\n");
-    serve(f, CLEAR); /* The following exchange is the example in RFC 2195. */
+    assert_sent(f, "AUTH PLAIN Ym9zcwBtZQBzZXNhbWU=\n");
+    start_server(f, CLEAR); /* The following exchange is the example in RFC 2195. */
     f->mail.username = STR("tim");
     f->mail.secret = STR("tanstaaftanstaaf");
     smtp_server_answer(f->server, "EHLO", "250-here\r\n250 AUTH CRAM-MD5");
@@ -571,7 +571,7 @@ static void challenges_are_answered(void **state)
     assert_int_equal(mail(f, "x")->status, 250);
 }
 
-static void authentication_fails_with_words(void **state)
+static void authentication_failures_give_descriptive_errors(void **state)
 {
     static const struct {
         /* `want` is NULL if the expected result is status 535. */
@@ -594,18 +594,18 @@ static void authentication_fails_with_words(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct asked *got;
 
-        serve(f, CLEAR);
+        start_server(f, CLEAR);
         smtp_server_answer(f->server, "EHLO", cases[i].offer);
         if (cases[i].answer != NULL)
             smtp_server_answer(f->server, "AUTH", cases[i].answer);
         got = mail(f, "x");
         assert_int_equal(got->status, cases[i].want == NULL ? 535 : 0);
         assert_string_equal(got->error, cases[i].want != NULL ? cases[i].want : "");
-        assert_not_said(f, "MAIL");
+        assert_not_sent(f, "MAIL");
     }
 }
 
-static void plain_is_for_encrypted_connections_and_this_machine(void **state)
+static void plain_auth_requires_tls_or_localhost(void **state)
 {
     struct engine_mail m = {.username = STR("me"), .password = STR("sesame")};
     struct smtp_auth a;
@@ -623,7 +623,7 @@ static void plain_is_for_encrypted_connections_and_this_machine(void **state)
 
 /* ---- Injection and denied destinations ---- */
 
-static void line_ends_are_of_one_kind(void **state)
+static void line_endings_are_normalized_and_dots_are_escaped(void **state)
 {
     static const struct {
         const char *mail, *want;
@@ -648,7 +648,7 @@ static void line_ends_are_of_one_kind(void **state)
     }
 }
 
-static void hostile_addresses_are_refused_at_once(void **state)
+static void malicious_addresses_are_rejected_immediately(void **state)
 {
     static const struct str bad[] = {STR_INIT("a>\r\nRCPT TO:<b"), STR_INIT("a b@c"),
                                      STR_INIT("a> SIZE=1"), STR_INIT("")};
@@ -657,7 +657,7 @@ static void hostile_addresses_are_refused_at_once(void **state)
     struct client_request r = {.id = 1, .receiver = true, .timeout_ms = 1000, .mail = &m};
     struct err err;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     good = m = f->mail;
     m.to_n = 1;
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
@@ -684,12 +684,12 @@ static void hostile_addresses_are_refused_at_once(void **state)
     assert_int_equal(client_send(f->asker->client, &r, &err), -EINVAL);
 }
 
-static void a_smarthost_is_a_destination(void **state)
+static void smarthost_is_subject_to_destination_checks(void **state)
 {
     struct fixture *f = *state;
     struct err err;
 
-    serve(f, CLEAR);
+    start_server(f, CLEAR);
     assert_int_equal(networks_parse(&f->destinations.deny, STR("127.0.0.0/8"), &err), 0);
     assert_string_equal(mail(f, "x")->error,
                         "the destination 127.0.0.1 is in --receivers.deny-networks");
@@ -700,34 +700,34 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_mail_is_handed_over),
-        TEST(smtputf8_is_for_mail_that_needs_it),
-        TEST(helo_is_the_way_of_old_servers),
-        TEST(who_dislikes_localhost_is_greeted_by_address),
-        TEST(who_knows_us_already_is_not_told_again),
-        TEST(a_refusal_is_an_answer_with_its_code),
-        TEST(one_refused_recipient_keeps_the_mail_from_nobody_else),
-        TEST(success_in_the_wrong_place_is_none),
-        TEST(what_was_lost_may_have_arrived_only_after_data),
-        TEST(time_is_bounded_at_every_step),
-        TEST(each_step_has_its_time),
-        TEST(the_answer_to_the_whole_mail_has_more_time),
-        TEST(nobody_waits_for_the_answer_to_quit),
-        TEST(an_endless_answer_is_cut_off),
-        TEST(a_mail_can_be_cancelled),
-        TEST(tls_is_there_from_the_start_or_by_starttls),
-        TEST(who_waits_for_tls_without_a_word_gets_it),
-        TEST(who_speaks_first_again_is_heard_again),
-        TEST(required_tls_that_is_not_offered_sends_nothing),
-        TEST(what_is_slipped_in_before_tls_is_refused),
-        TEST(starttls_is_never_used_unasked),
-        TEST(the_servers_order_decides),
-        TEST(challenges_are_answered),
-        TEST(authentication_fails_with_words),
-        TEST(plain_is_for_encrypted_connections_and_this_machine),
-        TEST(line_ends_are_of_one_kind),
-        TEST(hostile_addresses_are_refused_at_once),
-        TEST(a_smarthost_is_a_destination),
+        TEST(email_is_delivered),
+        TEST(smtputf8_is_used_only_when_needed),
+        TEST(helo_is_used_if_ehlo_is_not_supported),
+        TEST(rejected_localhost_greeting_is_retried_with_the_ip),
+        TEST(second_greeting_does_not_repeat_authentication),
+        TEST(rejection_is_returned_with_its_reply_code),
+        TEST(rejected_recipient_does_not_block_the_others),
+        TEST(unexpected_or_malformed_reply_is_a_failure),
+        TEST(disconnect_is_possibly_delivered_only_after_data),
+        TEST(request_timeout_applies_at_every_step),
+        TEST(each_step_has_its_own_timeout),
+        TEST(final_reply_has_a_longer_timeout),
+        TEST(client_does_not_wait_for_the_reply_to_quit),
+        TEST(oversized_reply_is_rejected),
+        TEST(email_can_be_canceled),
+        TEST(implicit_tls_and_starttls_verify_the_server),
+        TEST(implicit_tls_is_tried_if_the_server_sends_no_greeting),
+        TEST(client_stops_using_implicit_tls_after_it_fails),
+        TEST(nothing_is_sent_if_required_tls_is_unavailable),
+        TEST(plaintext_injected_after_starttls_is_rejected),
+        TEST(starttls_is_used_only_if_required),
+        TEST(first_usable_auth_mechanism_of_the_server_is_chosen),
+        TEST(login_plain_and_cram_md5_authenticate),
+        TEST(authentication_failures_give_descriptive_errors),
+        TEST(plain_auth_requires_tls_or_localhost),
+        TEST(line_endings_are_normalized_and_dots_are_escaped),
+        TEST(malicious_addresses_are_rejected_immediately),
+        TEST(smarthost_is_subject_to_destination_checks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

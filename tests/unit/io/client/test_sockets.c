@@ -51,33 +51,33 @@ static int teardown(void **state)
     return 0;
 }
 
-static struct client_request page(const struct fixture *f, size_t server, bool receiver,
-                                  char url[64])
+static struct client_request make_request(const struct fixture *f, size_t server, bool receiver,
+                                          char url[64])
 {
-    static const struct http_config anyone = {.tls.insecure_skip_verify = true,
-                                              .follow_redirects = true};
+    static const struct http_config skip_verify = {.tls.insecure_skip_verify = true,
+                                                   .follow_redirects = true};
 
     (void)snprintf(url, 64, "http%s://127.0.0.1:%u/ok", server == 1 ? "s" : "",
                    raw_server_port(f->servers[server]));
     return (struct client_request){.url = str_from(url),
                                    .body = STR("{}"),
                                    .receiver = receiver,
-                                   .http = receiver ? &anyone : NULL};
+                                   .http = receiver ? &skip_verify : NULL};
 }
 
-static void burst(struct fixture *f, size_t server, bool receiver)
+static void send_burst(struct fixture *f, size_t server, bool receiver)
 {
     char url[64];
 
     f->asker->n = 0;
     for (size_t i = 0; i < BURST; i++)
-        asker_send(f->asker, page(f, server, receiver, url));
+        asker_send(f->asker, make_request(f, server, receiver, url));
     asker_wait(f->asker, BURST);
 }
 
 /* Covers both kinds of close. The TLS server leaves unread bytes (close_notify) on the connection,
  * and the plain server does not. */
-static void what_died_while_idle_costs_nothing(void **state)
+static void idle_connection_closed_by_the_server_causes_no_error(void **state)
 {
     static const struct {
         size_t server;
@@ -93,12 +93,12 @@ static void what_died_while_idle_costs_nothing(void **state)
         unsigned before = raw_server_requests(s);
         const struct asked *got;
 
-        burst(f, cases[i].server, cases[i].receiver);
+        send_burst(f, cases[i].server, cases[i].receiver);
         raw_server_hang_up(s);
         if (cases[i].seen)
             loop_step(f->asker->loop);
         for (unsigned n = 1; n <= 3; n++) {
-            got = asker_ask(f->asker, page(f, cases[i].server, cases[i].receiver, url));
+            got = asker_ask(f->asker, make_request(f, cases[i].server, cases[i].receiver, url));
             assert_string_equal(got->error, "");
             assert_int_equal(got->outcome, CLIENT_OK);
             assert_int_equal(raw_server_requests(s), before + BURST + n);
@@ -107,22 +107,22 @@ static void what_died_while_idle_costs_nothing(void **state)
 }
 
 /* A connection that is registered as if libcurl had opened it, together with its server side. */
-struct made {
+struct connection {
     CURLM *multi;
     struct client_sockets *set;
     struct client_socket_use use;
-    int fd, far;
-    uint16_t peer_port, our_port;
+    int fd, server_fd;
+    uint16_t peer_port, local_port;
 };
 
-static void make(struct made *m, struct loop *loop)
+static void connection_open(struct connection *m, struct loop *loop)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t n = sizeof(at);
     int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    *m = (struct made){.multi = curl_multi_init(),
-                       .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    *m = (struct connection){.multi = curl_multi_init(),
+                             .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
     m->set = client_sockets_new(loop, m->multi, NULL, NULL);
     client_socket_opened(m->set, m->fd, &m->use);
     assert_int_equal(bind(listener, (struct sockaddr *)&at, n), 0);
@@ -130,35 +130,35 @@ static void make(struct made *m, struct loop *loop)
     assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &n), 0);
     m->peer_port = ntohs(at.sin_port);
     assert_int_equal(connect(m->fd, (struct sockaddr *)&at, n), 0);
-    m->far = accept(listener, NULL, NULL);
+    m->server_fd = accept(listener, NULL, NULL);
     assert_int_equal(getsockname(m->fd, (struct sockaddr *)&at, &n), 0);
-    m->our_port = ntohs(at.sin_port);
+    m->local_port = ntohs(at.sin_port);
     close(listener);
 }
 
-static bool begin(struct made *m, struct client_socket_use *use)
+static bool begin_request(struct connection *m, struct client_socket_use *use)
 {
-    return client_socket_begin(m->set, use, "127.0.0.1", m->peer_port, m->our_port);
+    return client_socket_begin(m->set, use, "127.0.0.1", m->peer_port, m->local_port);
 }
 
-static void unmake(struct made *m)
+static void connection_free(struct connection *m)
 {
     curl_multi_cleanup(m->multi);
     client_sockets_free(m->set);
-    close(m->far);
+    close(m->server_fd);
 }
 
 /* libcurl can assign a connection to the next request before it reports that the previous request
  * has finished. */
-static void a_connection_has_one_request_at_a_time(void **state)
+static void connection_has_one_request_at_a_time(void **state)
 {
     struct fixture *f = *state;
     struct client_socket_use next = {0};
-    struct made m;
+    struct connection m;
 
-    make(&m, f->asker->loop);
-    assert_true(begin(&m, &m.use));
-    assert_true(begin(&m, &next));
+    connection_open(&m, f->asker->loop);
+    assert_true(begin_request(&m, &m.use));
+    assert_true(begin_request(&m, &next));
     assert_null(m.use.socket);
     client_socket_end(&m.use, false);
     assert_non_null(next.socket);
@@ -166,48 +166,48 @@ static void a_connection_has_one_request_at_a_time(void **state)
     client_socket_close(m.set, m.fd);
     assert_null(next.socket);
     client_socket_end(&next, false);
-    unmake(&m);
+    connection_free(&m);
 }
 
 /* libcurl closes a socket as soon as it reads a TLS close_notify, which can arrive before the TCP
  * close. The request must still count as unread by the server. */
-static void a_close_that_was_only_announced_was_before_the_request(void **state)
+static void close_notify_before_the_request_marks_it_unread(void **state)
 {
     struct fixture *f = *state;
 
     for (int announced = 0; announced < 2; announced++) {
-        struct made m;
+        struct connection m;
         char c;
 
-        make(&m, f->asker->loop);
+        connection_open(&m, f->asker->loop);
         assert_int_equal(write(m.fd, "handshake", 9), 9);
         /* The data has arrived, so TCP has acknowledged it. */
-        assert_int_equal(recv(m.far, &c, 1, 0), 1);
-        assert_true(begin(&m, &m.use));
+        assert_int_equal(recv(m.server_fd, &c, 1, 0), 1);
+        assert_true(begin_request(&m, &m.use));
         if (announced == 1) {
-            assert_int_equal(write(m.far, "!", 1), 1);
+            assert_int_equal(write(m.server_fd, "!", 1), 1);
             assert_int_equal(recv(m.fd, &c, 1, 0), 1);
         }
         client_socket_close(m.set, m.fd);
         assert_int_equal(m.use.unread, announced);
         client_socket_end(&m.use, false);
-        unmake(&m);
+        connection_free(&m);
     }
 }
 
-static unsigned complaints;
+static unsigned warnings;
 
 static void on_event_log(int severity, const char *text)
 {
     if (severity >= EVENT_LOG_WARN) {
-        complaints++;
+        warnings++;
         print_message("%s\n", text);
     }
 }
 
 /* libcurl closes the sockets of failed connection attempts without notifying the client, and their
  * descriptors are then reused. This must not leave stale libevent registrations. */
-static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
+static void failed_connections_leave_no_stale_events(void **state)
 {
     struct fixture *f = *state;
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -238,7 +238,7 @@ static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
         assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_SENT_UNKNOWN);
     }
     event_set_log_callback(NULL);
-    assert_int_equal(complaints, 0);
+    assert_int_equal(warnings, 0);
     for (size_t i = 0; i < ARRAY_SIZE(waiting); i++)
         close(waiting[i]);
     close(full);
@@ -249,7 +249,7 @@ static void connections_that_come_to_nothing_leave_nothing_behind(void **state)
 #define TWO "two.example"
 #define ONE "one.example"
 
-static bool no_names; /* If true, lookups of ONE fail as in a DNS outage. */
+static bool dns_down; /* If true, lookups of ONE fail as in a DNS outage. */
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
                 struct addrinfo **ret)
@@ -259,7 +259,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 
     *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
     if (name != NULL && strcmp(name, ONE) == 0)
-        return no_names ? EAI_AGAIN : real("127.0.0.1", service, hints, ret);
+        return dns_down ? EAI_AGAIN : real("127.0.0.1", service, hints, ret);
     if (name == NULL || strcmp(name, TWO) != 0)
         return real(name, service, hints, ret);
     r = real("127.0.0.2", service, hints, ret);
@@ -267,7 +267,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 }
 
 /* Returns true if a connection attempt to this port on 127.0.0.2 is pending. */
-static bool somebody_waits(unsigned port)
+static bool connect_is_pending(unsigned port)
 {
     FILE *f = fopen("/proc/net/tcp", "re");
     char line[256], want[32];
@@ -282,35 +282,35 @@ static bool somebody_waits(unsigned port)
 }
 
 /* The client must try the next address as soon as the first one fails, however long that takes. */
-static void a_dead_address_is_left_for_the_next(void **state)
+static void next_address_is_tried_when_the_first_fails(void **state)
 {
     struct fixture *f = *state;
     unsigned port = raw_server_port(f->servers[0]);
     struct sockaddr_in at = {.sin_family = AF_INET,
                              .sin_port = htons((uint16_t)port),
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
-    int full = socket(AF_INET, SOCK_STREAM, 0), taken = socket(AF_INET, SOCK_STREAM, 0);
+    int full = socket(AF_INET, SOCK_STREAM, 0), backlog_filler = socket(AF_INET, SOCK_STREAM, 0);
     struct client_request r = {
         .receiver = true, .timeout_ms = 3 * ASKER_PATIENCE_MS, .body = STR("x")};
     char url[64];
 
     assert_int_equal(bind(full, (struct sockaddr *)&at, sizeof(at)), 0);
     assert_int_equal(listen(full, 0), 0);
-    assert_int_equal(connect(taken, (struct sockaddr *)&at, sizeof(at)), 0);
+    assert_int_equal(connect(backlog_filler, (struct sockaddr *)&at, sizeof(at)), 0);
     (void)snprintf(url, sizeof(url), "http://" TWO ":%u/ok", port);
     r.url = str_from(url);
     f->asker->n = 0;
     asker_send(f->asker, r);
-    while (!somebody_waits(port))
+    while (!connect_is_pending(port))
         loop_step(f->asker->loop);
     close(full); /* The SYN retransmission one second later is now refused. */
     asker_wait(f->asker, 1);
     assert_string_equal(f->asker->results[0].error, "");
     assert_int_equal(f->asker->results[0].status, 200);
-    close(taken);
+    close(backlog_filler);
 }
 
-static void a_lost_name_is_reached_where_it_was(void **state)
+static void last_known_address_is_used_when_dns_fails(void **state)
 {
     /* Different settings force a new DNS lookup. */
     static const struct http_config other = {.follow_redirects = true};
@@ -318,12 +318,12 @@ static void a_lost_name_is_reached_where_it_was(void **state)
     struct client_request r;
     char url[64];
 
-    no_names = false;
-    r = page(f, 0, true, url);
+    dns_down = false;
+    r = make_request(f, 0, true, url);
     (void)snprintf(url, sizeof(url), "http://" ONE ":%u/ok", raw_server_port(f->servers[0]));
     r.url = str_from(url);
     assert_int_equal(asker_ask(f->asker, r)->status, 200);
-    no_names = true;
+    dns_down = true;
     r.http = &other;
     for (int i = 0; i < 2; i++)
         assert_int_equal(asker_ask(f->asker, r)->status, 200);
@@ -334,14 +334,15 @@ static void a_lost_name_is_reached_where_it_was(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_dead_address_is_left_for_the_next, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_lost_name_is_reached_where_it_was, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_died_while_idle_costs_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_connection_has_one_request_at_a_time, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_close_that_was_only_announced_was_before_the_request,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(connections_that_come_to_nothing_leave_nothing_behind,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(next_address_is_tried_when_the_first_fails, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(last_known_address_is_used_when_dns_fails, setup, teardown),
+        cmocka_unit_test_setup_teardown(idle_connection_closed_by_the_server_causes_no_error, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(connection_has_one_request_at_a_time, setup, teardown),
+        cmocka_unit_test_setup_teardown(close_notify_before_the_request_marks_it_unread, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(failed_connections_leave_no_stale_events, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@
 
 #define DOMAIN "example.org"
 #define G1 "spiffe://example.org/global/g1"
-#define PATIENCE_MS 30000
+#define TEST_TIMEOUT_MS 30000
 
 struct fixture {
     char *dir;
@@ -70,10 +70,10 @@ static void on_done(const struct client_result *r, void *arg)
     f->status = r->status;
 }
 
-static void ask(struct fixture *f)
+static void send_and_wait(struct fixture *f)
 {
     struct client_request r = {
-        .id = 1, .body = STR("x"), .timeout_ms = PATIENCE_MS, .tls = f->tls, .peer = STR(G1)};
+        .id = 1, .body = STR("x"), .timeout_ms = TEST_TIMEOUT_MS, .tls = f->tls, .peer = STR(G1)};
     struct err err;
     char url[64];
 
@@ -152,12 +152,12 @@ static int teardown(void **state)
     return 0;
 }
 
-static void the_server_sees_whom_the_client_is(void **state)
+static void server_sees_the_client_identity(void **state)
 {
     struct fixture *f = *state;
 
     start(f);
-    ask(f);
+    send_and_wait(f);
     assert_int_equal(f->outcome, CLIENT_OK);
     assert_int_equal(f->status, 200);
     assert_int_equal(f->seen.kind, IDENTITY_EDGE);
@@ -165,39 +165,39 @@ static void the_server_sees_whom_the_client_is(void **state)
     assert_string_equal(f->seen.node, "e1");
 }
 
-static void an_expired_client_is_not_heard(void **state)
+static void expired_client_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
     issue(f, (struct identity){IDENTITY_EDGE, "fra1", "main", "e1"}, -1, "edge");
     start(f);
-    ask(f);
+    send_and_wait(f);
     assert_int_not_equal(f->outcome, CLIENT_OK);
     assert_int_equal(f->requests, 0);
 }
 
 /* Revocation applies both to the client's existing connection and to new ones. */
-static void a_revoked_client_is_not_heard_any_more(void **state)
+static void revoked_client_is_rejected(void **state)
 {
     struct fixture *f = *state;
     struct err err;
     size_t n;
 
     start(f);
-    ask(f);
+    send_and_wait(f);
     assert_int_equal(f->outcome, CLIENT_OK);
     assert_int_equal(pki_revoke(f->dir, STR("fra1/e1"), now_ms(), now_ms() + MS_PER_DAY, &n, &err),
                      0);
     assert_int_equal(tls_server_reload(f->server_tls, &err), 0);
     for (int i = 0; i < 2; i++) {
-        ask(f);
+        send_and_wait(f);
         assert_false(f->outcome == CLIENT_OK && f->status == 200);
         assert_int_equal(f->requests, 1);
     }
     /* A new certificate for the same identity is accepted immediately. */
     issue(f, (struct identity){IDENTITY_EDGE, "fra1", "main", "e1"}, 30, "edge");
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
-    ask(f);
+    send_and_wait(f);
     assert_int_equal(f->outcome, CLIENT_OK);
     assert_int_equal(f->requests, 2);
 }
@@ -206,9 +206,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(the_server_sees_whom_the_client_is),
-        TEST(an_expired_client_is_not_heard),
-        TEST(a_revoked_client_is_not_heard_any_more),
+        TEST(server_sees_the_client_identity),
+        TEST(expired_client_is_rejected),
+        TEST(revoked_client_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,9 +19,9 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#define PATIENCE_MS (20 * MS_PER_S)
+#define TEST_TIMEOUT_MS (20 * MS_PER_S)
 
-struct heard {
+struct received {
     enum cluster_event what;
     uint64_t number, conn_id;
     struct gossip_address address;
@@ -32,11 +32,11 @@ struct end {
     struct transport *t;
     struct transport_tls *tls; /* Owned by t. NULL if TLS is off. */
     struct gossip_address at;
-    uint64_t take_as; /* ID to assign to incoming connections, or 0 to reject them. */
+    uint64_t accept_id; /* ID to assign to incoming connections, or 0 to reject them. */
     struct {
-        struct heard **v;
+        struct received **v;
         size_t n, cap;
-    } heard;
+    } received;
 };
 
 static struct loop *loop;
@@ -46,7 +46,7 @@ static int64_t close_ms; /* The close_ms option for transports that are created 
 static void on_event(const struct engine_cluster_input *in, void *arg)
 {
     struct end *e = arg;
-    struct heard *last = e->heard.n > 0 ? e->heard.v[e->heard.n - 1] : NULL, *h;
+    struct received *last = e->received.n > 0 ? e->received.v[e->received.n - 1] : NULL, *h;
 
     if (in->what == CLUSTER_BYTES && last != NULL && last->what == CLUSTER_BYTES &&
         last->conn_id == in->conn_id) {
@@ -60,9 +60,9 @@ static void on_event(const struct engine_cluster_input *in, void *arg)
     h->address = in->address;
     buf_init(&h->bytes, 0);
     buf_add_str(&h->bytes, in->bytes);
-    *VEC_PUSH(&e->heard) = h;
+    *VEC_PUSH(&e->received) = h;
     if (in->what == CLUSTER_ACCEPTED)
-        transport_carry_out(e->t, &(struct engine_cluster){.accepted = {in->number, e->take_as}});
+        transport_carry_out(e->t, &(struct engine_cluster){.accepted = {in->number, e->accept_id}});
 }
 
 static void open_end(struct end *e)
@@ -70,7 +70,7 @@ static void open_end(struct end *e)
     struct transport_options o = {.on_event = on_event, .arg = e, .close_ms = close_ms};
     struct err err;
 
-    *e = (struct end){.take_as = 100};
+    *e = (struct end){.accept_id = 100};
     assert_int_equal(transport_bind("127.0.0.1:0", true, &o.sockets, &err), 0);
     e->at = (struct gossip_address){.n = 4, .bytes = {127, 0, 0, 1}, .port = o.sockets.port};
     assert_int_equal(transport_new(loop, &o, &e->t, &err), 0);
@@ -79,11 +79,11 @@ static void open_end(struct end *e)
 static void close_end(struct end *e)
 {
     transport_free(e->t);
-    VEC_EACH (&e->heard, struct heard *, h) {
+    VEC_EACH (&e->received, struct received *, h) {
         buf_clear(&(*h)->bytes);
         free(*h);
     }
-    VEC_CLEAR(&e->heard);
+    VEC_CLEAR(&e->received);
 }
 
 static int set_up(void **state)
@@ -106,17 +106,19 @@ static int tear_down(void **state)
     return 0;
 }
 
-static const struct heard *find(const struct end *e, enum cluster_event what, uint64_t conn_id)
+static const struct received *find(const struct end *e, enum cluster_event what, uint64_t conn_id)
 {
-    for (size_t i = e->heard.n; i-- > 0;)
-        if (e->heard.v[i]->what == what && (conn_id == 0 || e->heard.v[i]->conn_id == conn_id))
-            return e->heard.v[i];
+    for (size_t i = e->received.n; i-- > 0;)
+        if (e->received.v[i]->what == what &&
+            (conn_id == 0 || e->received.v[i]->conn_id == conn_id))
+            return e->received.v[i];
     return NULL;
 }
 
-static const struct heard *wait_for(const struct end *e, enum cluster_event what, uint64_t conn_id)
+static const struct received *wait_for(const struct end *e, enum cluster_event what,
+                                       uint64_t conn_id)
 {
-    int64_t end = clock_mono_ms() + PATIENCE_MS;
+    int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
 
     while (find(e, what, conn_id) == NULL) {
         if (clock_mono_ms() > end)
@@ -128,7 +130,7 @@ static const struct heard *wait_for(const struct end *e, enum cluster_event what
 
 static void wait_for_bytes(const struct end *e, uint64_t conn_id, size_t n)
 {
-    int64_t end = clock_mono_ms() + PATIENCE_MS;
+    int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
 
     while (find(e, CLUSTER_BYTES, conn_id) == NULL ||
            find(e, CLUSTER_BYTES, conn_id)->bytes.n < n) {
@@ -138,17 +140,17 @@ static void wait_for_bytes(const struct end *e, uint64_t conn_id, size_t n)
     }
 }
 
-static void do_conn(struct end *e, enum gossip_conn_do what, uint64_t id, struct str bytes)
+static void run_conn_op(struct end *e, enum gossip_conn_do what, uint64_t id, struct str bytes)
 {
     struct gossip_conn_op op = {.what = what, .id = id, .to = b.at, .bytes = bytes};
 
     transport_carry_out(e->t, &(struct engine_cluster){.conns = &op, .conns_n = 1});
 }
 
-static void a_datagram_arrives_with_its_sender(void **state)
+static void datagram_arrives_with_the_sender_address(void **state)
 {
     struct gossip_packet p = {.to = b.at, .bytes = STR("hello")};
-    const struct heard *h;
+    const struct received *h;
 
     (void)state;
     transport_carry_out(a.t, &(struct engine_cluster){.packets = &p, .packets_n = 1});
@@ -157,7 +159,7 @@ static void a_datagram_arrives_with_its_sender(void **state)
     assert_true(gossip_address_eq(&h->address, &a.at));
 }
 
-static void a_datagram_that_cannot_go_is_counted(void **state)
+static void unsendable_datagram_is_counted_as_dropped(void **state)
 {
     struct gossip_packet p = {.to = {.n = 16, .bytes = {0x20, 1}, .port = 1}, .bytes = STR("x")};
 
@@ -166,19 +168,19 @@ static void a_datagram_that_cannot_go_is_counted(void **state)
     assert_int_equal(transport_stats(a.t).packets_dropped, 1);
 }
 
-static void a_conn_goes_both_ways_and_is_written_out_before_it_closes(void **state)
+static void connection_is_bidirectional_and_flushed_before_close(void **state)
 {
     size_t big_n = MIB(4);
     char *big = xmalloc(big_n);
 
     (void)state;
     memset(big, 'z', big_n);
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&a, CLUSTER_OPENED, 7);
-    do_conn(&a, GOSSIP_CONN_WRITE, 7, STR("ping"));
+    run_conn_op(&a, GOSSIP_CONN_WRITE, 7, STR("ping"));
     wait_for_bytes(&b, 100, 4);
-    do_conn(&b, GOSSIP_CONN_WRITE, 100, (struct str){.p = big, .n = big_n});
-    do_conn(&b, GOSSIP_CONN_CLOSE, 100, STR_EMPTY);
+    run_conn_op(&b, GOSSIP_CONN_WRITE, 100, (struct str){.p = big, .n = big_n});
+    run_conn_op(&b, GOSSIP_CONN_CLOSE, 100, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "");
     assert_int_equal(find(&a, CLUSTER_BYTES, 7)->bytes.n, big_n);
     /* b gets no event for a close that it requested itself. */
@@ -188,7 +190,7 @@ static void a_conn_goes_both_ways_and_is_written_out_before_it_closes(void **sta
     free(big);
 }
 
-static void one_that_is_not_there_is_told_as_closed(void **state)
+static void failed_connect_is_reported_as_closed(void **state)
 {
     struct gossip_conn_op op = {.what = GOSSIP_CONN_OPEN, .id = 8, .to = b.at};
     struct transport_sockets s;
@@ -208,38 +210,38 @@ static void one_that_is_not_there_is_told_as_closed(void **state)
     (void)wait_for(&a, CLUSTER_CLOSED, 9);
 }
 
-static void a_refused_one_is_broken(void **state)
+static void rejected_connection_is_reset(void **state)
 {
     (void)state;
-    b.take_as = 0;
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    b.accept_id = 0;
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "Connection reset by peer");
     assert_int_equal(transport_stats(b.t).incoming, 0);
     assert_int_equal(transport_stats(b.t).refused, 1);
 }
 
-static void a_dropped_one_tells_nothing_more(void **state)
+static void dropped_connection_reports_no_more_events(void **state)
 {
     (void)state;
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&a, CLUSTER_OPENED, 7);
     (void)wait_for(&b, CLUSTER_ACCEPTED, 0);
-    do_conn(&a, GOSSIP_CONN_DROP, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_DROP, 7, STR_EMPTY);
     assert_true(wait_for(&b, CLUSTER_CLOSED, 100)->bytes.n > 0);
     assert_null(find(&a, CLUSTER_CLOSED, 7));
     /* A write to a dropped connection is ignored. */
-    do_conn(&a, GOSSIP_CONN_WRITE, 7, STR("late"));
+    run_conn_op(&a, GOSSIP_CONN_WRITE, 7, STR("late"));
 }
 
-static void what_waits_on_a_conn_is_bounded(void **state)
+static void queued_bytes_per_connection_are_limited(void **state)
 {
     size_t n = TRANSPORT_CONN_BYTES_MAX + 1;
     char *p = xcalloc(1, n);
 
     (void)state;
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&a, CLUSTER_OPENED, 7);
-    do_conn(&a, GOSSIP_CONN_WRITE, 7, (struct str){.p = p, .n = n});
+    run_conn_op(&a, GOSSIP_CONN_WRITE, 7, (struct str){.p = p, .n = n});
     (void)wait_for(&a, CLUSTER_CLOSED, 7);
     assert_int_equal(transport_stats(a.t).outgoing, 0);
     free(p);
@@ -251,7 +253,7 @@ static void connect_from(uint8_t host, int *fds, size_t n)
 {
     struct gossip_address from = {.n = 4, .bytes = {127, 0, 0, host}};
     uint64_t before = transport_stats(b.t).accepted + transport_stats(b.t).refused;
-    int64_t end = clock_mono_ms() + PATIENCE_MS;
+    int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
     struct sockaddr_storage at, to;
     socklen_t at_n = net_address_to(&from, AF_INET, &at);
     socklen_t to_n = net_address_to(&b.at, AF_INET, &to);
@@ -260,7 +262,7 @@ static void connect_from(uint8_t host, int *fds, size_t n)
         fds[i] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         assert_int_equal(bind(fds[i], (struct sockaddr *)&at, at_n), 0);
         assert_int_equal(connect(fds[i], (struct sockaddr *)&to, to_n), 0);
-        b.take_as++;
+        b.accept_id++;
         while (transport_stats(b.t).accepted + transport_stats(b.t).refused < before + i + 1) {
             assert_true(clock_mono_ms() < end);
             loop_step(loop);
@@ -274,7 +276,7 @@ static void close_all(const int *fds, size_t n)
         close(fds[i]);
 }
 
-static void connections_of_others_are_bounded(void **state)
+static void incoming_connections_are_limited(void **state)
 {
     int fds[TRANSPORT_INCOMING_MAX + 1];
 
@@ -288,7 +290,7 @@ static void connections_of_others_are_bounded(void **state)
 }
 
 /* This test also runs with TLS, where the limit must apply before the handshake. */
-static void one_address_does_not_get_all_places(void **state)
+static void incoming_connections_per_address_are_limited(void **state)
 {
     int fds[TRANSPORT_SOURCE_MAX + 2];
 
@@ -301,7 +303,7 @@ static void one_address_does_not_get_all_places(void **state)
     close_all(fds, ARRAY_SIZE(fds));
 }
 
-static void answers_that_one_address_does_not_read_are_bounded(void **state)
+static void unread_response_bytes_per_address_are_limited(void **state)
 {
     size_t n = TRANSPORT_CONN_BYTES_MAX / 2 + 1;
     char *p = xcalloc(1, n);
@@ -309,10 +311,10 @@ static void answers_that_one_address_does_not_read_are_bounded(void **state)
 
     (void)state;
     connect_from(1, fds, 2);
-    do_conn(&b, GOSSIP_CONN_WRITE, b.take_as - 1, (struct str){.p = p, .n = n});
-    do_conn(&b, GOSSIP_CONN_WRITE, b.take_as, (struct str){.p = p, .n = n});
-    (void)wait_for(&b, CLUSTER_CLOSED, b.take_as);
-    assert_null(find(&b, CLUSTER_CLOSED, b.take_as - 1));
+    run_conn_op(&b, GOSSIP_CONN_WRITE, b.accept_id - 1, (struct str){.p = p, .n = n});
+    run_conn_op(&b, GOSSIP_CONN_WRITE, b.accept_id, (struct str){.p = p, .n = n});
+    (void)wait_for(&b, CLUSTER_CLOSED, b.accept_id);
+    assert_null(find(&b, CLUSTER_CLOSED, b.accept_id - 1));
     assert_int_equal(transport_stats(b.t).incoming, 1);
     close_all(fds, 2);
     free(p);
@@ -334,10 +336,10 @@ static void read_some(void *arg)
 
 /* The client keeps reading, but so slowly that the response would take about a minute. The
  * transport must close the connection after close_ms anyway. */
-static void who_reads_too_slowly_does_not_hold_its_answer(void **state)
+static void slow_reader_is_disconnected_after_close_ms(void **state)
 {
     size_t n = TRANSPORT_CONN_BYTES_MAX;
-    int64_t end = clock_mono_ms() + PATIENCE_MS;
+    int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
     struct slow_reader r;
     char *p = xcalloc(1, n);
 
@@ -346,8 +348,8 @@ static void who_reads_too_slowly_does_not_hold_its_answer(void **state)
     close_ms = 100;
     open_end(&b);
     connect_from(1, &r.fd, 1);
-    do_conn(&b, GOSSIP_CONN_WRITE, b.take_as, (struct str){.p = p, .n = n});
-    do_conn(&b, GOSSIP_CONN_CLOSE, b.take_as, STR_EMPTY);
+    run_conn_op(&b, GOSSIP_CONN_WRITE, b.accept_id, (struct str){.p = p, .n = n});
+    run_conn_op(&b, GOSSIP_CONN_CLOSE, b.accept_id, STR_EMPTY);
     loop_timer_init(&r.again, loop, read_some, &r);
     read_some(&r);
     while (transport_stats(b.t).incoming > 0) {
@@ -359,7 +361,7 @@ static void who_reads_too_slowly_does_not_hold_its_answer(void **state)
     free(p);
 }
 
-static void a_port_that_is_taken_is_said(void **state)
+static void bind_error_names_the_address_in_use(void **state)
 {
     struct transport_sockets s;
     char address[32];
@@ -371,7 +373,7 @@ static void a_port_that_is_taken_is_said(void **state)
     assert_non_null(strstr(err.text, address));
 }
 
-static void addresses_are_read_and_turned_for_sockets(void **state)
+static void addresses_are_parsed_and_converted_to_sockaddr(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -404,44 +406,44 @@ static void addresses_are_read_and_turned_for_sockets(void **state)
 /* ---- TLS ---- */
 
 static struct test_cert ca, node;
-static char *folder, file[128];
+static char *dir, file[128];
 
 static void write_file(const char *name, const char *text)
 {
     char path[128];
     FILE *f;
 
-    (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, name);
     f = fopen(path, "w");
     assert_non_null(f);
     (void)fputs(text, f);
     (void)fclose(f);
 }
 
-static void make_node(const char *san, long from_s, long until_s)
+static void write_node_certificate(const char *san, long from_s, long until_s)
 {
     char path[128];
 
     test_cert_clear(&node);
     test_cert_make(&(struct test_cert_options){.san = san, .from_s = from_s, .until_s = until_s},
                    &ca, &node);
-    (void)snprintf(path, sizeof(path), "%s/node.pem", folder);
+    (void)snprintf(path, sizeof(path), "%s/node.pem", dir);
     test_cert_write(path, &node);
-    (void)snprintf(path, sizeof(path), "%s/node.key", folder);
+    (void)snprintf(path, sizeof(path), "%s/node.key", dir);
     test_key_write(path, &node);
 }
 
-static int tls_material(void **state)
+static int write_tls_files(void **state)
 {
     char path[128];
 
     (void)state;
-    folder = folder_new();
-    (void)snprintf(file, sizeof(file), "%s/tls.yml", folder);
-    (void)snprintf(path, sizeof(path), "%s/ca.pem", folder);
+    dir = folder_new();
+    (void)snprintf(file, sizeof(file), "%s/tls.yml", dir);
+    (void)snprintf(path, sizeof(path), "%s/ca.pem", dir);
     test_cert_make(&(struct test_cert_options){.common_name = "ca", .ca = true}, NULL, &ca);
     test_cert_write(path, &ca);
-    make_node("IP:127.0.0.1", 0, 0);
+    write_node_certificate("IP:127.0.0.1", 0, 0);
     write_file("tls.yml", "tls_server_config:\n"
                           "  cert_file: node.pem\n"
                           "  key_file: node.key\n"
@@ -460,7 +462,7 @@ static void open_tls_end(struct end *e, const char *config)
     struct mistakes m;
     struct err err = {0};
 
-    *e = (struct end){.take_as = 100};
+    *e = (struct end){.accept_id = 100};
     mistakes_init(&m);
     assert_int_equal(transport_bind("127.0.0.1:0", false, &o.sockets, &err), 0);
     e->at = (struct gossip_address){.n = 4, .bytes = {127, 0, 0, 1}, .port = o.sockets.port};
@@ -474,7 +476,7 @@ static void open_tls_end(struct end *e, const char *config)
 
 static int tls_set_up(void **state)
 {
-    (void)tls_material(state);
+    (void)write_tls_files(state);
     assert_int_equal(loop_new(&loop), 0);
     (void)loop_enter(loop);
     open_tls_end(&a, file);
@@ -487,27 +489,27 @@ static int tls_tear_down(void **state)
     (void)tear_down(state);
     test_cert_clear(&ca);
     test_cert_clear(&node);
-    folder_remove(folder);
+    folder_remove(dir);
     return 0;
 }
 
-static void datagrams_travel_in_frames(void **state)
+static void datagrams_are_sent_as_frames_over_tls(void **state)
 {
     struct gossip_packet p[] = {{.to = b.at, .bytes = STR("one")},
                                 {.to = b.at, .bytes = STR("two")}};
-    const struct heard *h;
+    const struct received *h;
 
     (void)state;
     transport_carry_out(a.t, &(struct engine_cluster){.packets = p, .packets_n = 2});
-    while (b.heard.n < 2)
+    while (b.received.n < 2)
         loop_step(loop);
-    h = b.heard.v[0];
+    h = b.received.v[0];
     assert_int_equal(h->what, CLUSTER_PACKET);
     assert_str_eq(buf_str(&h->bytes), "one");
     assert_true(gossip_address_eq(&h->address, &a.at));
-    assert_str_eq(buf_str(&b.heard.v[1]->bytes), "two");
+    assert_str_eq(buf_str(&b.received.v[1]->bytes), "two");
     transport_carry_out(a.t, &(struct engine_cluster){.packets = p, .packets_n = 1});
-    while (b.heard.n < 3)
+    while (b.received.n < 3)
         loop_step(loop);
     assert_int_equal(transport_stats(a.t).dialled, 1); /* All datagrams share one connection. */
     assert_int_equal(transport_stats(b.t).tls_bytes_in, 9);
@@ -515,7 +517,7 @@ static void datagrams_travel_in_frames(void **state)
 
 /* Returns a TCP option of this process's connection to the port. Uses the server side if `accepted`
  * is true, and the client side otherwise. */
-static int option_of(uint16_t port, bool accepted, int option)
+static int get_tcp_option(uint16_t port, bool accepted, int option)
 {
     int value = -1;
 
@@ -533,32 +535,32 @@ static int option_of(uint16_t port, bool accepted, int option)
 
 /* A network partition cannot be simulated here, so the test checks the socket options that make the
  * kernel detect one. */
-static void datagrams_do_not_wait_behind_what_a_cut_has_lost(void **state)
+static void datagram_connections_detect_a_network_partition(void **state)
 {
     struct gossip_packet p = {.to = b.at, .bytes = STR("one")};
 
     (void)state;
     transport_carry_out(a.t, &(struct engine_cluster){.packets = &p, .packets_n = 1});
     (void)wait_for(&b, CLUSTER_PACKET, 0);
-    assert_int_equal(option_of(b.at.port, false, TCP_USER_TIMEOUT), TRANSPORT_CLOSE_MS);
-    assert_int_equal(option_of(b.at.port, true, TCP_KEEPIDLE), TRANSPORT_IDLE_S);
+    assert_int_equal(get_tcp_option(b.at.port, false, TCP_USER_TIMEOUT), TRANSPORT_CLOSE_MS);
+    assert_int_equal(get_tcp_option(b.at.port, true, TCP_KEEPIDLE), TRANSPORT_IDLE_S);
 }
 
-static void conns_go_over_tls(void **state)
+static void connections_work_over_tls(void **state)
 {
     (void)state;
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&a, CLUSTER_OPENED, 7);
-    do_conn(&a, GOSSIP_CONN_WRITE, 7, STR("ping"));
+    run_conn_op(&a, GOSSIP_CONN_WRITE, 7, STR("ping"));
     wait_for_bytes(&b, 100, 4);
-    do_conn(&b, GOSSIP_CONN_WRITE, 100, STR("pong"));
-    do_conn(&b, GOSSIP_CONN_CLOSE, 100, STR_EMPTY);
+    run_conn_op(&b, GOSSIP_CONN_WRITE, 100, STR("pong"));
+    run_conn_op(&b, GOSSIP_CONN_CLOSE, 100, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "");
     assert_str_eq(buf_str(&find(&a, CLUSTER_BYTES, 7)->bytes), "pong");
     assert_int_equal(transport_stats(b.t).tls_streams_in, 1);
 }
 
-static void who_has_no_certificate_is_not_let_in(void **state)
+static void client_without_a_certificate_is_rejected(void **state)
 {
     struct end c;
     char path[128];
@@ -566,9 +568,9 @@ static void who_has_no_certificate_is_not_let_in(void **state)
     (void)state;
     write_file("none.yml", "tls_server_config: {cert_file: node.pem, key_file: node.key}\n"
                            "tls_client_config: {ca_file: ca.pem}\n");
-    (void)snprintf(path, sizeof(path), "%s/none.yml", folder);
+    (void)snprintf(path, sizeof(path), "%s/none.yml", dir);
     open_tls_end(&c, path);
-    do_conn(&c, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&c, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&c, CLUSTER_CLOSED, 7);
     assert_null(find(&b, CLUSTER_ACCEPTED, 0));
     assert_int_equal(transport_stats(b.t).tls_read_errors, 1);
@@ -579,7 +581,7 @@ static void who_has_no_certificate_is_not_let_in(void **state)
 static struct revocations *revoke_peer_of(struct end *e)
 {
     struct revocations *r = revocations_new(NULL);
-    char *path = folder_file(folder, "ca.crl");
+    char *path = folder_file(dir, "ca.crl");
     struct err err = {0};
 
     test_crl_write(path, &ca, (const long[]){1}, 1, -60, 3600);
@@ -598,11 +600,11 @@ static void a_revoked_client_is_disconnected_and_cannot_reconnect(void **state U
     (void)wait_for(&b, CLUSTER_PACKET, 0);
     r = revoke_peer_of(&b);
     transport_carry_out(a.t, &(struct engine_cluster){.packets = &p, .packets_n = 1});
-    while (transport_stats(b.t).incoming > 0 && b.heard.n == 1)
+    while (transport_stats(b.t).incoming > 0 && b.received.n == 1)
         loop_step(loop);
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     (void)wait_for(&a, CLUSTER_CLOSED, 7);
-    assert_int_equal(b.heard.n, 1);
+    assert_int_equal(b.received.n, 1);
     revocations_free(r);
 }
 
@@ -616,25 +618,25 @@ static void nothing_is_sent_to_a_revoked_server(void **state UNUSED)
     r = revoke_peer_of(&a);
     transport_carry_out(a.t, &(struct engine_cluster){.packets = &p, .packets_n = 1});
     transport_carry_out(a.t, &(struct engine_cluster){.packets = &p, .packets_n = 1});
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "certificate revoked");
     while (transport_stats(a.t).outgoing > 0 || transport_stats(b.t).incoming > 0)
         loop_step(loop);
-    assert_int_equal(b.heard.n, 1);
+    assert_int_equal(b.received.n, 1);
     revocations_free(r);
 }
 
-static void one_of_another_address_is_not_believed(void **state)
+static void server_certificate_for_another_address_is_rejected(void **state)
 {
     (void)state;
     close_end(&b);
-    make_node("IP:127.0.0.9", 0, 0);
+    write_node_certificate("IP:127.0.0.9", 0, 0);
     open_tls_end(&b, file);
-    do_conn(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
+    run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     assert_non_null(strstr(wait_for(&a, CLUSTER_CLOSED, 7)->bytes.p, "IP address mismatch"));
 }
 
-static void mistakes_of_the_file_are_named(void **state)
+static void errors_in_the_tls_config_file_are_reported(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -662,14 +664,14 @@ static void mistakes_of_the_file_are_named(void **state)
 
 /* ---- Resolver ---- */
 
-struct answers {
+struct resolve_results {
     size_t times, n;
     struct gossip_address first;
 };
 
 static void on_resolved(const struct gossip_address *v, size_t n, void *arg)
 {
-    struct answers *r = arg;
+    struct resolve_results *r = arg;
 
     r->times++;
     r->n = n;
@@ -677,9 +679,9 @@ static void on_resolved(const struct gossip_address *v, size_t n, void *arg)
         r->first = v[0];
 }
 
-static void wait_for_answers(const struct answers *r, size_t times)
+static void wait_for_results(const struct resolve_results *r, size_t times)
 {
-    int64_t end = clock_mono_ms() + PATIENCE_MS;
+    int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
 
     while (r->times < times) {
         assert_true(clock_mono_ms() < end);
@@ -687,10 +689,10 @@ static void wait_for_answers(const struct answers *r, size_t times)
     }
 }
 
-static void names_become_addresses_without_doubles(void **state)
+static void names_resolve_to_unique_addresses(void **state)
 {
     const char *const names[] = {"127.0.0.1:30001", "127.0.0.1:30001", "127.0.0.2:30001"};
-    struct answers r = {0};
+    struct resolve_results r = {0};
     struct resolver_options o = {
         .names = names, .names_n = ARRAY_SIZE(names), .on_resolved = on_resolved, .arg = &r};
     struct resolver *resolver = resolver_new(loop, &o);
@@ -698,7 +700,7 @@ static void names_become_addresses_without_doubles(void **state)
     (void)state;
     resolver_look_up(resolver);
     resolver_look_up(resolver); /* Ignored, because a lookup is already running. */
-    wait_for_answers(&r, 1);
+    wait_for_results(&r, 1);
     assert_int_equal(r.n, 2);
     assert_int_equal(r.first.port, 30001);
     assert_int_equal(resolver_stats(resolver).lookups, 1);
@@ -706,17 +708,17 @@ static void names_become_addresses_without_doubles(void **state)
     resolver_free(resolver); /* Freeing the resolver during a lookup must be safe. */
 }
 
-static void a_name_that_is_not_found_is_looked_for_again(void **state)
+static void failed_lookup_is_counted_and_returns_no_addresses(void **state)
 {
     const char *const names[] = {"256.1.1.1.invalid:1"};
-    struct answers r = {0};
+    struct resolve_results r = {0};
     struct resolver_options o = {
         .names = names, .names_n = 1, .patience_ms = 1, .on_resolved = on_resolved, .arg = &r};
     struct resolver *resolver = resolver_new(loop, &o);
 
     (void)state;
     resolver_look_up(resolver);
-    wait_for_answers(&r, 1);
+    wait_for_results(&r, 1);
     assert_int_equal(r.n, 0);
     assert_int_equal(resolver_stats(resolver).failures, 1);
     resolver_free(resolver);
@@ -726,32 +728,32 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
-        T(a_datagram_arrives_with_its_sender),
-        T(a_datagram_that_cannot_go_is_counted),
-        T(a_conn_goes_both_ways_and_is_written_out_before_it_closes),
-        T(one_that_is_not_there_is_told_as_closed),
-        T(a_refused_one_is_broken),
-        T(a_dropped_one_tells_nothing_more),
-        T(what_waits_on_a_conn_is_bounded),
-        T(connections_of_others_are_bounded),
-        T(one_address_does_not_get_all_places),
-        T(answers_that_one_address_does_not_read_are_bounded),
-        T(who_reads_too_slowly_does_not_hold_its_answer),
-        T(a_port_that_is_taken_is_said),
-        T(addresses_are_read_and_turned_for_sockets),
+        T(datagram_arrives_with_the_sender_address),
+        T(unsendable_datagram_is_counted_as_dropped),
+        T(connection_is_bidirectional_and_flushed_before_close),
+        T(failed_connect_is_reported_as_closed),
+        T(rejected_connection_is_reset),
+        T(dropped_connection_reports_no_more_events),
+        T(queued_bytes_per_connection_are_limited),
+        T(incoming_connections_are_limited),
+        T(incoming_connections_per_address_are_limited),
+        T(unread_response_bytes_per_address_are_limited),
+        T(slow_reader_is_disconnected_after_close_ms),
+        T(bind_error_names_the_address_in_use),
+        T(addresses_are_parsed_and_converted_to_sockaddr),
 #define TLS(f) cmocka_unit_test_setup_teardown(f, tls_set_up, tls_tear_down)
-        TLS(datagrams_travel_in_frames),
-        TLS(datagrams_do_not_wait_behind_what_a_cut_has_lost),
-        TLS(one_address_does_not_get_all_places),
-        TLS(conns_go_over_tls),
-        TLS(who_has_no_certificate_is_not_let_in),
-        TLS(one_of_another_address_is_not_believed),
+        TLS(datagrams_are_sent_as_frames_over_tls),
+        TLS(datagram_connections_detect_a_network_partition),
+        TLS(incoming_connections_per_address_are_limited),
+        TLS(connections_work_over_tls),
+        TLS(client_without_a_certificate_is_rejected),
+        TLS(server_certificate_for_another_address_is_rejected),
         TLS(a_revoked_client_is_disconnected_and_cannot_reconnect),
         TLS(nothing_is_sent_to_a_revoked_server),
-        TLS(mistakes_of_the_file_are_named),
+        TLS(errors_in_the_tls_config_file_are_reported),
 #undef TLS
-        T(names_become_addresses_without_doubles),
-        T(a_name_that_is_not_found_is_looked_for_again),
+        T(names_resolve_to_unique_addresses),
+        T(failed_lookup_is_counted_and_returns_no_addresses),
 #undef T
     };
 

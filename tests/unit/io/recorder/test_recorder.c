@@ -14,23 +14,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATIENCE_MS 30000
+#define TEST_TIMEOUT_MS 30000
 
 struct fixture {
     struct loop *loop;
     struct raw_server *server;
     struct recorder *outputs;
-    char *folder, *file;
+    char *dir, *file;
     char url[80];
-    unsigned owners; /* Number of configuration references that the recorder has released. */
+    unsigned released; /* Number of configuration references that the recorder has released. */
     bool stopped;
-    unsigned refuse; /* Number of upcoming requests that the server rejects. */
+    unsigned reject_count; /* Number of upcoming requests that the server rejects. */
     struct buf posted;
 };
 
 static void on_unref(void *owner)
 {
-    ((struct fixture *)owner)->owners++;
+    ((struct fixture *)owner)->released++;
 }
 
 static void on_stopped(void *arg)
@@ -38,15 +38,15 @@ static void on_stopped(void *arg)
     ((struct fixture *)arg)->stopped = true;
 }
 
-static bool answer(struct str request, struct buf *reply, void *arg)
+static bool on_request(struct str request, struct buf *reply, void *arg)
 {
     struct fixture *f = arg;
     const char *body = strstr(request.p, "\r\n\r\n");
 
     if (str_contains(request, STR("POST /hang")))
         return true;
-    if (f->refuse > 0) {
-        f->refuse--;
+    if (f->reject_count > 0) {
+        f->reject_count--;
         buf_add_str(reply, STR("HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n"));
         return true;
     }
@@ -65,9 +65,9 @@ static int setup(void **state)
     assert_int_equal(loop_new(&f->loop), 0);
     (void)loop_enter(f->loop);
     f->server = raw_server_new(loop_base(f->loop), NULL);
-    raw_server_answer(f->server, answer, f);
-    f->folder = folder_new();
-    f->file = folder_file(f->folder, "events.jsonl");
+    raw_server_answer(f->server, on_request, f);
+    f->dir = folder_new();
+    f->file = folder_file(f->dir, "events.jsonl");
     buf_init(&f->posted, 0);
     assert_int_equal(recorder_new(f->loop, &o, &f->outputs, &err), 0);
     *state = f;
@@ -81,7 +81,7 @@ static int teardown(void **state)
     recorder_free(f->outputs);
     raw_server_free(f->server);
     loop_free(f->loop);
-    folder_remove(f->folder);
+    folder_remove(f->dir);
     free(f->file);
     buf_clear(&f->posted);
     free(f);
@@ -122,7 +122,7 @@ static void expect_text(struct fixture *f, const struct buf *b, const char *want
 
     while (!str_eq_c(buf_str(b), want)) {
         loop_step(f->loop);
-        if (loop_enter(f->loop).mono_ms - start > PATIENCE_MS)
+        if (loop_enter(f->loop).mono_ms - start > TEST_TIMEOUT_MS)
             fail_msg("there is \"%s\"", b->p);
     }
 }
@@ -143,7 +143,7 @@ static void expect_metric(struct fixture *f, const char *line)
 
     while (!metrics_have(f, line)) {
         loop_step(f->loop);
-        if (loop_enter(f->loop).mono_ms - start > PATIENCE_MS)
+        if (loop_enter(f->loop).mono_ms - start > TEST_TIMEOUT_MS)
             fail_msg("no %s", line);
     }
 }
@@ -156,10 +156,10 @@ static void expect_file(const char *path, const char *want)
     assert_string_equal(b.p, want);
 }
 
-static void a_file_gets_a_line_each_and_is_made_anew_when_it_was_renamed(void **state)
+static void file_gets_one_line_per_event_and_survives_rotation(void **state)
 {
     struct fixture *f = *state;
-    char *old = folder_file(f->folder, "events.1");
+    char *old = folder_file(f->dir, "events.1");
     char line[300];
 
     set_file(f, f->file);
@@ -179,29 +179,29 @@ static void a_file_gets_a_line_each_and_is_made_anew_when_it_was_renamed(void **
     free(old);
 }
 
-static void a_file_that_cannot_be_written_is_tried_again(void **state)
+static void unwritable_file_is_retried_for_the_next_event(void **state)
 {
     struct fixture *f = *state;
-    char *folder = folder_file(f->folder, "later");
-    char *file = folder_file(folder, "e");
+    char *dir = folder_file(f->dir, "later");
+    char *file = folder_file(dir, "e");
 
     set_file(f, file);
     add(f, "{\"a\":1}");
     expect_metric(f, "result=\"error\"} 1\n");
-    assert_int_equal(mkdir(folder, 0755), 0);
+    assert_int_equal(mkdir(dir, 0755), 0);
     add(f, "{\"a\":2}");
     expect_metric(f, "result=\"success\"} 1\n");
     expect_file(file, "{\"a\":2}\n");
     free(file);
-    free(folder);
+    free(dir);
 }
 
-static void a_pipe_that_nobody_reads_holds_nobody_up(void **state)
+static void pipe_without_a_reader_does_not_block_other_outputs(void **state)
 {
     struct fixture *f = *state;
     struct recorder_file_output files[2] = {{.path = str_from(f->file)}};
     const struct event_recorder_config c = {.files = {.v = files, .n = 2}};
-    char *pipe = folder_file(f->folder, "pipe");
+    char *pipe = folder_file(f->dir, "pipe");
 
     assert_int_equal(mkfifo(pipe, 0600), 0);
     files[1].path = str_from(pipe);
@@ -213,13 +213,13 @@ static void a_pipe_that_nobody_reads_holds_nobody_up(void **state)
     free(pipe);
 }
 
-static void a_webhook_gets_one_event_a_request_and_those_refused_again(void **state)
+static void webhook_gets_one_event_per_request_with_retries(void **state)
 {
     struct fixture *f = *state;
     struct recorder_webhook_output w = webhook(f, "/events");
     char line[300];
 
-    f->refuse = 2;
+    f->reject_count = 2;
     set_webhook(f, &w);
     add(f, "{\"a\":1}");
     add(f, "{\"a\":2}");
@@ -228,12 +228,12 @@ static void a_webhook_gets_one_event_a_request_and_those_refused_again(void **st
                    raw_server_port(f->server));
     expect_metric(f, "result=\"success\"} 2\n");
     assert_true(metrics_have(f, line)); /* The output label omits the URL's password and query. */
-    f->refuse = 3;
+    f->reject_count = 3;
     add(f, "{\"a\":3}");
     expect_metric(f, "result=\"error\"} 1\n");
 }
 
-static void a_batch_is_an_array_of_so_many(void **state)
+static void batches_are_arrays_of_at_most_batch_max_events(void **state)
 {
     struct fixture *f = *state;
     struct recorder_webhook_output w = webhook(f, "/events");
@@ -251,7 +251,7 @@ static void a_batch_is_an_array_of_so_many(void **state)
     expect_text(f, &f->posted, "[{\"a\":1},{\"a\":2},{\"b\":3}]\n[{\"b\":4},{\"b\":5}]\n");
 }
 
-static void what_finds_no_room_is_dropped_and_counted(void **state)
+static void events_are_dropped_and_counted_when_the_queue_is_full(void **state)
 {
     struct fixture *f = *state;
     struct recorder_webhook_output w = webhook(f, "/hang");
@@ -278,7 +278,7 @@ static void what_finds_no_room_is_dropped_and_counted(void **state)
     assert_true(recorder_stop(f->outputs));
 }
 
-static void another_configuration_ends_outputs_once_they_have_written(void **state)
+static void reload_closes_old_outputs_after_flushing_them(void **state)
 {
     struct fixture *f = *state;
     struct recorder_webhook_output w = webhook(f, "/events"), same = w;
@@ -289,14 +289,14 @@ static void another_configuration_ends_outputs_once_they_have_written(void **sta
     /* Equal settings keep the output running. It switches to the new configuration and releases the
      * old one. */
     set_webhook(f, &same);
-    assert_int_equal(f->owners, 1);
+    assert_int_equal(f->released, 1);
     memcpy(url, f->url, sizeof(url));
     same.url = str_from(url);
     set_file(f, f->file);
-    assert_int_equal(f->owners, 2);
+    assert_int_equal(f->released, 2);
     add(f, "{\"a\":2}");
     expect_text(f, &f->posted, "{\"a\":1}\n");
-    while (f->owners < 3)
+    while (f->released < 3)
         loop_step(f->loop);
     expect_metric(f, "alertmanager_event_recorder_queue_length 0\n");
     expect_file(f->file, "{\"a\":2}\n");
@@ -309,17 +309,20 @@ static void another_configuration_ends_outputs_once_they_have_written(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(
-            a_file_gets_a_line_each_and_is_made_anew_when_it_was_renamed, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_written_is_tried_again, setup,
+        cmocka_unit_test_setup_teardown(file_gets_one_line_per_event_and_survives_rotation, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_pipe_that_nobody_reads_holds_nobody_up, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_webhook_gets_one_event_a_request_and_those_refused_again,
+        cmocka_unit_test_setup_teardown(unwritable_file_is_retried_for_the_next_event, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(pipe_without_a_reader_does_not_block_other_outputs, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(webhook_gets_one_event_per_request_with_retries, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(batches_are_arrays_of_at_most_batch_max_events, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(events_are_dropped_and_counted_when_the_queue_is_full,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(a_batch_is_an_array_of_so_many, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_finds_no_room_is_dropped_and_counted, setup, teardown),
-        cmocka_unit_test_setup_teardown(another_configuration_ends_outputs_once_they_have_written,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(reload_closes_old_outputs_after_flushing_them, setup,
+                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

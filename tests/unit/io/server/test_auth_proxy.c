@@ -26,10 +26,10 @@ static void clear(struct fixture *f)
     arena_free(f->a);
 }
 
-static void settings_are_checked(void **state UNUSED)
+static void settings_are_validated(void **state UNUSED)
 {
     static const struct {
-        const char *text, *objection; /* Part of the expected error, or NULL if valid. */
+        const char *text, *error; /* Part of the expected error, or NULL if valid. */
     } cases[] = {
         {PROXY "}", NULL},
         {PROXY ", logout_url: /oauth2/sign_out}", NULL},
@@ -56,15 +56,15 @@ static void settings_are_checked(void **state UNUSED)
         struct fixture f;
         int r = load(&f, cases[i].text);
 
-        if ((r == 0) != (cases[i].objection == NULL))
+        if ((r == 0) != (cases[i].error == NULL))
             fail_msg("%s: %d", cases[i].text, r);
-        if (r < 0 && strstr(f.m.v[0].text, cases[i].objection) == NULL)
+        if (r < 0 && strstr(f.m.v[0].text, cases[i].error) == NULL)
             fail_msg("%s: %s", cases[i].text, f.m.v[0].text);
         clear(&f);
     }
 }
 
-static void a_name_counts_only_from_the_proxy(void **state UNUSED)
+static void user_header_is_trusted_only_from_the_proxy(void **state UNUSED)
 {
     static const struct {
         const char *from; /* Client address, or NULL for a Unix socket. */
@@ -122,7 +122,7 @@ static void a_name_counts_only_from_the_proxy(void **state UNUSED)
     clear(&f);
 }
 
-static void without_a_proxy_no_header_means_anything(void **state UNUSED)
+static void user_header_is_ignored_without_a_proxy(void **state UNUSED)
 {
     struct http_header header = {STR("X-User"), STR("ann")};
     struct http_request req = {
@@ -138,9 +138,9 @@ static void without_a_proxy_no_header_means_anything(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(settings_are_checked),
-        cmocka_unit_test(a_name_counts_only_from_the_proxy),
-        cmocka_unit_test(without_a_proxy_no_header_means_anything),
+        cmocka_unit_test(settings_are_validated),
+        cmocka_unit_test(user_header_is_trusted_only_from_the_proxy),
+        cmocka_unit_test(user_header_is_ignored_without_a_proxy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -81,7 +81,7 @@ static const struct good {
      false},
 };
 
-static void reads_requests_however_they_are_cut(void **state UNUSED)
+static void parses_requests_regardless_of_read_boundaries(void **state UNUSED)
 {
     static const size_t steps[] = {1, 2, 3, 7, 1000};
 
@@ -252,7 +252,7 @@ static const struct bad bad[] = {
     {P "Transfer-Encoding: chunked\r\n\r\n10\r\n0123456789abcdef\r\n5\r\n", 0, 413},
 };
 
-static void check_refused(const struct bad *b)
+static void check_rejected(const struct bad *b)
 {
     static const size_t steps[] = {1, 2, 5, 1000};
     size_t n = b->n != 0 ? b->n : strlen(b->text);
@@ -271,19 +271,19 @@ static void check_refused(const struct bad *b)
     }
 }
 
-static void refuses_what_evhttp_lets_through(void **state UNUSED)
+static void rejects_invalid_requests_that_evhttp_accepts(void **state UNUSED)
 {
     for (size_t i = 0; i < ARRAY_SIZE(evhttp_accepts); i++)
-        check_refused(&evhttp_accepts[i]);
+        check_rejected(&evhttp_accepts[i]);
 }
 
-static void refuses_what_parsers_disagree_about(void **state UNUSED)
+static void rejects_malformed_and_ambiguous_requests(void **state UNUSED)
 {
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        check_refused(&bad[i]);
+        check_rejected(&bad[i]);
 }
 
-static void headers_are_found_whatever_their_case(void **state UNUSED)
+static void header_lookup_ignores_case(void **state UNUSED)
 {
     struct http_reader r;
     static const char text[] = G H "X-One: 1\r\nx-one: 2\r\n\r\n";
@@ -298,7 +298,7 @@ static void headers_are_found_whatever_their_case(void **state UNUSED)
 
 /* Single sign-on proxies send very long cookies, and the network can split them into pieces of any
  * size. */
-static void long_cookies_are_read_and_short_heads_take_little(void **state UNUSED)
+static void long_cookies_are_read_and_short_headers_use_little_memory(void **state UNUSED)
 {
     static const size_t steps[] = {1, 1000, 4096, KIB(128)};
     struct http_reader_limits defaults = {.line_bytes_max = HTTP_LINE_BYTES_DEFAULT,
@@ -333,7 +333,7 @@ static void long_cookies_are_read_and_short_heads_take_little(void **state UNUSE
     buf_clear(&b);
 }
 
-static void stops_after_the_head_so_that_it_can_be_judged(void **state UNUSED)
+static void stops_after_the_headers_before_reading_the_body(void **state UNUSED)
 {
     static const char text[] = P "Content-Length: 5\r\n\r\nhelloGET";
     struct http_reader r;
@@ -348,7 +348,7 @@ static void stops_after_the_head_so_that_it_can_be_judged(void **state UNUSED)
     http_reader_clear(&r);
 }
 
-static void a_body_is_read_without_a_copy(void **state UNUSED)
+static void body_is_read_without_copying(void **state UNUSED)
 {
     static const char head[] = P "Content-Length: 1000001\r\n\r\n";
     struct http_reader_limits large = limits;
@@ -380,7 +380,7 @@ static void a_body_is_read_without_a_copy(void **state UNUSED)
     http_reader_clear(&r);
 }
 
-static void one_reader_serves_many_requests(void **state UNUSED)
+static void reader_can_be_reused_for_many_requests(void **state UNUSED)
 {
     static const char text[] = P "Content-Length: 2\r\n\r\nhi" G H "\r\n" P
                                  "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
@@ -402,14 +402,14 @@ static void one_reader_serves_many_requests(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_requests_however_they_are_cut),
-        cmocka_unit_test(refuses_what_evhttp_lets_through),
-        cmocka_unit_test(refuses_what_parsers_disagree_about),
-        cmocka_unit_test(headers_are_found_whatever_their_case),
-        cmocka_unit_test(long_cookies_are_read_and_short_heads_take_little),
-        cmocka_unit_test(stops_after_the_head_so_that_it_can_be_judged),
-        cmocka_unit_test(a_body_is_read_without_a_copy),
-        cmocka_unit_test(one_reader_serves_many_requests),
+        cmocka_unit_test(parses_requests_regardless_of_read_boundaries),
+        cmocka_unit_test(rejects_invalid_requests_that_evhttp_accepts),
+        cmocka_unit_test(rejects_malformed_and_ambiguous_requests),
+        cmocka_unit_test(header_lookup_ignores_case),
+        cmocka_unit_test(long_cookies_are_read_and_short_headers_use_little_memory),
+        cmocka_unit_test(stops_after_the_headers_before_reading_the_body),
+        cmocka_unit_test(body_is_read_without_copying),
+        cmocka_unit_test(reader_can_be_reused_for_many_requests),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,7 +17,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#define PATIENCE_MS (10 * MS_PER_S)
+#define TEST_TIMEOUT_MS (10 * MS_PER_S)
 #define CLIENTS_MAX 64
 #define LARGE 20000000
 
@@ -147,7 +147,7 @@ static void on_tick(void *arg UNUSED)
 }
 
 /* Runs one iteration of the event loop, waiting for at most a millisecond. */
-static void pump(struct fixture *f)
+static void step_loop(struct fixture *f)
 {
     struct loop_timer tick;
 
@@ -159,15 +159,15 @@ static void pump(struct fixture *f)
 
 #define WAIT_UNTIL(f, condition) \
     do { \
-        int64_t until_ = loop_enter((f)->loop).mono_ms + PATIENCE_MS; \
+        int64_t until_ = loop_enter((f)->loop).mono_ms + TEST_TIMEOUT_MS; \
         while (!(condition)) { \
             if (loop_now((f)->loop).mono_ms > until_) \
                 fail_msg("waited in vain for %s", #condition); \
-            pump(f); \
+            step_loop(f); \
         } \
     } while (0)
 
-static int client(struct fixture *f)
+static int connect_client(struct fixture *f)
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(f->port), .sin_addr = f->at};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -181,7 +181,7 @@ static int client(struct fixture *f)
     return fd;
 }
 
-static void put(struct fixture *f, int fd, const char *p, size_t n)
+static void send_bytes(struct fixture *f, int fd, const char *p, size_t n)
 {
     while (n > 0) {
         ssize_t sent = send(fd, p, n, MSG_NOSIGNAL);
@@ -191,21 +191,21 @@ static void put(struct fixture *f, int fd, const char *p, size_t n)
             n -= (size_t)sent;
         } else {
             assert_int_equal(errno, EAGAIN);
-            pump(f);
+            step_loop(f);
         }
     }
 }
 
-static void say(struct fixture *f, int fd, const char *text)
+static void send_text(struct fixture *f, int fd, const char *text)
 {
-    put(f, fd, text, strlen(text));
+    send_bytes(f, fd, text, strlen(text));
 }
 
 /* Reads until the data ends with `end`, or until the connection closes if `end` is NULL. The caller
  * frees the returned string. */
-static char *hear(struct fixture *f, int fd, const char *end)
+static char *receive_until(struct fixture *f, int fd, const char *end)
 {
-    int64_t until_ms = loop_enter(f->loop).mono_ms + PATIENCE_MS;
+    int64_t until_ms = loop_enter(f->loop).mono_ms + TEST_TIMEOUT_MS;
     struct buf b;
 
     buf_init(&b, 0);
@@ -225,7 +225,7 @@ static char *hear(struct fixture *f, int fd, const char *end)
         if (loop_now(f->loop).mono_ms > until_ms)
             fail_msg("heard \"%.2000s\", wanted \"%s\"", b.p, end != NULL ? end : "end");
         if (n < 0)
-            pump(f);
+            step_loop(f);
     }
     if (b.cap == 0)
         buf_add_char(&b, '\0');
@@ -234,7 +234,7 @@ static char *hear(struct fixture *f, int fd, const char *end)
 
 static void expect(struct fixture *f, int fd, const char *begin, const char *end)
 {
-    char *got = hear(f, fd, end);
+    char *got = receive_until(f, fd, end);
 
     if (!str_starts(str_from(got), str_from(begin)))
         fail_msg("got \"%.2000s\", wanted \"%s\"", got, begin);
@@ -256,39 +256,39 @@ static void keeps_the_connection_alive(void **state)
     char *got;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/a%20b?x=%20"));
-    got = hear(f, fd, "from=127.0.0.1");
+    fd = connect_client(f);
+    send_text(f, fd, GET("/a%20b?x=%20"));
+    got = receive_until(f, fd, "from=127.0.0.1");
     assert_non_null(strstr(got, "\r\nContent-Type: text/plain; charset=utf-8\r\n"));
     assert_non_null(strstr(got, "\r\nContent-Length: 41\r\n"));
     assert_non_null(strstr(got, "\r\n\r\nGET /a b q=x=%20 n=0 user= from=127.0.0.1"));
     assert_null(strstr(got, "Connection:"));
     free(got);
-    say(f, fd, "POST /p HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nhello");
+    send_text(f, fd, "POST /p HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nhello");
     expect(f, fd, OK_BEGIN, "POST /p q= n=5 user= from=127.0.0.1");
     assert_int_equal(stats(f)->connections_accepted, 1);
     assert_int_equal(stats(f)->requests, 2);
     assert_int_equal(stats(f)->body_bytes, 0);
 }
 
-static void connection_close_and_http_1_0_are_honoured(void **state)
+static void connection_close_and_http_1_0_are_honored(void **state)
 {
     struct fixture *f = *state;
     char *got;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nConnection: foo, Close\r\n\r\n");
-    got = hear(f, fd, NULL);
+    fd = connect_client(f);
+    send_text(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nConnection: foo, Close\r\n\r\n");
+    got = receive_until(f, fd, NULL);
     assert_non_null(strstr(got, "\r\nConnection: close\r\n"));
     free(got);
-    fd = client(f);
-    say(f, fd, "GET /x HTTP/1.0\r\n\r\n");
+    fd = connect_client(f);
+    send_text(f, fd, "GET /x HTTP/1.0\r\n\r\n");
     expect(f, fd, OK_BEGIN, NULL);
-    fd = client(f);
-    say(f, fd, "GET /x HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
-    got = hear(f, fd, "from=127.0.0.1");
+    fd = connect_client(f);
+    send_text(f, fd, "GET /x HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
+    got = receive_until(f, fd, "from=127.0.0.1");
     assert_non_null(strstr(got, "\r\nConnection: keep-alive\r\n"));
     free(got);
 }
@@ -300,52 +300,52 @@ static void pipelined_requests_are_answered_in_order(void **state)
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/1") GET("/hold") GET("/3"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/1") GET("/hold") GET("/3"));
     expect(f, fd, OK_BEGIN, "GET /1 q= n=0 user= from=127.0.0.1");
     WAIT_UNTIL(f, f->held != 0);
     for (int i = 0; i < 5; i++)
-        pump(f);
+        step_loop(f);
     assert_int_equal(f->requests, 2); /* The third request waits until the second is answered. */
     http_reply_text(f->server, f->held, 200, STR("second "));
-    got = hear(f, fd, "GET /3 q= n=0 user= from=127.0.0.1");
+    got = receive_until(f, fd, "GET /3 q= n=0 user= from=127.0.0.1");
     assert_true(strstr(got, "second ") < strstr(got, "GET /3"));
     free(got);
 }
 
-static void head_has_the_length_but_no_body(void **state)
+static void head_response_has_content_length_but_no_body(void **state)
 {
     struct fixture *f = *state;
     char *got;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, "HEAD /x HTTP/1.1\r\nHost: h\r\n\r\n");
-    got = hear(f, fd, "\r\n\r\n");
+    fd = connect_client(f);
+    send_text(f, fd, "HEAD /x HTTP/1.1\r\nHost: h\r\n\r\n");
+    got = receive_until(f, fd, "\r\n\r\n");
     assert_non_null(strstr(got, "\r\nContent-Length: 35\r\n"));
     free(got);
     f->slices_left = 3;
-    say(f, fd, "HEAD /slices HTTP/1.1\r\nHost: h\r\n\r\n");
+    send_text(f, fd, "HEAD /slices HTTP/1.1\r\nHost: h\r\n\r\n");
     expect(f, fd, OK_BEGIN, "\r\n\r\n");
     WAIT_UNTIL(f, f->slices_left == 0);
-    say(f, fd, GET("/empty"));
-    got = hear(f, fd, "\r\n\r\n");
+    send_text(f, fd, GET("/empty"));
+    got = receive_until(f, fd, "\r\n\r\n");
     assert_true(str_starts(str_from(got), STR("HTTP/1.1 204 No Content\r\n")));
     assert_null(strstr(got, "Content-Length"));
     free(got);
 }
 
-static void headers_of_a_reply_cannot_be_split(void **state)
+static void response_headers_cannot_be_injected(void **state)
 {
     struct fixture *f = *state;
     char *got;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/extra"));
-    got = hear(f, fd, "\r\n\r\n");
+    fd = connect_client(f);
+    send_text(f, fd, GET("/extra"));
+    got = receive_until(f, fd, "\r\n\r\n");
     assert_non_null(strstr(got, "\r\nX-Extra: yes\r\n"));
     assert_null(strstr(got, "Injected"));
     free(got);
@@ -357,20 +357,20 @@ static void chunked_bodies_and_100_continue_work(void **state)
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd,
-        "POST /c HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n"
-        "Expect: 100-continue\r\n\r\n");
+    fd = connect_client(f);
+    send_text(f, fd,
+              "POST /c HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n"
+              "Expect: 100-continue\r\n\r\n");
     expect(f, fd, "HTTP/1.1 100 Continue\r\n\r\n", "\r\n\r\n");
-    say(f, fd, "5\r\nhello\r\n6\r\n world\r\n0\r\n\r\n");
+    send_text(f, fd, "5\r\nhello\r\n6\r\n world\r\n0\r\n\r\n");
     expect(f, fd, OK_BEGIN, "POST /c q= n=11 user= from=127.0.0.1");
-    say(f, fd,
-        "POST /d HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nhi");
+    send_text(f, fd,
+              "POST /d HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nhi");
     /* There is no "100 Continue", because the body has already arrived. */
     expect(f, fd, OK_BEGIN, "POST /d q= n=2 user= from=127.0.0.1");
 }
 
-static void large_bodies_arrive_whole(void **state)
+static void large_bodies_are_received_completely(void **state)
 {
     struct fixture *f = *state;
     size_t n = 3000000;
@@ -379,34 +379,34 @@ static void large_bodies_arrive_whole(void **state)
 
     start(f, NULL, (struct http_listener_options){0});
     memset(body, 'b', n);
-    fd = client(f);
+    fd = connect_client(f);
     for (int i = 0; i < 2; i++) {
-        say(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nContent-Length: 3000000\r\n\r\n");
-        put(f, fd, body, n);
+        send_text(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nContent-Length: 3000000\r\n\r\n");
+        send_bytes(f, fd, body, n);
         expect(f, fd, OK_BEGIN, "POST /l q= n=3000000 user= from=127.0.0.1");
     }
     free(body);
 }
 
-static void too_large_a_body_is_refused_and_the_answer_gets_through(void **state)
+static void oversized_body_is_rejected_with_413(void **state)
 {
     struct fixture *f = *state;
     char body[200000] = {0};
     int fd;
 
     start(f, NULL, (struct http_listener_options){.body_bytes_max = 1000});
-    fd = client(f);
-    say(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nContent-Length: 200000\r\n\r\n");
-    put(f, fd, body, sizeof(body));
+    fd = connect_client(f);
+    send_text(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nContent-Length: 200000\r\n\r\n");
+    send_bytes(f, fd, body, sizeof(body));
     expect(f, fd, "HTTP/1.1 413 Content Too Large\r\n", NULL);
-    fd = client(f);
-    say(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n3e9\r\n");
+    fd = connect_client(f);
+    send_text(f, fd, "POST /l HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n3e9\r\n");
     expect(f, fd, "HTTP/1.1 413 Content Too Large\r\n", NULL);
     assert_int_equal(stats(f)->bad_requests, 2);
     assert_int_equal(f->requests, 0);
 }
 
-static void the_memory_of_all_bodies_is_bounded(void **state)
+static void total_memory_for_request_bodies_is_limited(void **state)
 {
     struct fixture *f = *state;
     static char body[300000];
@@ -414,27 +414,27 @@ static void the_memory_of_all_bodies_is_bounded(void **state)
 
     start(f, &(struct http_server_options){.body_total_bytes_max = 400000},
           (struct http_listener_options){0});
-    first = client(f);
-    second = client(f);
-    say(f, first, "POST /1 HTTP/1.1\r\nHost: h\r\nContent-Length: 300001\r\n\r\n");
-    put(f, first, body, sizeof(body));
+    first = connect_client(f);
+    second = connect_client(f);
+    send_text(f, first, "POST /1 HTTP/1.1\r\nHost: h\r\nContent-Length: 300001\r\n\r\n");
+    send_bytes(f, first, body, sizeof(body));
     WAIT_UNTIL(f, stats(f)->body_bytes >= 300000);
-    say(f, second, "POST /2 HTTP/1.1\r\nHost: h\r\nContent-Length: 300001\r\n\r\n");
-    put(f, second, body, sizeof(body));
+    send_text(f, second, "POST /2 HTTP/1.1\r\nHost: h\r\nContent-Length: 300001\r\n\r\n");
+    send_bytes(f, second, body, sizeof(body));
     expect(f, second, "HTTP/1.1 503 Service Unavailable\r\n", NULL);
     assert_int_equal(stats(f)->refused_body_memory, 1);
-    say(f, first, "x");
+    send_text(f, first, "x");
     expect(f, first, OK_BEGIN, "n=300001 user= from=127.0.0.1");
     assert_int_equal(stats(f)->body_bytes, 0);
     /* Incomplete request headers also count toward the limit. */
-    say(f, first, "GET /x HTTP/1.1\r\n");
+    send_text(f, first, "GET /x HTTP/1.1\r\n");
     WAIT_UNTIL(f, stats(f)->body_bytes > 0);
-    say(f, first, "Host: h\r\n\r\n");
+    send_text(f, first, "Host: h\r\n\r\n");
     expect(f, first, OK_BEGIN, "from=127.0.0.1");
     assert_int_equal(stats(f)->body_bytes, 0);
 }
 
-static void long_answers_come_in_slices(void **state)
+static void long_responses_are_streamed_in_chunks(void **state)
 {
     struct fixture *f = *state;
     char *got;
@@ -443,33 +443,33 @@ static void long_answers_come_in_slices(void **state)
     start(f, NULL, (struct http_listener_options){0});
     f->slices_left = 100;
     f->slice_bytes = 100000;
-    fd = client(f);
-    say(f, fd, GET("/slices"));
-    got = hear(f, fd, "\r\n0\r\n\r\n");
+    fd = connect_client(f);
+    send_text(f, fd, GET("/slices"));
+    got = receive_until(f, fd, "\r\n0\r\n\r\n");
     assert_non_null(
         strstr(got, "\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nbegin\n\r\n186a0\r\nx"));
     assert_true(strlen(got) > 10000000);
     assert_int_equal(f->drains, 100);
     free(got);
-    say(f, fd, GET("/x")); /* The connection remains usable afterwards. */
+    send_text(f, fd, GET("/x")); /* The connection remains usable afterwards. */
     expect(f, fd, OK_BEGIN, "from=127.0.0.1");
     f->slices_left = 2;
     f->slice_bytes = 10;
-    say(f, fd, "GET /slices HTTP/1.0\r\n\r\n");
-    got = hear(f, fd, NULL);
+    send_text(f, fd, "GET /slices HTTP/1.0\r\n\r\n");
+    got = receive_until(f, fd, NULL);
     assert_non_null(strstr(got, "\r\n\r\nbegin\nxxxxxxxxxxxxxxxxxxxx"));
     assert_null(strstr(got, "chunked"));
     free(got);
 }
 
-static void a_client_that_leaves_is_reported_once(void **state)
+static void client_disconnect_is_reported_once(void **state)
 {
     struct fixture *f = *state;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/hold"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/hold"));
     WAIT_UNTIL(f, f->held != 0);
     shutdown(fd, SHUT_RDWR);
     WAIT_UNTIL(f, f->closes == 1);
@@ -481,37 +481,37 @@ static void a_client_that_leaves_is_reported_once(void **state)
     assert_int_equal(stats(f)->clients_gone, 1);
 }
 
-static void a_half_closed_client_still_gets_its_answer(void **state)
+static void half_closed_client_still_gets_its_response(void **state)
 {
     struct fixture *f = *state;
     char *got;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/x"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/x"));
     shutdown(fd, SHUT_WR);
     expect(f, fd, OK_BEGIN, NULL);
-    fd = client(f);
-    say(f, fd, GET("/large")); /* The response is larger than the socket buffer. */
+    fd = connect_client(f);
+    send_text(f, fd, GET("/large")); /* The response is larger than the socket buffer. */
     WAIT_UNTIL(f, f->requests == 2);
     shutdown(fd, SHUT_WR);
     for (int i = 0; i < 5; i++)
-        pump(f);
-    got = hear(f, fd, NULL);
+        step_loop(f);
+    got = receive_until(f, fd, NULL);
     assert_true(strlen(got) > LARGE);
     free(got);
     assert_int_equal(f->closes, 0);
 }
 
-static void an_aborted_reply_ends_the_connection_silently(void **state)
+static void abort_closes_the_connection_without_calling_on_close(void **state)
 {
     struct fixture *f = *state;
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/abort") GET("/x"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/abort") GET("/x"));
     expect(f, fd, "", NULL);
     WAIT_UNTIL(f, stats(f)->connections_open == 0);
     assert_int_equal(f->requests, 1);
@@ -519,7 +519,7 @@ static void an_aborted_reply_ends_the_connection_silently(void **state)
 }
 
 /* A client that sends one byte at a time must not be able to extend its deadline. */
-static void trickling_heads_and_bodies_meet_absolute_deadlines(void **state)
+static void slow_headers_and_bodies_hit_absolute_deadlines(void **state)
 {
     struct fixture *f = *state;
     struct http_server_options o = {
@@ -527,16 +527,16 @@ static void trickling_heads_and_bodies_meet_absolute_deadlines(void **state)
     int head, body, silent, idle;
 
     start(f, &o, (struct http_listener_options){0});
-    head = client(f);
-    body = client(f);
-    silent = client(f);
-    idle = client(f);
-    say(f, idle, GET("/x"));
-    say(f, body, "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length: 100000\r\n\r\n");
+    head = connect_client(f);
+    body = connect_client(f);
+    silent = connect_client(f);
+    idle = connect_client(f);
+    send_text(f, idle, GET("/x"));
+    send_text(f, body, "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length: 100000\r\n\r\n");
     while (stats(f)->timeouts_head == 0 || stats(f)->timeouts_body == 0) {
         (void)send(head, "G", stats(f)->timeouts_head == 0 ? 1 : 0, MSG_NOSIGNAL);
         (void)send(body, "b", stats(f)->timeouts_body == 0 ? 1 : 0, MSG_NOSIGNAL);
-        pump(f);
+        step_loop(f);
     }
     expect(f, head, "HTTP/1.1 408 Request Timeout\r\n", NULL);
     expect(f, body, "HTTP/1.1 408 Request Timeout\r\n", NULL);
@@ -546,7 +546,7 @@ static void trickling_heads_and_bodies_meet_absolute_deadlines(void **state)
     assert_int_equal(f->requests, 1);
 }
 
-static void a_client_that_does_not_read_is_put_out(void **state)
+static void client_that_does_not_read_is_disconnected(void **state)
 {
     struct fixture *f = *state;
     int fd;
@@ -555,14 +555,14 @@ static void a_client_that_does_not_read_is_put_out(void **state)
           (struct http_listener_options){0});
     f->slices_left = 1000;
     f->slice_bytes = 100000;
-    fd = client(f);
-    say(f, fd, GET("/slices"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/slices"));
     WAIT_UNTIL(f, f->closes == 1);
     assert_int_equal(stats(f)->timeouts_drain, 1);
     assert_true(f->slices_left > 0);
 }
 
-static void the_application_may_take_its_time(void **state)
+static void timeouts_do_not_apply_while_the_handler_is_working(void **state)
 {
     struct fixture *f = *state;
     int64_t until_ms;
@@ -572,8 +572,8 @@ static void the_application_may_take_its_time(void **state)
           &(struct http_server_options){
               .head_ms = 10, .body_ms = 10, .drain_ms = 10, .idle_ms = 10, .age_ms = 10},
           (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/hold"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/hold"));
     WAIT_UNTIL(f, f->held != 0);
     until_ms = loop_enter(f->loop).mono_ms + 50;
     WAIT_UNTIL(f, loop_now(f->loop).mono_ms > until_ms);
@@ -586,33 +586,33 @@ static void the_application_may_take_its_time(void **state)
 
 /* A connection that reaches its maximum age closes after the next response, not while idle.
  * Otherwise a client could lose a POST that it sends just as the connection closes. */
-static void an_old_connection_ends_with_an_answer(void **state)
+static void old_connection_closes_only_after_a_response(void **state)
 {
     struct fixture *f = *state;
     const int64_t age_ms = 50;
     int64_t until_ms;
-    bool young;
+    bool kept_alive;
     char *got;
     int fd;
 
     start(f, &(struct http_server_options){.age_ms = age_ms}, (struct http_listener_options){0});
     do { /* Retry until the first response arrives before the connection reaches its maximum age. */
-        fd = client(f);
-        say(f, fd, GET("/x"));
-        got = hear(f, fd, "from=127.0.0.1");
-        young = strstr(got, "\r\nConnection: close\r\n") == NULL;
+        fd = connect_client(f);
+        send_text(f, fd, GET("/x"));
+        got = receive_until(f, fd, "from=127.0.0.1");
+        kept_alive = strstr(got, "\r\nConnection: close\r\n") == NULL;
         free(got);
-    } while (!young);
+    } while (!kept_alive);
     until_ms = loop_enter(f->loop).mono_ms + age_ms;
     WAIT_UNTIL(f, loop_now(f->loop).mono_ms > until_ms);
-    say(f, fd, GET("/x"));
-    got = hear(f, fd, NULL);
+    send_text(f, fd, GET("/x"));
+    got = receive_until(f, fd, NULL);
     assert_true(str_starts(str_from(got), STR(OK_BEGIN)));
     assert_non_null(strstr(got, "\r\nConnection: close\r\n"));
     free(got);
 }
 
-static void between_slices_too(void **state)
+static void timeouts_do_not_apply_between_response_chunks(void **state)
 {
     struct fixture *f = *state;
     int64_t until_ms;
@@ -620,8 +620,8 @@ static void between_slices_too(void **state)
 
     start(f, &(struct http_server_options){.drain_ms = 5000, .body_bytes_s = MIB(1000)},
           (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, GET("/pause"));
+    fd = connect_client(f);
+    send_text(f, fd, GET("/pause"));
     expect(f, fd, OK_BEGIN, "lll\r\n");
     WAIT_UNTIL(f, f->drains == 1);
     until_ms = loop_enter(f->loop).mono_ms + 5100;
@@ -638,9 +638,10 @@ static void bad_framing_closes_the_connection(void **state)
     int fd;
 
     start(f, NULL, (struct http_listener_options){0});
-    fd = client(f);
-    say(f, fd, "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length : 5\r\n\r\nhello" GET("/smuggled"));
-    got = hear(f, fd, NULL);
+    fd = connect_client(f);
+    send_text(f, fd,
+              "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length : 5\r\n\r\nhello" GET("/smuggled"));
+    got = receive_until(f, fd, NULL);
     assert_true(str_starts(str_from(got), STR("HTTP/1.1 400 Bad Request\r\n")));
     assert_non_null(strstr(got, "\r\nConnection: close\r\n"));
     free(got);
@@ -648,23 +649,23 @@ static void bad_framing_closes_the_connection(void **state)
     assert_int_equal(stats(f)->bad_requests, 1);
 }
 
-static void the_number_of_connections_is_capped(void **state)
+static void total_connections_are_limited(void **state)
 {
     struct fixture *f = *state;
     int a, b, c;
 
     start(f, &(struct http_server_options){.connections_max = 2},
           (struct http_listener_options){0});
-    a = client(f);
-    say(f, a, GET("/hold"));
-    b = client(f);
-    say(f, b, GET("/x"));
+    a = connect_client(f);
+    send_text(f, a, GET("/hold"));
+    b = connect_client(f);
+    send_text(f, b, GET("/x"));
     expect(f, b, OK_BEGIN, "from=127.0.0.1");
-    c = client(f);
-    say(f, c, GET("/hold"));
+    c = connect_client(f);
+    send_text(f, c, GET("/hold"));
     expect(f, b, "", NULL); /* The server closes the idle connection b to make room for c. */
     WAIT_UNTIL(f, f->requests == 3);
-    b = client(f);
+    b = connect_client(f);
     expect(f, b, "", NULL);
     assert_int_equal(stats(f)->refused_total_cap, 1);
     assert_int_equal(stats(f)->connections_open, 2);
@@ -672,7 +673,7 @@ static void the_number_of_connections_is_capped(void **state)
 
 /* Finds a non-loopback IPv4 address of this machine. The test needs one because loopback
  * connections are exempt from the per-address limit. */
-static bool own_address(struct in_addr *ret)
+static bool find_external_address(struct in_addr *ret)
 {
     struct ifaddrs *all;
     bool found = false;
@@ -691,25 +692,25 @@ static bool own_address(struct in_addr *ret)
     return found;
 }
 
-static void the_number_of_connections_of_one_address_is_capped(void **state)
+static void connections_per_address_are_limited(void **state)
 {
     struct fixture *f = *state;
     int a, b, c;
 
-    if (!own_address(&f->at))
+    if (!find_external_address(&f->at))
         skip();
     start(f, &(struct http_server_options){.connections_ip_max = 2},
           (struct http_listener_options){.address = "0.0.0.0:0"});
-    a = client(f);
-    say(f, a, GET("/hold"));
-    b = client(f);
-    say(f, b, GET("/empty"));
+    a = connect_client(f);
+    send_text(f, a, GET("/hold"));
+    b = connect_client(f);
+    send_text(f, b, GET("/empty"));
     expect(f, b, "HTTP/1.1 204 No Content\r\n", "\r\n\r\n");
-    c = client(f);
-    say(f, c, GET("/hold"));
+    c = connect_client(f);
+    send_text(f, c, GET("/hold"));
     expect(f, b, "", NULL); /* The server closes the idle connection b to make room for c. */
     WAIT_UNTIL(f, f->requests == 3);
-    b = client(f);
+    b = connect_client(f);
     expect(f, b, "", NULL);
     assert_int_equal(stats(f)->refused_ip_cap, 1);
     assert_int_equal(stats(f)->connections_open, 2);
@@ -725,7 +726,7 @@ static void running_out_of_descriptors_pauses_accepting(void **state)
           (struct http_listener_options){0});
     /* Connect before lowering the limit. The connection waits in the backlog until it is
      * accepted. */
-    fd = client(f);
+    fd = connect_client(f);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &old), 0);
     spare = dup(fd);
     assert_true(spare >= 0);
@@ -733,7 +734,7 @@ static void running_out_of_descriptors_pauses_accepting(void **state)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
     while (held_n < 32 && (held[held_n] = dup(fd)) >= 0)
         held_n++;
-    say(f, fd, GET("/x"));
+    send_text(f, fd, GET("/x"));
     WAIT_UNTIL(f, stats(f)->accept_pauses >= 2);
     assert_int_equal(stats(f)->connections_accepted, 0);
     close(spare);
@@ -750,19 +751,19 @@ static void on_stopped(void *arg)
     f->stopped = true;
 }
 
-static void stopping_lets_requests_finish(void **state)
+static void shutdown_lets_active_requests_finish(void **state)
 {
     struct fixture *f = *state;
     int busy, idle, stuck;
 
     start(f, NULL, (struct http_listener_options){0});
-    idle = client(f);
-    busy = client(f);
-    stuck = client(f);
-    say(f, idle, GET("/x"));
+    idle = connect_client(f);
+    busy = connect_client(f);
+    stuck = connect_client(f);
+    send_text(f, idle, GET("/x"));
     expect(f, idle, OK_BEGIN, "from=127.0.0.1");
-    say(f, stuck, "GET /never-e");
-    say(f, busy, GET("/hold"));
+    send_text(f, stuck, "GET /never-e");
+    send_text(f, busy, GET("/hold"));
     WAIT_UNTIL(f, f->held != 0);
     http_server_stop(f->server, loop_enter(f->loop).mono_ms + 100, on_stopped, f);
     expect(f, idle, "", NULL);
@@ -775,15 +776,15 @@ static void stopping_lets_requests_finish(void **state)
     assert_int_equal(f->closes, 0);
 }
 
-static void guard_ask(const struct http_request *req, void *arg)
+static void guard_authenticate(const struct http_request *req, void *arg)
 {
     struct fixture *f = arg;
-    struct str who = http_request_header(req, "authorization");
+    struct str credentials = http_request_header(req, "authorization");
 
-    if (str_eq_c(who, "later"))
+    if (str_eq_c(credentials, "later"))
         f->held = req->id;
-    else if (str_eq_c(who, "ann"))
-        http_admit(req->server, req->id, who);
+    else if (str_eq_c(credentials, "ann"))
+        http_admit(req->server, req->id, credentials);
     else
         http_reply_text(req->server, req->id, 401, STR("Unauthorized\n"));
 }
@@ -793,29 +794,30 @@ static struct str guard_headers(void *arg UNUSED)
     return STR("X-Frame-Options: deny\r\n");
 }
 
-static void a_guard_decides_before_the_application(void **state)
+static void guard_authenticates_requests_before_the_handler(void **state)
 {
     struct fixture *f = *state;
     char *got;
     int fd;
 
-    f->guard = (struct http_guard){.authenticate = guard_ask, .headers = guard_headers, .arg = f};
+    f->guard =
+        (struct http_guard){.authenticate = guard_authenticate, .headers = guard_headers, .arg = f};
     start(f, NULL, (struct http_listener_options){.guard = &f->guard});
-    fd = client(f);
-    say(f, fd, GET("/x"));
-    got = hear(f, fd, "Unauthorized\n");
+    fd = connect_client(f);
+    send_text(f, fd, GET("/x"));
+    got = receive_until(f, fd, "Unauthorized\n");
     assert_true(str_starts(str_from(got), STR("HTTP/1.1 401 Unauthorized\r\n")));
     assert_non_null(strstr(got, "\r\nX-Frame-Options: deny\r\n"));
     free(got);
-    say(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: ann\r\n\r\n");
+    send_text(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: ann\r\n\r\n");
     expect(f, fd, OK_BEGIN, "user=ann from=127.0.0.1");
-    say(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: later\r\n\r\n");
+    send_text(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: later\r\n\r\n");
     WAIT_UNTIL(f, f->held != 0);
     assert_int_equal(f->requests, 1);
     http_admit(f->server, f->held, STR("bob"));
     expect(f, fd, OK_BEGIN, "user=bob from=127.0.0.1");
     f->held = 0;
-    say(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: later\r\n\r\n");
+    send_text(f, fd, "GET /x HTTP/1.1\r\nHost: h\r\nAuthorization: later\r\n\r\n");
     WAIT_UNTIL(f, f->held != 0);
     shutdown(fd, SHUT_RDWR);
     WAIT_UNTIL(f, stats(f)->connections_open == 0);
@@ -825,7 +827,7 @@ static void a_guard_decides_before_the_application(void **state)
     assert_int_equal(f->closes, 0);
 }
 
-static void listens_where_told(void **state)
+static void listen_addresses_are_parsed_and_validated(void **state)
 {
     struct fixture *f = *state;
     static const char *const bad[] = {"",
@@ -843,7 +845,8 @@ static void listens_where_told(void **state)
     assert_true(f->port != 0);
     assert_true(str_starts(http_listener_address(f->server, 0), STR("[::]:")) ||
                 str_starts(http_listener_address(f->server, 0), STR("0.0.0.0:")));
-    expect(f, (say(f, client(f), GET("/x")), f->clients[0]), OK_BEGIN, "from=127.0.0.1");
+    expect(f, (send_text(f, connect_client(f), GET("/x")), f->clients[0]), OK_BEGIN,
+           "from=127.0.0.1");
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         struct http_listener_options o = {.address = bad[i], .on_request = on_request};
 
@@ -859,30 +862,30 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(keeps_the_connection_alive),
-        TEST(connection_close_and_http_1_0_are_honoured),
+        TEST(connection_close_and_http_1_0_are_honored),
         TEST(pipelined_requests_are_answered_in_order),
-        TEST(head_has_the_length_but_no_body),
-        TEST(headers_of_a_reply_cannot_be_split),
+        TEST(head_response_has_content_length_but_no_body),
+        TEST(response_headers_cannot_be_injected),
         TEST(chunked_bodies_and_100_continue_work),
-        TEST(large_bodies_arrive_whole),
-        TEST(too_large_a_body_is_refused_and_the_answer_gets_through),
-        TEST(the_memory_of_all_bodies_is_bounded),
-        TEST(long_answers_come_in_slices),
-        TEST(a_client_that_leaves_is_reported_once),
-        TEST(a_half_closed_client_still_gets_its_answer),
-        TEST(an_aborted_reply_ends_the_connection_silently),
-        TEST(trickling_heads_and_bodies_meet_absolute_deadlines),
-        TEST(a_client_that_does_not_read_is_put_out),
-        TEST(the_application_may_take_its_time),
-        TEST(an_old_connection_ends_with_an_answer),
-        TEST(between_slices_too),
+        TEST(large_bodies_are_received_completely),
+        TEST(oversized_body_is_rejected_with_413),
+        TEST(total_memory_for_request_bodies_is_limited),
+        TEST(long_responses_are_streamed_in_chunks),
+        TEST(client_disconnect_is_reported_once),
+        TEST(half_closed_client_still_gets_its_response),
+        TEST(abort_closes_the_connection_without_calling_on_close),
+        TEST(slow_headers_and_bodies_hit_absolute_deadlines),
+        TEST(client_that_does_not_read_is_disconnected),
+        TEST(timeouts_do_not_apply_while_the_handler_is_working),
+        TEST(old_connection_closes_only_after_a_response),
+        TEST(timeouts_do_not_apply_between_response_chunks),
         TEST(bad_framing_closes_the_connection),
-        TEST(the_number_of_connections_is_capped),
-        TEST(the_number_of_connections_of_one_address_is_capped),
+        TEST(total_connections_are_limited),
+        TEST(connections_per_address_are_limited),
         TEST(running_out_of_descriptors_pauses_accepting),
-        TEST(stopping_lets_requests_finish),
-        TEST(a_guard_decides_before_the_application),
-        TEST(listens_where_told),
+        TEST(shutdown_lets_active_requests_finish),
+        TEST(guard_authenticates_requests_before_the_handler),
+        TEST(listen_addresses_are_parsed_and_validated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,7 +31,7 @@ struct fixture {
     struct err err;
 };
 
-static void put_file(const char *path, const char *text)
+static void write_file(const char *path, const char *text)
 {
     char temporary[4096];
     FILE *file;
@@ -86,7 +86,7 @@ static void start(struct fixture *f, const char *text)
 
     mistakes_init(&m);
     if (text != NULL)
-        put_file(f->path, text);
+        write_file(f->path, text);
     if (web_config_new(f->loop, text != NULL ? f->path : NULL, &f->web, &m, &f->err) < 0)
         fail_msg("%s", f->err.text);
     mistakes_clear(&m);
@@ -100,7 +100,7 @@ static void on_tick(void *arg UNUSED)
 {
 }
 
-static void pump(struct fixture *f)
+static void step_loop(struct fixture *f)
 {
     struct loop_timer tick;
 
@@ -122,7 +122,7 @@ static int dial(struct fixture *f)
     return fd;
 }
 
-static int begin(struct fixture *f, const char *path, const char *authorization)
+static int send_request(struct fixture *f, const char *path, const char *authorization)
 {
     const char *value = authorization != NULL ? authorization : "";
     int fd = dial(f), n;
@@ -135,7 +135,7 @@ static int begin(struct fixture *f, const char *path, const char *authorization)
     return fd;
 }
 
-static const char *end(struct fixture *f, int fd)
+static const char *read_response(struct fixture *f, int fd)
 {
     static char text[8192];
     size_t n = 0;
@@ -148,61 +148,63 @@ static const char *end(struct fixture *f, int fd)
         else if (got == 0)
             break;
         else
-            pump(f);
+            step_loop(f);
     }
     close(fd);
     text[n] = '\0';
     return text;
 }
 
-static void asks(struct fixture *f, const char *path, const char *authorization, const char *want)
+static void assert_response(struct fixture *f, const char *path, const char *authorization,
+                            const char *want)
 {
-    const char *got = end(f, begin(f, path, authorization));
+    const char *got = read_response(f, send_request(f, path, authorization));
 
     if (strstr(got, want) == NULL)
         fail_msg("%s gave \"%s\", wanted \"%s\"", authorization, got, want);
 }
 
-static void without_a_file_nobody_is_asked(void **state)
+static void no_authentication_is_required_without_a_file(void **state)
 {
     struct fixture *f = *state;
 
     start(f, NULL);
-    asks(f, "/", NULL, "user=;");
+    assert_response(f, "/", NULL, "user=;");
     assert_null(web_config_tls(f->web));
     assert_false(web_config_authenticates(f->web));
 }
 
-static void users_show_their_password(void **state)
+static void basic_auth_requires_a_valid_user_and_password(void **state)
 {
     struct fixture *f = *state;
     struct web_config_stats stats;
 
     start(f, USERS);
     assert_true(web_config_authenticates(f->web));
-    asks(f, "/", NULL, "HTTP/1.1 401 Unauthorized\r\n");
-    asks(f, "/", NULL, "\r\nWWW-Authenticate: Basic\r\n");
-    asks(f, "/", NULL, "\r\n\r\nUnauthorized\n");
-    asks(f, "/api/v2/alerts", NULL, "\r\n\r\nUnauthorized\n");
-    asks(f, "/api/v1/sites", NULL, "\r\n\r\n{\"error\":\"Unauthorized\"}");
-    asks(f, "/prefix/api/v1/sites", "Basic " EVE_SECRET, "\r\nContent-Type: application/json\r\n");
-    asks(f, "/", "Basic " ANN_WRONG, " 401 ");
+    assert_response(f, "/", NULL, "HTTP/1.1 401 Unauthorized\r\n");
+    assert_response(f, "/", NULL, "\r\nWWW-Authenticate: Basic\r\n");
+    assert_response(f, "/", NULL, "\r\n\r\nUnauthorized\n");
+    assert_response(f, "/api/v2/alerts", NULL, "\r\n\r\nUnauthorized\n");
+    assert_response(f, "/api/v1/sites", NULL, "\r\n\r\n{\"error\":\"Unauthorized\"}");
+    assert_response(f, "/prefix/api/v1/sites", "Basic " EVE_SECRET,
+                    "\r\nContent-Type: application/json\r\n");
+    assert_response(f, "/", "Basic " ANN_WRONG, " 401 ");
     /* eve is not a user, even though the password matches ann's hash. */
-    asks(f, "/", "Basic " EVE_SECRET, " 401 ");
+    assert_response(f, "/", "Basic " EVE_SECRET, " 401 ");
     assert_int_equal(f->requests, 0);
-    asks(f, "/", "Basic " ANN_SECRET, "user=ann;");
-    asks(f, "/", "basic " ANN_SECRET, "user=ann;");
-    asks(f, "/", "Basic " ANN_WRONG, " 401 ");
-    asks(f, "/", "Basic " EVE_SECRET, " 401 ");
+    assert_response(f, "/", "Basic " ANN_SECRET, "user=ann;");
+    assert_response(f, "/", "basic " ANN_SECRET, "user=ann;");
+    assert_response(f, "/", "Basic " ANN_WRONG, " 401 ");
+    assert_response(f, "/", "Basic " EVE_SECRET, " 401 ");
     web_config_stats_get(f->web, &stats);
     assert_int_equal(stats.logins, 7);
     assert_int_equal(stats.cache_hits, 4);
 }
 
-static void odd_credentials_are_nobodys(void **state)
+static void malformed_credentials_are_rejected(void **state)
 {
     struct fixture *f = *state;
-    static const char *const odd[] = {
+    static const char *const malformed[] = {
         "",
         "Basic",
         "Basic ",
@@ -218,12 +220,12 @@ static void odd_credentials_are_nobodys(void **state)
     };
 
     start(f, USERS);
-    for (size_t i = 0; i < ARRAY_SIZE(odd); i++)
-        asks(f, "/", odd[i], " 401 ");
+    for (size_t i = 0; i < ARRAY_SIZE(malformed); i++)
+        assert_response(f, "/", malformed[i], " 401 ");
     assert_int_equal(f->requests, 0);
 }
 
-static void too_many_logins_at_once_are_put_off(void **state)
+static void too_many_concurrent_logins_get_429(void **state)
 {
     struct fixture *f = *state;
     struct web_config_stats stats;
@@ -238,10 +240,10 @@ static void too_many_logins_at_once_are_put_off(void **state)
         /* Vary the last two base64 characters, so that each request uses a different wrong password
          * for ann. */
         (void)snprintf(text, sizeof(text), "Basic YW5uOmFhYW%c%c", 'A' + i % 8 * 2, 'a' + i / 8);
-        fds[i] = begin(f, "/", text);
+        fds[i] = send_request(f, "/", text);
     }
     for (int i = 0; i < 64; i++) {
-        const char *got = end(f, fds[i]);
+        const char *got = read_response(f, fds[i]);
 
         busy += strstr(got, "HTTP/1.1 429 Too Many Requests\r\n") != NULL;
         wrong += strstr(got, "HTTP/1.1 401 ") != NULL;
@@ -253,51 +255,51 @@ static void too_many_logins_at_once_are_put_off(void **state)
     assert_true(busy > 0);
 }
 
-static void a_client_may_leave_during_its_login(void **state)
+static void client_can_disconnect_during_the_password_check(void **state)
 {
     struct fixture *f = *state;
     int fd;
 
     start(f, USERS);
-    fd = begin(f, "/", "Basic " ANN_SECRET);
+    fd = send_request(f, "/", "Basic " ANN_SECRET);
     while (http_server_stats(f->server)->requests == 0)
-        pump(f);
+        step_loop(f);
     close(fd);
     /* Freeing the server during the password check must also be safe. */
     http_server_free(f->server);
     f->server = NULL;
     for (int i = 0; i < 20; i++)
-        pump(f);
+        step_loop(f);
     assert_int_equal(f->requests, 0);
 }
 
-static void the_file_is_followed(void **state)
+static void reload_applies_valid_files_and_ignores_invalid_ones(void **state)
 {
     struct fixture *f = *state;
 
     start(f, USERS);
-    asks(f, "/", "Basic " ANN_SECRET, "user=ann;");
-    put_file(f->path, "basic_auth_users:\n  eve: " SECRET "\n");
+    assert_response(f, "/", "Basic " ANN_SECRET, "user=ann;");
+    write_file(f->path, "basic_auth_users:\n  eve: " SECRET "\n");
     assert_int_equal(web_config_reload(f->web, &f->err), 0);
-    asks(f, "/", "Basic " ANN_SECRET, " 401 ");
-    asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
-    put_file(f->path, "basic_auth_users: [x]\n");
+    assert_response(f, "/", "Basic " ANN_SECRET, " 401 ");
+    assert_response(f, "/", "Basic " EVE_SECRET, "user=eve;");
+    write_file(f->path, "basic_auth_users: [x]\n");
     assert_true(web_config_reload(f->web, &f->err) < 0);
     /* An invalid file keeps the previous users active, so a typo does not block alerts. */
-    asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
-    put_file(f->path, "# nothing\n");
+    assert_response(f, "/", "Basic " EVE_SECRET, "user=eve;");
+    write_file(f->path, "# nothing\n");
     assert_true(web_config_reload(f->web, &f->err) < 0);
-    asks(f, "/", NULL, " 401 ");
+    assert_response(f, "/", NULL, " 401 ");
     unlink(f->path);
     assert_true(web_config_reload(f->web, &f->err) < 0);
-    asks(f, "/", NULL, " 401 "); /* A missing file does not turn off authentication. */
-    asks(f, "/", "Basic " EVE_SECRET, "user=eve;");
-    put_file(f->path, USERS);
+    assert_response(f, "/", NULL, " 401 "); /* A missing file does not turn off authentication. */
+    assert_response(f, "/", "Basic " EVE_SECRET, "user=eve;");
+    write_file(f->path, USERS);
     assert_int_equal(web_config_reload(f->web, &f->err), 0);
-    asks(f, "/", "Basic " ANN_SECRET, "user=ann;");
+    assert_response(f, "/", "Basic " ANN_SECRET, "user=ann;");
 }
 
-static void headers_are_added_to_every_answer(void **state)
+static void headers_are_added_to_every_response(void **state)
 {
     struct fixture *f = *state;
 
@@ -305,24 +307,25 @@ static void headers_are_added_to_every_answer(void **state)
           USERS "http_server_config:\n  http2: false\n  headers:\n"
                 "    X-Frame-Options: deny\n    Content-Security-Policy: \"default-src 'none'\"\n"
                 "    Strict-Transport-Security: ''\n");
-    asks(f, "/", NULL, "\r\nX-Frame-Options: deny\r\n");
-    asks(f, "/", "Basic " ANN_SECRET, "\r\nContent-Security-Policy: default-src 'none'\r\n");
-    assert_null(strstr(end(f, begin(f, "/", NULL)), "Strict-Transport"));
+    assert_response(f, "/", NULL, "\r\nX-Frame-Options: deny\r\n");
+    assert_response(f, "/", "Basic " ANN_SECRET,
+                    "\r\nContent-Security-Policy: default-src 'none'\r\n");
+    assert_null(strstr(read_response(f, send_request(f, "/", NULL)), "Strict-Transport"));
 }
 
-static void requests_are_rationed(void **state)
+static void requests_are_rate_limited(void **state)
 {
     struct fixture *f = *state;
     unsigned good = 0;
 
     start(f, "rate_limit: {interval: 1h, burst: 3}\n");
     for (int i = 0; i < 10; i++)
-        good += strstr(end(f, begin(f, "/", NULL)), "user=;") != NULL;
+        good += strstr(read_response(f, send_request(f, "/", NULL)), "user=;") != NULL;
     assert_int_equal(good, 3);
-    asks(f, "/", NULL, "HTTP/1.1 429 Too Many Requests\r\n");
+    assert_response(f, "/", NULL, "HTTP/1.1 429 Too Many Requests\r\n");
 }
 
-static void tls_files_lie_beside_the_config(void **state)
+static void tls_paths_are_relative_to_the_config_file(void **state)
 {
     struct fixture *f = *state;
     struct test_cert own;
@@ -330,7 +333,7 @@ static void tls_files_lie_beside_the_config(void **state)
     char *cert = folder_file(f->dir, "c.pem"), *key = folder_file(f->dir, "c.key");
 
     mistakes_init(&m);
-    put_file(f->path, "tls_server_config: {cert_file: c.pem, key_file: c.key}\n");
+    write_file(f->path, "tls_server_config: {cert_file: c.pem, key_file: c.key}\n");
     /* The certificate files do not exist yet. */
     assert_true(web_config_new(f->loop, f->path, &f->web, &m, &f->err) < 0);
     test_cert_make(&(struct test_cert_options){.san = "DNS:localhost"}, NULL, &own);
@@ -347,7 +350,7 @@ static void tls_files_lie_beside_the_config(void **state)
 
 /* The server passes a verified client certificate to the application, which decides what its
  * subject may do. */
-static void client_certificates_are_handed_on(void **state)
+static void client_certificate_is_passed_to_the_handler(void **state)
 {
     struct fixture *f = *state;
     struct test_cert ca, own, ann;
@@ -375,12 +378,12 @@ static void client_certificates_are_handed_on(void **state)
     ssl = SSL_new(ctx);
     SSL_set_fd(ssl, fd);
     while (SSL_connect(ssl) != 1)
-        pump(f);
+        step_loop(f);
     assert_int_equal(SSL_write(ssl, get, sizeof(get) - 1), sizeof(get) - 1);
     while ((r = SSL_read(ssl, got + n, (int)(sizeof(got) - 1 - n))) > 0 ||
            SSL_get_error(ssl, r) == SSL_ERROR_WANT_READ) {
         n += r > 0 ? (size_t)r : 0;
-        pump(f);
+        step_loop(f);
     }
     assert_non_null(strstr(got, "user=;ann"));
     SSL_free(ssl);
@@ -448,13 +451,13 @@ static void a_reload_cannot_turn_off_authentication(void **state)
         web_config_free(f->web);
         start(f, cases[i / 2].before);
         web_config_set_anonymous_rejected(f->web, global);
-        put_file(f->path, cases[i / 2].after);
+        write_file(f->path, cases[i / 2].after);
         if ((web_config_reload(f->web, &f->err) == 0) != accepts)
             fail_msg("case %zu, global: %d", i / 2, global);
         web_config_stats_get(f->web, &stats);
         assert_int_equal(stats.authentication_removed, !accepts);
         assert_true(accepts || web_config_authenticates(f->web));
-        put_file(f->path, cases[i / 2].before);
+        write_file(f->path, cases[i / 2].before);
         assert_int_equal(web_config_reload(f->web, &f->err), 0);
         web_config_stats_get(f->web, &stats);
         assert_false(stats.authentication_removed);
@@ -463,7 +466,7 @@ static void a_reload_cannot_turn_off_authentication(void **state)
 
 #define T "tls_server_config:\n  cert_file: c\n  key_file: k\n"
 
-static void the_whole_format_is_read(void **state UNUSED)
+static void all_settings_are_parsed(void **state UNUSED)
 {
     static const char text[] =
         T "  client_ca_file: /abs/ca\n  client_auth_type: RequireAndVerifyClientCert\n"
@@ -497,7 +500,7 @@ static void the_whole_format_is_read(void **state UNUSED)
     arena_free(a);
 }
 
-static void mistakes_are_refused(void **state UNUSED)
+static void invalid_settings_are_rejected(void **state UNUSED)
 {
     static const char *const bad[] = {
         "x: 1\n",
@@ -541,7 +544,7 @@ static void mistakes_are_refused(void **state UNUSED)
     }
 }
 
-static void an_empty_file_is_fine(void **state UNUSED)
+static void empty_file_is_valid(void **state UNUSED)
 {
     struct mistakes m;
     bool users = true;
@@ -559,13 +562,20 @@ static void an_empty_file_is_fine(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(without_a_file_nobody_is_asked),       TEST(users_show_their_password),
-        TEST(odd_credentials_are_nobodys),          TEST(too_many_logins_at_once_are_put_off),
-        TEST(a_client_may_leave_during_its_login),  TEST(the_file_is_followed),
-        TEST(headers_are_added_to_every_answer),    TEST(requests_are_rationed),
-        TEST(tls_files_lie_beside_the_config),      TEST(client_certificates_are_handed_on),
-        cmocka_unit_test(the_whole_format_is_read), cmocka_unit_test(mistakes_are_refused),
-        cmocka_unit_test(an_empty_file_is_fine),    TEST(a_reload_cannot_turn_off_authentication),
+        TEST(no_authentication_is_required_without_a_file),
+        TEST(basic_auth_requires_a_valid_user_and_password),
+        TEST(malformed_credentials_are_rejected),
+        TEST(too_many_concurrent_logins_get_429),
+        TEST(client_can_disconnect_during_the_password_check),
+        TEST(reload_applies_valid_files_and_ignores_invalid_ones),
+        TEST(headers_are_added_to_every_response),
+        TEST(requests_are_rate_limited),
+        TEST(tls_paths_are_relative_to_the_config_file),
+        TEST(client_certificate_is_passed_to_the_handler),
+        cmocka_unit_test(all_settings_are_parsed),
+        cmocka_unit_test(invalid_settings_are_rejected),
+        cmocka_unit_test(empty_file_is_valid),
+        TEST(a_reload_cannot_turn_off_authentication),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

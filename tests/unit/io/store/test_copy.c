@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define COPIES 40
-#define PLACES 256 /* Number of rows that the writer overwrites repeatedly. */
+#define REUSED_ROWS 256 /* Number of rows that the writer overwrites repeatedly. */
 
 static int set_up(void **state)
 {
@@ -44,7 +44,7 @@ static void put(struct store_bench *b, uint64_t from, uint64_t to)
 }
 
 /* Makes a temporary copy of the database, checks it and returns a summary of its contents. */
-static struct store_contents copy(const struct store_bench *b)
+static struct store_contents copy_and_examine(const struct store_bench *b)
 {
     struct store_contents c = {0};
     char *to = folder_file(b->folder, "copy.db");
@@ -57,20 +57,21 @@ static struct store_contents copy(const struct store_bench *b)
     return c;
 }
 
-static void it_has_what_was_committed(void **state)
+static void copy_contains_all_committed_rows(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
-    assert_int_equal(copy(b).rows, 0);
+    assert_int_equal(copy_and_examine(b).rows, 0);
     put(b, 1, 5);
-    assert_int_equal(copy(b).rows, 5); /* These rows exist only in the WAL so far. */
+    assert_int_equal(copy_and_examine(b).rows, 5); /* These rows exist only in the WAL so far. */
     assert_int_equal(store_bench_put(b, 6, 1, "k0002", NULL), 0);
     store_bench_work(b);
-    assert_int_equal(copy(b).rows, 4);
-    assert_int_equal(copy(b).seq, 6);
+    assert_int_equal(copy_and_examine(b).rows, 4);
+    assert_int_equal(copy_and_examine(b).seq, 6);
     assert_int_equal(store_bench_close(b), 0);
-    assert_int_equal(copy(b).rows, 4); /* Copying also works while the store is closed. */
+    assert_int_equal(copy_and_examine(b).rows,
+                     4); /* Copying also works while the store is closed. */
 }
 
 static off_t size_of(const struct store_bench *b, const char *name)
@@ -83,7 +84,7 @@ static off_t size_of(const struct store_bench *b, const char *name)
     return st.st_size;
 }
 
-static int hold(const struct store_bench *b)
+static int take_copy_lock(const struct store_bench *b)
 {
     struct flock l = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = 1024, .l_len = 1};
     char *path = folder_file(b->folder, "lock");
@@ -95,7 +96,7 @@ static int hold(const struct store_bench *b)
     return fd;
 }
 
-static void the_database_stays_as_it_is_while_it_is_held(void **state)
+static void database_file_is_unchanged_while_the_copy_lock_is_held(void **state)
 {
     struct store_bench *b = *state;
     off_t before;
@@ -103,7 +104,7 @@ static void the_database_stays_as_it_is_while_it_is_held(void **state)
 
     store_bench_open(b);
     put(b, 1, 3);
-    fd = hold(b);
+    fd = take_copy_lock(b);
     before = size_of(b, "tocsin.db");
     put(b, 4, 2500); /* This is far more data than would normally trigger a WAL checkpoint. */
     assert_int_equal(b->result[2500], 0);
@@ -122,7 +123,7 @@ static void the_database_stays_as_it_is_while_it_is_held(void **state)
 
 /* ---- Copying during concurrent writes ---- */
 
-struct writing {
+struct writer {
     struct store *store;
     uint64_t put;    /* ID of the last queued transaction. Used only by the write_loop thread. */
     uint64_t stored; /* ID of the last stored transaction. Accessed atomically. */
@@ -131,7 +132,7 @@ struct writing {
 
 static void on_stored(const struct store_report *report, void *arg)
 {
-    struct writing *w = arg;
+    struct writer *w = arg;
 
     assert_int_equal(report->result, 0);
     __atomic_store_n(&w->stored, report->txn, __ATOMIC_SEQ_CST);
@@ -139,9 +140,9 @@ static void on_stored(const struct store_report *report, void *arg)
 
 /* Writes transactions until asked to stop. Each transaction stores its ID in two rows, so that a
  * copy with a partial transaction can be detected. */
-static void *write_on(void *arg)
+static void *write_loop(void *arg)
 {
-    struct writing *w = arg;
+    struct writer *w = arg;
     char value[2000], key[16];
 
     memset(value, ' ', sizeof(value));
@@ -150,7 +151,7 @@ static void *write_on(void *arg)
 
         w->put++;
         (void)snprintf(value, sizeof(value), "%llu", (unsigned long long)w->put);
-        (void)snprintf(key, sizeof(key), "%u", (unsigned)(w->put * 7 % PLACES));
+        (void)snprintf(key, sizeof(key), "%u", (unsigned)(w->put * 7 % REUSED_ROWS));
         ops[1].key = str_from(key);
         ops[0].value = ops[1].value = (struct str){.p = value, .n = sizeof(value)};
         assert_int_equal(store_put(w->store, w->put, ops, 2), 0);
@@ -178,18 +179,18 @@ static void on_row(const struct store_db_row *row, void *arg)
         f->greatest = n;
 }
 
-static void a_copy_under_load_is_whole_and_has_all_that_was_stored(void **state)
+static void copy_under_load_is_consistent_and_complete(void **state)
 {
     struct store_bench *b = *state;
     char *to = folder_file(b->folder, "copy.db");
     struct store_opening opening;
-    struct writing w = {0};
+    struct writer w = {0};
     struct store_options options = {.path = b->folder, .on_stored = on_stored, .arg = &w};
     struct err err = {0};
     pthread_t thread;
 
     assert_int_equal(store_open(&w.store, &options, &opening, &err), 0);
-    assert_int_equal(pthread_create(&thread, NULL, write_on, &w), 0);
+    assert_int_equal(pthread_create(&thread, NULL, write_loop, &w), 0);
     for (int i = 0; i < COPIES; i++) {
         uint64_t stored = __atomic_load_n(&w.stored, __ATOMIC_SEQ_CST);
         struct store_contents c;
@@ -208,7 +209,7 @@ static void a_copy_under_load_is_whole_and_has_all_that_was_stored(void **state)
     free(to);
 }
 
-static void damage_is_found(void **state)
+static void corruption_in_a_copy_is_detected(void **state)
 {
     struct store_bench *b = *state;
     char *to = folder_file(b->folder, "copy.db"), *none = folder_file(b->folder, "none");
@@ -234,12 +235,12 @@ static void damage_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(it_has_what_was_committed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_database_stays_as_it_is_while_it_is_held, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_copy_under_load_is_whole_and_has_all_that_was_stored,
+        cmocka_unit_test_setup_teardown(copy_contains_all_committed_rows, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(database_file_is_unchanged_while_the_copy_lock_is_held,
                                         set_up, tear_down),
-        cmocka_unit_test_setup_teardown(damage_is_found, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(copy_under_load_is_consistent_and_complete, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(corruption_in_a_copy_is_detected, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

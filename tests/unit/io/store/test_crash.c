@@ -20,7 +20,7 @@
 
 /* The expected state of each key, indexed by key number. Each transaction writes its own ID to
  * PER_TXN keys. */
-struct history {
+struct expected_state {
     /* Latest transaction reported as stored. The key must not be older than this. */
     uint64_t stored[KEYS];
     uint64_t put[KEYS]; /* Latest transaction queued. The key must not be newer than this. */
@@ -39,7 +39,7 @@ static unsigned key_of(uint64_t txn, uint64_t i)
     return (unsigned)((txn * 7 + i * 13) % KEYS);
 }
 
-static void put(struct store_bench *b, struct history *h, struct rand *r, uint64_t base)
+static void put(struct store_bench *b, struct expected_state *h, struct rand *r, uint64_t base)
 {
     uint64_t txn = ++h->txn;
     char keys[PER_TXN][16];
@@ -59,7 +59,7 @@ static void put(struct store_bench *b, struct history *h, struct rand *r, uint64
     assert_int_equal(store_put(b->store, txn - base, ops, PER_TXN), 0);
 }
 
-static void note_stored(const struct store_bench *b, struct history *h, uint64_t base)
+static void record_stored(const struct store_bench *b, struct expected_state *h, uint64_t base)
 {
     for (uint64_t txn = base + 1; txn <= h->txn; txn++)
         if (b->result[txn - base] == 0)
@@ -67,7 +67,7 @@ static void note_stored(const struct store_bench *b, struct history *h, uint64_t
                 h->stored[key_of(txn, i)] = txn;
 }
 
-static uint64_t found_at(const struct store_bench *b, unsigned key)
+static uint64_t txn_in_key(const struct store_bench *b, unsigned key)
 {
     char name[16];
     const char *value;
@@ -79,22 +79,22 @@ static uint64_t found_at(const struct store_bench *b, unsigned key)
 
 /* Returns the number of keys that are older than their last stored transaction. Fails the test on
  * any state that lost writes cannot explain. */
-static unsigned check(const struct store_bench *b, struct history *h, bool synced)
+static unsigned count_lost_keys(const struct store_bench *b, struct expected_state *h, bool synced)
 {
     unsigned lost = 0;
 
     for (unsigned key = 0; key < KEYS; key++) {
-        uint64_t found = found_at(b, key);
+        uint64_t found = txn_in_key(b, key);
 
         assert_true(found <= h->put[key]);
         if (found < h->stored[key])
             lost++;
         /* Check that all keys of the transaction were written. */
         for (unsigned i = 0; synced && found > 0 && i < PER_TXN; i++)
-            assert_true(found_at(b, key_of(found, i)) >= found);
+            assert_true(txn_in_key(b, key_of(found, i)) >= found);
     }
     for (unsigned key = 0; key < KEYS; key++) /* The next round starts from the recovered state. */
-        h->stored[key] = h->put[key] = found_at(b, key);
+        h->stored[key] = h->put[key] = txn_in_key(b, key);
     return lost;
 }
 
@@ -112,8 +112,8 @@ struct outcome {
 
 /* Simulates one run of the process. Opens and checks the store, then writes until a power failure
  * or a clean shutdown. */
-static void live(struct store_bench *b, struct history *h, struct rand *r, bool first,
-                 bool unsynced, struct outcome *o)
+static void run_round(struct store_bench *b, struct expected_state *h, struct rand *r, bool first,
+                      bool unsynced, struct outcome *o)
 {
     uint64_t base = h->txn;
 
@@ -121,7 +121,7 @@ static void live(struct store_bench *b, struct history *h, struct rand *r, bool 
     o->damaged += b->opening.damaged;
     o->regressed += b->opening.regressed;
     if (!first)
-        o->lost += check(b, h, !unsynced);
+        o->lost += count_lost_keys(b, h, !unsynced);
     if (!unsynced)
         assert_false(b->opening.damaged);
     crash_vfs_writeback((unsigned)rand_below(r, 3) * 1000);
@@ -132,7 +132,7 @@ static void live(struct store_bench *b, struct history *h, struct rand *r, bool 
         (void)store_work(b->store);
         store_dispatch(b->store);
     }
-    note_stored(b, h, base);
+    record_stored(b, h, base);
     for (uint64_t txn = base + 1; txn <= h->txn; txn++)
         o->stored += b->result[txn - base] == 0;
     if (!crash_vfs_crashed() && rand_chance(r, 5000))
@@ -140,32 +140,32 @@ static void live(struct store_bench *b, struct history *h, struct rand *r, bool 
     o->crashes += crash_vfs_crashed();
     crash_vfs_crash_after(0, NULL);
     (void)store_bench_close(b);
-    note_stored(b, h, base); /* A clean close stores the remaining transactions. */
+    record_stored(b, h, base); /* A clean close stores the remaining transactions. */
     crash_vfs_restart();
 }
 
-static struct outcome run(unsigned rounds, uint64_t seed, bool unsynced, bool lying_disk)
+static struct outcome run(unsigned rounds, uint64_t seed, bool unsynced, bool disk_ignores_sync)
 {
     struct store_bench *b = xcalloc(1, sizeof(*b));
-    struct history h = {0};
+    struct expected_state h = {0};
     struct outcome o = {0};
     struct rand r;
 
     assert_int_equal(crash_vfs_register(false), SQLITE_OK);
     crash_vfs_reset(seed);
-    crash_vfs_ignore_sync(lying_disk);
+    crash_vfs_ignore_sync(disk_ignores_sync);
     rand_seed(&r, seed);
     store_bench_init(b);
     b->options.vfs = CRASH_VFS_NAME;
     b->options.synchronous_off = unsynced;
     for (unsigned i = 0; i < rounds; i++) {
-        live(b, &h, &r, i == 0, unsynced || lying_disk, &o);
-        if (o.lost > 0 && !unsynced && !lying_disk)
+        run_round(b, &h, &r, i == 0, unsynced || disk_ignores_sync, &o);
+        if (o.lost > 0 && !unsynced && !disk_ignores_sync)
             fail_msg("seed %llu round %u: %u stored rows lost", (unsigned long long)seed, i,
                      o.lost);
     }
     store_bench_open(b);
-    o.lost += check(b, &h, !unsynced && !lying_disk);
+    o.lost += count_lost_keys(b, &h, !unsynced && !disk_ignores_sync);
     store_bench_clear(b);
     free(b);
     crash_vfs_reset(seed);
@@ -175,7 +175,7 @@ static struct outcome run(unsigned rounds, uint64_t seed, bool unsynced, bool ly
     return o;
 }
 
-static void nothing_stored_is_lost(void **state)
+static void stored_transactions_survive_power_failures(void **state)
 {
     struct outcome o =
         run(env_number("CRASH_ROUNDS", ROUNDS), env_number("CRASH_SEED", 1), false, false);
@@ -187,7 +187,7 @@ static void nothing_stored_is_lost(void **state)
     assert_true(o.crashes > ROUNDS / 2);
 }
 
-static void without_syncs_the_loss_is_found(void **state)
+static void loss_is_detected_with_synchronous_off(void **state)
 {
     struct outcome o = run(ROUNDS_UNSYNCED, env_number("CRASH_SEED", 2), true, false);
 
@@ -196,7 +196,7 @@ static void without_syncs_the_loss_is_found(void **state)
     assert_true(o.regressed > 0);
 }
 
-static void on_a_disk_that_lies_the_loss_is_found(void **state)
+static void loss_is_detected_if_the_disk_ignores_syncs(void **state)
 {
     struct outcome o = run(ROUNDS_UNSYNCED, env_number("CRASH_SEED", 3), false, true);
 
@@ -208,9 +208,9 @@ static void on_a_disk_that_lies_the_loss_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_stored_is_lost),
-        cmocka_unit_test(without_syncs_the_loss_is_found),
-        cmocka_unit_test(on_a_disk_that_lies_the_loss_is_found),
+        cmocka_unit_test(stored_transactions_survive_power_failures),
+        cmocka_unit_test(loss_is_detected_with_synchronous_off),
+        cmocka_unit_test(loss_is_detected_if_the_disk_ignores_syncs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

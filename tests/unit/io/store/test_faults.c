@@ -67,8 +67,8 @@ static void crash_and_reopen(struct store_bench *b)
     store_bench_open(b);
 }
 
-static void a_fault_fails_at_once_and_is_made_good(struct store_bench *b,
-                                                   enum crash_vfs_fault fault, int result)
+static void check_failure_and_recovery(struct store_bench *b, enum crash_vfs_fault fault,
+                                       int result)
 {
     struct store_stats stats;
 
@@ -113,19 +113,19 @@ static void a_fault_fails_at_once_and_is_made_good(struct store_bench *b,
     check_rows(b, 1, 5);
 }
 
-static void disk_full(void **state)
+static void full_disk_fails_writes_and_then_recovers(void **state)
 {
-    a_fault_fails_at_once_and_is_made_good(*state, CRASH_VFS_FULL, -ENOSPC);
+    check_failure_and_recovery(*state, CRASH_VFS_FULL, -ENOSPC);
 }
 
 /* After a failed sync, the kernel marks the unwritten pages as clean. If the store kept appending
  * to the same WAL, it would report rows as stored that follow a gap and cannot be recovered. */
-static void sync_error(void **state)
+static void sync_error_fails_writes_and_then_recovers(void **state)
 {
-    a_fault_fails_at_once_and_is_made_good(*state, CRASH_VFS_SYNC_ERROR, -EIO);
+    check_failure_and_recovery(*state, CRASH_VFS_SYNC_ERROR, -EIO);
 }
 
-static void a_new_store_on_a_full_disk_starts_failing(void **state)
+static void new_store_on_a_full_disk_starts_in_the_failing_state(void **state)
 {
     struct store_bench *b = *state;
 
@@ -144,7 +144,7 @@ static void a_new_store_on_a_full_disk_starts_failing(void **state)
     check_rows(b, 1, 1);
 }
 
-static void an_existing_store_on_a_full_disk_is_read(void **state)
+static void existing_store_on_a_full_disk_is_readable(void **state)
 {
     struct store_bench *b = *state;
 
@@ -164,7 +164,7 @@ static void an_existing_store_on_a_full_disk_is_read(void **state)
 
 /* A disk can have enough space for commits but not for the second table that the schema upgrade
  * needs. */
-static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
+static void store_keeps_working_if_the_schema_upgrade_fails(void **state)
 {
     struct store_bench *b = *state;
 
@@ -191,7 +191,7 @@ static void a_store_that_cannot_be_upgraded_is_written_as_it_is(void **state)
     check_rows(b, 1, 30);
 }
 
-static void a_crash_in_the_upgrade_loses_nothing(void **state)
+static void crash_during_the_schema_upgrade_loses_nothing(void **state)
 {
     struct store_bench *b = *state;
     /* Large enough that the upgrade needs several writes even after coalescing. */
@@ -224,7 +224,7 @@ static void a_crash_in_the_upgrade_loses_nothing(void **state)
     }
 }
 
-static void what_is_refused_while_failing_is_counted_as_lost(void **state)
+static void transactions_rejected_while_failing_count_as_lost(void **state)
 {
     struct store_bench *b = *state;
     uint64_t txn = 1;
@@ -244,7 +244,7 @@ static void what_is_refused_while_failing_is_counted_as_lost(void **state)
     assert_int_equal(b->lost, 2);
 }
 
-static void giving_up_at_the_end_is_said(void **state)
+static void close_returns_an_error_if_it_discards_transactions(void **state)
 {
     struct store_bench *b = *state;
 
@@ -261,7 +261,7 @@ static void giving_up_at_the_end_is_said(void **state)
     check_rows(b, 1, 1);
 }
 
-static void an_error_at_the_end_is_tried_once_more(void **state)
+static void close_retries_failed_transactions_once(void **state)
 {
     struct store_bench *b = *state;
 
@@ -278,7 +278,7 @@ static void an_error_at_the_end_is_tried_once_more(void **state)
 
 /* Causes corruption at run time by overwriting the file while the failing store has its SQLite
  * connection closed. */
-static void a_database_damaged_while_failing_is_set_aside(void **state)
+static void database_corrupted_while_failing_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -318,7 +318,7 @@ static void a_database_damaged_while_failing_is_set_aside(void **state)
 
 /* Corrupts a page that is not read when the store opens, so that the first commit that needs the
  * page finds the damage. */
-static void a_page_damaged_while_running_is_set_aside(void **state)
+static void database_with_a_page_corrupted_in_use_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -366,7 +366,7 @@ static void a_page_damaged_while_running_is_set_aside(void **state)
     free(wal);
 }
 
-static void unreadable_at_the_start_is_set_aside(void **state)
+static void database_unreadable_at_startup_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
 
@@ -386,7 +386,7 @@ static void unreadable_at_the_start_is_set_aside(void **state)
     check_rows(b, 1, 1);
 }
 
-static void the_thread_comes_back_by_itself(void **state)
+static void writer_thread_recovers_automatically(void **state)
 {
     struct store_bench *b = *state;
 
@@ -411,19 +411,19 @@ static void the_thread_comes_back_by_itself(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(disk_full),
-        TEST(sync_error),
-        TEST(a_new_store_on_a_full_disk_starts_failing),
-        TEST(an_existing_store_on_a_full_disk_is_read),
-        TEST(a_store_that_cannot_be_upgraded_is_written_as_it_is),
-        TEST(a_crash_in_the_upgrade_loses_nothing),
-        TEST(what_is_refused_while_failing_is_counted_as_lost),
-        TEST(giving_up_at_the_end_is_said),
-        TEST(an_error_at_the_end_is_tried_once_more),
-        TEST(a_database_damaged_while_failing_is_set_aside),
-        TEST(a_page_damaged_while_running_is_set_aside),
-        TEST(unreadable_at_the_start_is_set_aside),
-        TEST(the_thread_comes_back_by_itself),
+        TEST(full_disk_fails_writes_and_then_recovers),
+        TEST(sync_error_fails_writes_and_then_recovers),
+        TEST(new_store_on_a_full_disk_starts_in_the_failing_state),
+        TEST(existing_store_on_a_full_disk_is_readable),
+        TEST(store_keeps_working_if_the_schema_upgrade_fails),
+        TEST(crash_during_the_schema_upgrade_loses_nothing),
+        TEST(transactions_rejected_while_failing_count_as_lost),
+        TEST(close_returns_an_error_if_it_discards_transactions),
+        TEST(close_retries_failed_transactions_once),
+        TEST(database_corrupted_while_failing_is_set_aside),
+        TEST(database_with_a_page_corrupted_in_use_is_set_aside),
+        TEST(database_unreadable_at_startup_is_set_aside),
+        TEST(writer_thread_recovers_automatically),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

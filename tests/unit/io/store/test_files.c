@@ -13,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STRANGER 65534 /* An unprivileged user ID, needed because root can write to any file. */
+#define UNPRIVILEGED_UID \
+    65534 /* An unprivileged user ID, needed because root can write to any file. */
 #define ROWS 400
 
 static int set_up(void **state)
@@ -59,7 +60,8 @@ static bool exists(const struct store_bench *b, const char *name)
     return found;
 }
 
-static void change(const struct store_bench *b, const char *name, mode_t mode, uid_t owner)
+static void set_mode_and_owner(const struct store_bench *b, const char *name, mode_t mode,
+                               uid_t owner)
 {
     char *path = folder_file(b->folder, name);
 
@@ -71,7 +73,7 @@ static void change(const struct store_bench *b, const char *name, mode_t mode, u
 
 /* Simulates a restore with `sudo cp backup/tocsin.db .`, which leaves a file that only root can
  * write. */
-static void files_that_are_not_ours_stop_the_start_and_stay(void **state)
+static void unwritable_files_prevent_startup_and_are_left_intact(void **state)
 {
     static const char *const names[] = {"tocsin.db", "hwm", "lock"};
     struct store_bench *b = *state;
@@ -83,26 +85,26 @@ static void files_that_are_not_ours_stop_the_start_and_stay(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         struct err err = {0};
 
-        change(b, ".", 0700, STRANGER);
+        set_mode_and_owner(b, ".", 0700, UNPRIVILEGED_UID);
         for (size_t k = 0; k < ARRAY_SIZE(names); k++)
-            change(b, names[k], 0600, STRANGER);
-        change(b, names[i], 0444, 0);
+            set_mode_and_owner(b, names[k], 0600, UNPRIVILEGED_UID);
+        set_mode_and_owner(b, names[i], 0444, 0);
         if (root)
-            assert_int_equal(seteuid(STRANGER), 0);
+            assert_int_equal(seteuid(UNPRIVILEGED_UID), 0);
         assert_int_equal(store_bench_try_open(b, &err), -EACCES);
         if (root)
             assert_int_equal(seteuid(0), 0);
         assert_non_null(strstr(err.text, names[i]));
         assert_non_null(strstr(err.text, "belongs to"));
         assert_false(exists(b, "tocsin.db.damaged-1"));
-        change(b, names[i], 0600, 0);
+        set_mode_and_owner(b, names[i], 0600, 0);
     }
     store_bench_open(b);
     assert_int_equal(b->n, 3);
     assert_true(b->opening.clean);
 }
 
-static void files_deleted_while_in_use_are_written_anew(void **state)
+static void files_deleted_while_in_use_are_recreated(void **state)
 {
     static const char *const names[] = {"tocsin.db", "tocsin.db-wal", "hwm", "lock"};
     struct store_bench *b = *state;
@@ -130,7 +132,7 @@ static void files_deleted_while_in_use_are_written_anew(void **state)
     assert_non_null(store_bench_value(b, 1, "k015"));
 }
 
-static void damage(const struct store_bench *b)
+static void corrupt_database(const struct store_bench *b)
 {
     char *path = folder_file(b->folder, "tocsin.db");
     char *wal = folder_file(b->folder, "tocsin.db-wal");
@@ -149,7 +151,7 @@ static void damage(const struct store_bench *b)
 
 /* The store reads the salvageable rows from the damaged database that it set aside, and copies them
  * as soon as there is space. This must also work if the process restarts before then. */
-static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
+static void rows_are_salvaged_even_on_a_full_disk(void **state)
 {
     struct store_bench *b = *state;
 
@@ -157,9 +159,9 @@ static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
     put(b, 1, ROWS);
     assert_int_equal(store_bench_close(b), 0);
     crash_vfs_reset(1); /* Drop the VFS cache, so that SQLite sees the damage. */
-    damage(b);
+    corrupt_database(b);
     crash_vfs_set_fault(CRASH_VFS_FULL);
-    for (int life = 0; life < 2; life++) {
+    for (int run = 0; run < 2; run++) {
         store_bench_open(b);
         assert_true(b->opening.damaged);
         assert_true(b->opening.regressed);
@@ -167,7 +169,7 @@ static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
         assert_int_equal(b->opening.salvaged, b->n);
         for (size_t i = 1; i < b->n; i++)
             assert_true(strcmp(b->v[i - 1].key, b->v[i].key) < 0);
-        if (life == 0)
+        if (run == 0)
             (void)store_bench_close(b);
     }
     crash_vfs_set_fault(CRASH_VFS_HEALTHY);
@@ -185,9 +187,9 @@ static void damage_on_a_full_disk_costs_no_more_than_otherwise(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(files_that_are_not_ours_stop_the_start_and_stay),
-        TEST(files_deleted_while_in_use_are_written_anew),
-        TEST(damage_on_a_full_disk_costs_no_more_than_otherwise),
+        TEST(unwritable_files_prevent_startup_and_are_left_intact),
+        TEST(files_deleted_while_in_use_are_recreated),
+        TEST(rows_are_salvaged_even_on_a_full_disk),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

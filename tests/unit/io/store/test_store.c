@@ -44,8 +44,8 @@ static void put_and_work(struct store_bench *b, uint64_t from, uint64_t to)
     store_bench_work(b);
 }
 
-static void file_do(const struct store_bench *b, const char *name,
-                    void (*change)(int fd, off_t size))
+static void modify_file(const struct store_bench *b, const char *name,
+                        void (*change)(int fd, off_t size))
 {
     char *path = folder_file(b->folder, name);
     struct stat st;
@@ -60,7 +60,7 @@ static void file_do(const struct store_bench *b, const char *name,
 
 /* Copies a file within the data directory, to simulate a crash or a restore. The copy is complete
  * because SQLite's default VFS does not buffer writes. */
-static void copy(const struct store_bench *b, const char *from, const char *to)
+static void copy_file(const struct store_bench *b, const char *from, const char *to)
 {
     char *a = folder_file(b->folder, from);
     char *c = folder_file(b->folder, to);
@@ -74,7 +74,7 @@ static void copy(const struct store_bench *b, const char *from, const char *to)
     free(c);
 }
 
-static int first_number(void *arg, int columns UNUSED, char **values, char **names UNUSED)
+static int save_first_column(void *arg, int columns UNUSED, char **values, char **names UNUSED)
 {
     int64_t *ret = arg;
 
@@ -83,21 +83,21 @@ static int first_number(void *arg, int columns UNUSED, char **values, char **nam
 
 /* Runs SQL on the database and returns the first column of the result, or -1 if there are no
  * rows. */
-static int64_t sql(const struct store_bench *b, const char *text)
+static int64_t run_sql(const struct store_bench *b, const char *text)
 {
     char *path = folder_file(b->folder, "tocsin.db");
     int64_t number = -1;
     sqlite3 *db = NULL;
 
     assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
-    if (sqlite3_exec(db, text, first_number, &number, NULL) != SQLITE_OK)
+    if (sqlite3_exec(db, text, save_first_column, &number, NULL) != SQLITE_OK)
         fail_msg("%s: %s", text, sqlite3_errmsg(db));
     sqlite3_close(db);
     free(path);
     return number;
 }
 
-static void rows_come_back_in_order_after_a_clean_close(void **state)
+static void rows_are_loaded_in_order_after_a_clean_close(void **state)
 {
     struct store_bench *b = *state;
     const struct row_op ops[] = {
@@ -134,7 +134,7 @@ static void rows_come_back_in_order_after_a_clean_close(void **state)
     assert_int_equal(b->v[3].kind, UINT32_MAX);
 }
 
-static void one_commit_takes_all_that_waits_up_to_256(void **state)
+static void one_commit_batches_up_to_256_transactions(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -152,7 +152,7 @@ static void one_commit_takes_all_that_waits_up_to_256(void **state)
     assert_int_equal(stats.queue_bytes, 0);
 }
 
-static void a_batch_ends_at_a_mebibyte(void **state)
+static void batch_size_is_limited_to_1_mib(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -168,7 +168,7 @@ static void a_batch_ends_at_a_mebibyte(void **state)
     free(big);
 }
 
-static void a_barrier_is_reported(void **state)
+static void empty_transaction_is_reported(void **state)
 {
     struct store_bench *b = *state;
 
@@ -178,19 +178,19 @@ static void a_barrier_is_reported(void **state)
     assert_int_equal(b->result[7], 0);
 }
 
-static void an_unclean_end_loses_nothing_and_is_noticed(void **state)
+static void unclean_shutdown_is_detected_and_loses_nothing(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     put_and_work(b, 1, 50);
-    copy(b, "tocsin.db", "db");
-    copy(b, "tocsin.db-wal", "wal");
-    copy(b, "hwm", "mark");
+    copy_file(b, "tocsin.db", "db");
+    copy_file(b, "tocsin.db-wal", "wal");
+    copy_file(b, "hwm", "mark");
     assert_int_equal(store_bench_close(b), 0);
-    copy(b, "db", "tocsin.db");
-    copy(b, "wal", "tocsin.db-wal");
-    copy(b, "mark", "hwm");
+    copy_file(b, "db", "tocsin.db");
+    copy_file(b, "wal", "tocsin.db-wal");
+    copy_file(b, "mark", "hwm");
     store_bench_open(b);
     assert_false(b->opening.clean);
     assert_false(b->opening.regressed);
@@ -198,12 +198,12 @@ static void an_unclean_end_loses_nothing_and_is_noticed(void **state)
     assert_int_equal(b->n, 50);
 }
 
-static void wal_cut_off(int fd, off_t size)
+static void truncate_to_half(int fd, off_t size)
 {
     assert_int_equal(ftruncate(fd, size / 2), 0);
 }
 
-static void a_lost_tail_is_noticed_and_no_number_is_used_again(void **state)
+static void lost_wal_tail_is_detected_and_no_sequence_is_reused(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -211,14 +211,14 @@ static void a_lost_tail_is_noticed_and_no_number_is_used_again(void **state)
     store_bench_open(b);
     for (uint64_t id = 1; id <= 50; id++)
         put_and_work(b, id, id);
-    copy(b, "tocsin.db", "db");
-    copy(b, "tocsin.db-wal", "wal");
-    copy(b, "hwm", "mark");
+    copy_file(b, "tocsin.db", "db");
+    copy_file(b, "tocsin.db-wal", "wal");
+    copy_file(b, "hwm", "mark");
     assert_int_equal(store_bench_close(b), 0);
-    copy(b, "db", "tocsin.db");
-    copy(b, "wal", "tocsin.db-wal");
-    copy(b, "mark", "hwm");
-    file_do(b, "tocsin.db-wal", wal_cut_off);
+    copy_file(b, "db", "tocsin.db");
+    copy_file(b, "wal", "tocsin.db-wal");
+    copy_file(b, "mark", "hwm");
+    modify_file(b, "tocsin.db-wal", truncate_to_half);
     store_bench_open(b);
     assert_true(b->opening.regressed);
     assert_false(b->opening.damaged);
@@ -232,18 +232,18 @@ static void a_lost_tail_is_noticed_and_no_number_is_used_again(void **state)
     assert_true(b->opening.clean);
 }
 
-static void an_older_copy_of_the_database_is_a_regression(void **state)
+static void restoring_an_older_database_is_a_regression(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    copy(b, "tocsin.db", "backup");
+    copy_file(b, "tocsin.db", "backup");
     store_bench_open(b);
     put_and_work(b, 6, 9);
     assert_int_equal(store_bench_close(b), 0);
-    copy(b, "backup", "tocsin.db");
+    copy_file(b, "backup", "tocsin.db");
     store_bench_open(b);
     assert_true(b->opening.regressed);
     assert_int_equal(b->n, 5);
@@ -255,21 +255,21 @@ static void overwrite_all(int fd, off_t size)
         assert_int_equal(pwrite(fd, "not the file you are looking for", 32, at), 32);
 }
 
-static void without_a_mark_loss_cannot_be_excluded(void **state)
+static void corrupt_high_water_mark_is_a_regression(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "hwm", overwrite_all);
+    modify_file(b, "hwm", overwrite_all);
     store_bench_open(b);
     assert_true(b->opening.regressed);
     assert_false(b->opening.clean);
     assert_int_equal(b->n, 5);
 }
 
-static void spoil_newest_slot(int fd, off_t size UNUSED)
+static void corrupt_newest_slot(int fd, off_t size UNUSED)
 {
     uint8_t generation[2];
 
@@ -278,21 +278,21 @@ static void spoil_newest_slot(int fd, off_t size UNUSED)
     assert_int_equal(pwrite(fd, "torn", 4, generation[0] > generation[1] ? 16 : 4096 + 16), 4);
 }
 
-static void a_torn_mark_leaves_the_one_before(void **state)
+static void torn_high_water_mark_falls_back_to_the_previous_slot(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "hwm", spoil_newest_slot);
+    modify_file(b, "hwm", corrupt_newest_slot);
     store_bench_open(b);
     assert_false(b->opening.regressed);
     assert_false(b->opening.clean);
     assert_int_equal(b->n, 5);
 }
 
-static void a_vanished_database_is_a_regression(void **state)
+static void missing_database_is_a_regression(void **state)
 {
     struct store_bench *b = *state;
     char *path = folder_file(b->folder, "tocsin.db");
@@ -320,7 +320,7 @@ static void flip_a_value(int fd, off_t size)
     free(p);
 }
 
-static void a_flipped_bit_in_a_row_is_found_left_out_and_kept_for_people(void **state)
+static void corrupt_row_is_skipped_and_moved_to_bad_rows(void **state)
 {
     struct store_bench *b = *state;
 
@@ -330,7 +330,7 @@ static void a_flipped_bit_in_a_row_is_found_left_out_and_kept_for_people(void **
     assert_int_equal(store_bench_put(b, 3, 2, "good", "unharmed"), 0);
     store_bench_work(b);
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "tocsin.db", flip_a_value);
+    modify_file(b, "tocsin.db", flip_a_value);
     store_bench_open(b);
     assert_int_equal(b->opening.bad_rows, 1);
     assert_int_equal(b->opening.rows, 2);
@@ -339,8 +339,8 @@ static void a_flipped_bit_in_a_row_is_found_left_out_and_kept_for_people(void **
     assert_null(store_bench_value(b, 1, "bad"));
     assert_non_null(store_bench_value(b, 2, "good"));
     assert_int_equal(store_bench_close(b), 0);
-    assert_int_equal(sql(b, "SELECT count(*) FROM bad_rows"
-                            " WHERE value = x'56616c756520756e6465722074657374'"),
+    assert_int_equal(run_sql(b, "SELECT count(*) FROM bad_rows"
+                                " WHERE value = x'56616c756520756e6465722074657374'"),
                      1);
     /* The bad row is reported only once, but `regressed` stays set until the caller writes
      * again. */
@@ -373,27 +373,27 @@ static void check_set_aside(struct store_bench *b, const char *name)
     free(path);
 }
 
-static void what_is_no_database_is_set_aside(void **state)
+static void file_that_is_not_a_database_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "tocsin.db", overwrite_all);
+    modify_file(b, "tocsin.db", overwrite_all);
     store_bench_open(b);
     check_set_aside(b, "tocsin.db.damaged-1");
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "tocsin.db", overwrite_all);
+    modify_file(b, "tocsin.db", overwrite_all);
     store_bench_open(b);
     check_set_aside(b, "tocsin.db.damaged-2");
 }
 
-static void another_programs_database_is_set_aside(void **state)
+static void database_of_another_program_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
 
-    sql(b, "CREATE TABLE theirs(x)");
+    run_sql(b, "CREATE TABLE theirs(x)");
     store_bench_open(b);
     check_set_aside(b, "tocsin.db.damaged-1");
 }
@@ -423,14 +423,14 @@ static void fill(struct store_bench *b)
     store_bench_work(b);
 }
 
-static void readable_rows_of_a_damaged_database_are_kept(void **state)
+static void readable_rows_of_a_corrupt_database_are_salvaged(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     fill(b);
     assert_int_equal(store_bench_close(b), 0);
-    file_do(b, "tocsin.db", zero_a_page_in_the_middle);
+    modify_file(b, "tocsin.db", zero_a_page_in_the_middle);
     /* After a clean close there is no full check, so the damage is found while loading. */
     store_bench_open(b);
     assert_in_range(b->n, 380, 399);
@@ -446,15 +446,15 @@ static void readable_rows_of_a_damaged_database_are_kept(void **state)
     check_set_aside(b, "tocsin.db.damaged-1");
 }
 
-static void damage_gives_no_row_twice_in_any_order(void **state)
+static void salvage_loads_no_row_twice_with_any_order(void **state)
 {
     struct store_bench *b = *state;
 
     b->any_order = ROW_KIND(1);
-    readable_rows_of_a_damaged_database_are_kept(state);
+    readable_rows_of_a_corrupt_database_are_salvaged(state);
 }
 
-static void a_row_with_another_rowid_is_noticed_and_kept(void **state)
+static void row_with_a_wrong_rowid_is_detected_and_salvaged(void **state)
 {
     struct store_bench *b = *state;
 
@@ -463,7 +463,7 @@ static void a_row_with_another_rowid_is_noticed_and_kept(void **state)
     assert_int_equal(store_bench_put(b, 6, 2, "other", "kind"), 0);
     store_bench_work(b);
     assert_int_equal(store_bench_close(b), 0);
-    sql(b, "UPDATE rows SET rowid = rowid + (4 << 48) WHERE key = CAST('k003' AS BLOB)");
+    run_sql(b, "UPDATE rows SET rowid = rowid + (4 << 48) WHERE key = CAST('k003' AS BLOB)");
     store_bench_open(b);
     assert_true(b->opening.damaged);
     assert_int_equal(b->opening.salvaged, 6);
@@ -477,7 +477,7 @@ static void a_row_with_another_rowid_is_noticed_and_kept(void **state)
 
 /* Writes and deletes random rows across several restarts, and compares the store with `model` after
  * each start. `model` holds each row's value as a number, or 0 if the row is absent. */
-static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODEL_KEYS])
+static void check_against_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODEL_KEYS])
 {
     static const uint32_t kinds[MODEL_KINDS] = {1, 2, 40000, UINT32_MAX};
     struct rand rand;
@@ -485,7 +485,7 @@ static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODE
 
     rand_seed(&rand, 7);
     b->any_order = ROW_KIND(2);
-    for (unsigned life = 0, number = 1000; life < 5; life++) {
+    for (unsigned run = 0, number = 1000; run < 5; run++) {
         size_t n = 0;
 
         store_bench_open(b);
@@ -507,7 +507,7 @@ static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODE
         for (uint64_t txn = 1; txn <= 2000; txn++) {
             size_t kind = rand_below(&rand, MODEL_KINDS), k = rand_below(&rand, MODEL_KEYS);
 
-            model[kind][k] = rand_chance(&rand, life == 2 ? 9900 : 3000) ? 0 : ++number;
+            model[kind][k] = rand_chance(&rand, run == 2 ? 9900 : 3000) ? 0 : ++number;
             (void)snprintf(key, sizeof(key), "k%03zu", k);
             (void)snprintf(value, sizeof(value), "v%u", model[kind][k]);
             assert_int_equal(
@@ -518,16 +518,16 @@ static void follow_model(struct store_bench *b, unsigned model[MODEL_KINDS][MODE
     }
 }
 
-static void each_key_has_its_last_value(void **state)
+static void each_key_keeps_its_latest_value(void **state)
 {
     unsigned model[MODEL_KINDS][MODEL_KEYS] = {{0}};
 
-    follow_model(*state, model);
+    check_against_model(*state, model);
 }
 
 #define INDEXES "SELECT count(*) FROM sqlite_schema WHERE type = 'index' AND tbl_name = 'rows'"
 
-static void schema_1_is_read_as_it_is_and_changed_by_the_first_commit(void **state)
+static void schema_1_is_readable_and_upgraded_by_the_first_commit(void **state)
 {
     struct store_bench *b = *state;
     unsigned model[MODEL_KINDS][MODEL_KEYS] = {{0}};
@@ -542,30 +542,30 @@ static void schema_1_is_read_as_it_is_and_changed_by_the_first_commit(void **sta
     assert_true(b->opening.clean);
     assert_int_equal(b->n, 200);
     assert_int_equal(store_bench_close(b), 0);
-    assert_int_equal(sql(b, "PRAGMA user_version"), 1);
-    assert_int_equal(sql(b, INDEXES), 1);
-    follow_model(b, model);
+    assert_int_equal(run_sql(b, "PRAGMA user_version"), 1);
+    assert_int_equal(run_sql(b, INDEXES), 1);
+    check_against_model(b, model);
     assert_false(b->opening.regressed);
-    assert_int_equal(sql(b, "PRAGMA user_version"), 2);
-    assert_int_equal(sql(b, INDEXES), 0);
+    assert_int_equal(run_sql(b, "PRAGMA user_version"), 2);
+    assert_int_equal(run_sql(b, INDEXES), 0);
 }
 
-static void a_damaged_database_after_an_unclean_end_is_found_by_the_check(void **state)
+static void corruption_is_detected_after_an_unclean_shutdown(void **state)
 {
     struct store_bench *b = *state;
 
     store_bench_open(b);
     fill(b);
-    copy(b, "hwm", "mark");
+    copy_file(b, "hwm", "mark");
     assert_int_equal(store_bench_close(b), 0);
-    copy(b, "mark", "hwm");
-    file_do(b, "tocsin.db", zero_a_page_in_the_middle);
+    copy_file(b, "mark", "hwm");
+    modify_file(b, "tocsin.db", zero_a_page_in_the_middle);
     store_bench_open(b);
     assert_in_range(b->n, 380, 399);
     check_set_aside(b, "tocsin.db.damaged-1");
 }
 
-static void a_newer_schema_is_refused_and_left_alone(void **state)
+static void newer_schema_is_rejected_and_left_unmodified(void **state)
 {
     struct store_bench *b = *state;
     struct err err = {0};
@@ -576,20 +576,20 @@ static void a_newer_schema_is_refused_and_left_alone(void **state)
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    sql(b, "PRAGMA user_version=3");
+    run_sql(b, "PRAGMA user_version=3");
     assert_int_equal(stat(path, &before), 0);
     assert_int_equal(store_bench_try_open(b, &err), -ENOTSUP);
     assert_non_null(strstr(err.text, "schema 3"));
     assert_int_equal(stat(path, &after), 0);
     assert_int_equal(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
     assert_int_equal(before.st_size, after.st_size);
-    sql(b, "PRAGMA user_version=2");
+    run_sql(b, "PRAGMA user_version=2");
     store_bench_open(b);
     assert_int_equal(b->n, 5);
     free(path);
 }
 
-static void a_second_process_is_refused(void **state)
+static void second_open_of_the_same_store_is_rejected(void **state)
 {
     struct store_bench *b = *state;
     struct store_bench other = *b;
@@ -603,7 +603,7 @@ static void a_second_process_is_refused(void **state)
     assert_null(second);
 }
 
-static void a_full_queue_refuses_and_says_so_later(void **state)
+static void full_queue_rejects_writes_and_reports_the_loss(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
@@ -634,7 +634,7 @@ static void a_full_queue_refuses_and_says_so_later(void **state)
     assert_true(b->opening.regressed);
 }
 
-static void a_row_beyond_the_bounds_is_refused(void **state)
+static void oversized_key_or_value_is_rejected(void **state)
 {
     struct store_bench *b = *state;
     char *big = xcalloc(1, ROW_VALUE_MAX + 1);
@@ -660,7 +660,7 @@ static void wake(void *arg)
     assert_int_equal(eventfd_write((int)b->lost, 1), 0);
 }
 
-static void the_writer_thread_reports_through_wake(void **state)
+static void writer_thread_calls_wake_for_reports(void **state)
 {
     struct store_bench *b = *state;
     eventfd_t count;
@@ -690,7 +690,7 @@ static void the_writer_thread_reports_through_wake(void **state)
     assert_string_equal(store_bench_value(b, 1, "k"), "x");
 }
 
-static void what_nobody_waits_for_is_written_all_the_same(void **state)
+static void delayed_transactions_are_written_by_their_deadline(void **state)
 {
     static const struct row_op op = {.kind = 1, .key = STR_INIT("k"), .value = STR_INIT("v")};
     struct store_bench *b = *state;
@@ -728,31 +728,31 @@ static void what_nobody_waits_for_is_written_all_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(rows_come_back_in_order_after_a_clean_close),
-        TEST(one_commit_takes_all_that_waits_up_to_256),
-        TEST(a_batch_ends_at_a_mebibyte),
-        TEST(a_barrier_is_reported),
-        TEST(an_unclean_end_loses_nothing_and_is_noticed),
-        TEST(a_lost_tail_is_noticed_and_no_number_is_used_again),
-        TEST(an_older_copy_of_the_database_is_a_regression),
-        TEST(without_a_mark_loss_cannot_be_excluded),
-        TEST(a_torn_mark_leaves_the_one_before),
-        TEST(a_vanished_database_is_a_regression),
-        TEST(a_flipped_bit_in_a_row_is_found_left_out_and_kept_for_people),
-        TEST(what_is_no_database_is_set_aside),
-        TEST(another_programs_database_is_set_aside),
-        TEST(readable_rows_of_a_damaged_database_are_kept),
-        TEST(a_damaged_database_after_an_unclean_end_is_found_by_the_check),
-        TEST(damage_gives_no_row_twice_in_any_order),
-        TEST(a_row_with_another_rowid_is_noticed_and_kept),
-        TEST(each_key_has_its_last_value),
-        TEST(schema_1_is_read_as_it_is_and_changed_by_the_first_commit),
-        TEST(a_newer_schema_is_refused_and_left_alone),
-        TEST(a_second_process_is_refused),
-        TEST(a_full_queue_refuses_and_says_so_later),
-        TEST(a_row_beyond_the_bounds_is_refused),
-        TEST(the_writer_thread_reports_through_wake),
-        TEST(what_nobody_waits_for_is_written_all_the_same),
+        TEST(rows_are_loaded_in_order_after_a_clean_close),
+        TEST(one_commit_batches_up_to_256_transactions),
+        TEST(batch_size_is_limited_to_1_mib),
+        TEST(empty_transaction_is_reported),
+        TEST(unclean_shutdown_is_detected_and_loses_nothing),
+        TEST(lost_wal_tail_is_detected_and_no_sequence_is_reused),
+        TEST(restoring_an_older_database_is_a_regression),
+        TEST(corrupt_high_water_mark_is_a_regression),
+        TEST(torn_high_water_mark_falls_back_to_the_previous_slot),
+        TEST(missing_database_is_a_regression),
+        TEST(corrupt_row_is_skipped_and_moved_to_bad_rows),
+        TEST(file_that_is_not_a_database_is_set_aside),
+        TEST(database_of_another_program_is_set_aside),
+        TEST(readable_rows_of_a_corrupt_database_are_salvaged),
+        TEST(corruption_is_detected_after_an_unclean_shutdown),
+        TEST(salvage_loads_no_row_twice_with_any_order),
+        TEST(row_with_a_wrong_rowid_is_detected_and_salvaged),
+        TEST(each_key_keeps_its_latest_value),
+        TEST(schema_1_is_readable_and_upgraded_by_the_first_commit),
+        TEST(newer_schema_is_rejected_and_left_unmodified),
+        TEST(second_open_of_the_same_store_is_rejected),
+        TEST(full_queue_rejects_writes_and_reports_the_loss),
+        TEST(oversized_key_or_value_is_rejected),
+        TEST(writer_thread_calls_wake_for_reports),
+        TEST(delayed_transactions_are_written_by_their_deadline),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

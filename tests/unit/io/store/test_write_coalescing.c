@@ -73,7 +73,7 @@ static int teardown(void **state)
     return sqlite3_vfs_unregister(&disk_vfs);
 }
 
-static void what_follows_is_one_write(void **state)
+static void consecutive_writes_are_merged_into_one(void **state)
 {
     static const char page[4096] = "page";
     sqlite3_file *f = *state;
@@ -84,7 +84,7 @@ static void what_follows_is_one_write(void **state)
     assert_int_equal(disk.writes, 1);
 }
 
-static void a_read_and_a_sync_see_all_writes(void **state)
+static void reads_and_syncs_see_all_earlier_writes(void **state)
 {
     static char model[FILE_BYTES], got[FILE_BYTES];
     sqlite3_file *f = *state;
@@ -110,7 +110,7 @@ static void a_read_and_a_sync_see_all_writes(void **state)
     }
 }
 
-static void no_sync_succeeds_after_a_lost_write(void **state)
+static void sync_always_fails_after_a_lost_write(void **state)
 {
     sqlite3_file *f = *state;
 
@@ -128,9 +128,9 @@ static void no_sync_succeeds_after_a_lost_write(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(what_follows_is_one_write),
-        TEST(a_read_and_a_sync_see_all_writes),
-        TEST(no_sync_succeeds_after_a_lost_write),
+        TEST(consecutive_writes_are_merged_into_one),
+        TEST(reads_and_syncs_see_all_earlier_writes),
+        TEST(sync_always_fails_after_a_lost_write),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,12 +11,14 @@
 
 #include <stdlib.h>
 
-static const struct receiver_integration entries[] = {{.integration = &integration_slack},
-                                                      {.integration = &integration_sns}};
-static const struct receiver without = {.v = entries, .n = 1}, with = {.v = entries, .n = 2};
-static const struct receivers plain = {.v = &without, .n = 1}, amazons = {.v = &with, .n = 1};
+static const struct receiver_integration integrations[] = {{.integration = &integration_slack},
+                                                           {.integration = &integration_sns}};
+static const struct receiver without_sns = {.v = integrations, .n = 1},
+                             with_sns = {.v = integrations, .n = 2};
+static const struct receivers other_receivers = {.v = &without_sns, .n = 1},
+                              sns_receivers = {.v = &with_sns, .n = 1};
 
-static void forget_variables(void)
+static void clear_variables(void)
 {
     static const char *const names[] = {"AWS_ACCESS_KEY_ID",     "AWS_ACCESS_KEY",
                                         "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY",
@@ -46,10 +48,10 @@ static void variables_are_read(void **state)
     const struct aws_environment *v;
 
     (void)state;
-    forget_variables();
+    clear_variables();
     set("HOME", "/nowhere");
     e = aws_env_new();
-    aws_env_read(e, &amazons);
+    aws_env_read(e, &sns_receivers);
     v = aws_env_get(e);
     assert_str_eq(v->keys.access_key, "");
     assert_str_eq(v->region, "");
@@ -61,7 +63,7 @@ static void variables_are_read(void **state)
     set("AWS_PROFILE", "ops");
     set("AWS_ENDPOINT_URL", "http://all");
     set("AWS_ENDPOINT_URL_STS", "http://sts");
-    aws_env_read(e, &amazons);
+    aws_env_read(e, &sns_receivers);
     assert_str_eq(v->keys.access_key, "old");
     assert_str_eq(v->keys.secret_key, "secret");
     assert_str_eq(v->keys.session_token, "token");
@@ -71,44 +73,44 @@ static void variables_are_read(void **state)
     assert_str_eq(v->sts_url, "http://sts");
     set("AWS_ACCESS_KEY_ID", "new");
     set("AWS_REGION", "us-east-1");
-    aws_env_read(e, &amazons);
+    aws_env_read(e, &sns_receivers);
     assert_str_eq(v->keys.access_key, "new");
     assert_str_eq(v->region, "us-east-1");
     aws_env_free(e);
-    forget_variables();
+    clear_variables();
 }
 
 static void shared_files_are_read(void **state)
 {
-    char *folder = folder_new(), *below = folder_file(folder, ".aws");
-    char *usual = folder_file(below, "credentials"), *other = folder_file(folder, "other");
+    char *dir = folder_new(), *aws_dir = folder_file(dir, ".aws");
+    char *default_file = folder_file(aws_dir, "credentials"), *other = folder_file(dir, "other");
     struct aws_env *e;
 
     (void)state;
-    forget_variables();
-    set("HOME", folder);
-    assert_int_equal(dir_make(below, 0700, NULL), 0);
-    write_file(usual, "[default]\n");
+    clear_variables();
+    set("HOME", dir);
+    assert_int_equal(dir_make(aws_dir, 0700, NULL), 0);
+    write_file(default_file, "[default]\n");
     write_file(other, "[profile x]\n");
     e = aws_env_new();
-    aws_env_read(e, &amazons);
+    aws_env_read(e, &sns_receivers);
     assert_str_eq(aws_env_get(e)->credentials, "[default]\n");
     assert_str_eq(aws_env_get(e)->config, "");
     set("AWS_CONFIG_FILE", other);
     /* The path is a directory, so the error is logged and the credentials are empty. */
-    set("AWS_SHARED_CREDENTIALS_FILE", below);
-    aws_env_read(e, &amazons);
+    set("AWS_SHARED_CREDENTIALS_FILE", aws_dir);
+    aws_env_read(e, &sns_receivers);
     assert_str_eq(aws_env_get(e)->credentials, "");
     assert_str_eq(aws_env_get(e)->config, "[profile x]\n");
     /* Without an SNS integration, the files are neither read nor kept in memory. */
-    aws_env_read(e, &plain);
+    aws_env_read(e, &other_receivers);
     assert_str_eq(aws_env_get(e)->config, "");
     aws_env_free(e);
-    forget_variables();
+    clear_variables();
     free(other);
-    free(usual);
-    free(below);
-    folder_remove(folder);
+    free(default_file);
+    free(aws_dir);
+    folder_remove(dir);
 }
 
 int main(void)

@@ -22,7 +22,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void what_is_written_is_read(void **state)
+static void written_file_can_be_read_back(void **state)
 {
     char *path = folder_file(*state, "f");
     struct stat st;
@@ -40,7 +40,7 @@ static void what_is_written_is_read(void **state)
     free(path);
 }
 
-static void public_files_are_known(void **state)
+static void world_accessible_files_are_detected(void **state)
 {
     static const struct {
         mode_t mode;
@@ -57,7 +57,7 @@ static void public_files_are_known(void **state)
     free(path);
 }
 
-static void too_much_is_refused_and_leaves_the_buffer(void **state)
+static void failed_read_leaves_the_buffer_unchanged(void **state)
 {
     char *path = folder_file(*state, "f");
     struct err err = {0};
@@ -76,24 +76,24 @@ static void too_much_is_refused_and_leaves_the_buffer(void **state)
     free(path);
 }
 
-static void a_failed_write_leaves_nothing_behind(void **state)
+static void failed_write_leaves_no_temporary_file(void **state)
 {
-    char *folder = folder_file(*state, "target");
-    char *inside = folder_file(folder, "x");
+    char *dir = folder_file(*state, "target");
+    char *inside = folder_file(dir, "x");
     struct err err = {0};
 
     assert_int_equal(dir_make(inside, 0700, NULL), 0);
-    assert_int_equal(file_write_atomic(folder, STR("a file over a folder"), 0600, &err), -EISDIR);
+    assert_int_equal(file_write_atomic(dir, STR("a file over a folder"), 0600, &err), -EISDIR);
     assert_int_equal(rmdir(inside), 0);
-    assert_int_equal(rmdir(folder), 0);
+    assert_int_equal(rmdir(dir), 0);
     /* rmdir succeeds only if no temporary file was left behind. */
     assert_int_equal(rmdir(*state), 0);
     assert_int_equal(mkdir(*state, 0700), 0);
-    free(folder);
+    free(dir);
     free(inside);
 }
 
-static void folders_are_made_with_all_that_is_missing(void **state)
+static void dir_make_creates_missing_parents(void **state)
 {
     char *path = folder_file(*state, "a//b/c/");
     char *file = folder_file(*state, "file");
@@ -113,7 +113,7 @@ static void folders_are_made_with_all_that_is_missing(void **state)
     free(below);
 }
 
-static void a_lock_excludes_others_and_ends_with_its_holder(void **state)
+static void lock_is_exclusive_and_released_on_close(void **state)
 {
     char *path = folder_file(*state, "lock");
     char pid[32];
@@ -132,7 +132,7 @@ static void a_lock_excludes_others_and_ends_with_its_holder(void **state)
     free(path);
 }
 
-static void clocks_agree_with_each_other(void **state)
+static void clocks_are_consistent(void **state)
 {
     struct now a = clock_now();
     int64_t us = clock_mono_us();
@@ -150,13 +150,13 @@ static void clocks_agree_with_each_other(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(what_is_written_is_read),
-        TEST(public_files_are_known),
-        TEST(too_much_is_refused_and_leaves_the_buffer),
-        TEST(a_failed_write_leaves_nothing_behind),
-        TEST(folders_are_made_with_all_that_is_missing),
-        TEST(a_lock_excludes_others_and_ends_with_its_holder),
-        cmocka_unit_test(clocks_agree_with_each_other),
+        TEST(written_file_can_be_read_back),
+        TEST(world_accessible_files_are_detected),
+        TEST(failed_read_leaves_the_buffer_unchanged),
+        TEST(failed_write_leaves_no_temporary_file),
+        TEST(dir_make_creates_missing_parents),
+        TEST(lock_is_exclusive_and_released_on_close),
+        cmocka_unit_test(clocks_are_consistent),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,7 +6,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-static void a_network_holds_its_addresses(void **state)
+static void network_contains_the_expected_addresses(void **state)
 {
     static const struct {
         const char *network, *ip;
@@ -46,7 +46,7 @@ static void a_network_holds_its_addresses(void **state)
     }
 }
 
-static void what_is_no_network_is_refused(void **state)
+static void invalid_networks_are_rejected(void **state)
 {
     static const char *const bad[] = {"10.0.0.0/33", "::/129",       "10.0.0/8",    "example.org",
                                       "10.0.0.0/",   "/8",           "10.0.0.0/8x", "fe80::1%eth0",
@@ -62,7 +62,7 @@ static void what_is_no_network_is_refused(void **state)
     }
 }
 
-static void deny_stands_before_allow(void **state)
+static void deny_list_takes_precedence_over_allow_list(void **state)
 {
     struct destinations d = {0};
     struct err err;
@@ -82,7 +82,7 @@ static void deny_stands_before_allow(void **state)
     destinations_clear(&d);
 }
 
-static void addresses_come_from_sockets(void **state)
+static void addresses_are_converted_from_sockaddr(void **state)
 {
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a010203)};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
@@ -99,7 +99,7 @@ static void addresses_come_from_sockets(void **state)
     assert_false(ip_from_sockaddr(&ip, &local));
 }
 
-static void no_proxy_rules(void **state)
+static void no_proxy_rules_bypass_the_proxy(void **state)
 {
     static const struct {
         const char *no_proxy, *host;
@@ -148,7 +148,7 @@ static void no_proxy_rules(void **state)
     arena_free(a);
 }
 
-static void a_proxys_url_is_taken_apart(void **state)
+static void proxy_url_is_split_into_address_and_credentials(void **state)
 {
     static const struct {
         const char *url, *want, *user, *password;
@@ -178,7 +178,7 @@ static void a_proxys_url_is_taken_apart(void **state)
     arena_free(a);
 }
 
-static void the_environment_names_proxies(void **state)
+static void proxies_are_read_from_the_environment(void **state)
 {
     static const char *const plain[] = {"PATH=/",
                                         "http_proxy=p.example:1",
@@ -214,13 +214,13 @@ static void the_environment_names_proxies(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_network_holds_its_addresses),
-        cmocka_unit_test(what_is_no_network_is_refused),
-        cmocka_unit_test(deny_stands_before_allow),
-        cmocka_unit_test(addresses_come_from_sockets),
-        cmocka_unit_test(no_proxy_rules),
-        cmocka_unit_test(a_proxys_url_is_taken_apart),
-        cmocka_unit_test(the_environment_names_proxies),
+        cmocka_unit_test(network_contains_the_expected_addresses),
+        cmocka_unit_test(invalid_networks_are_rejected),
+        cmocka_unit_test(deny_list_takes_precedence_over_allow_list),
+        cmocka_unit_test(addresses_are_converted_from_sockaddr),
+        cmocka_unit_test(no_proxy_rules_bypass_the_proxy),
+        cmocka_unit_test(proxy_url_is_split_into_address_and_credentials),
+        cmocka_unit_test(proxies_are_read_from_the_environment),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,7 @@ static size_t read_some(char *p, size_t size)
     return (size_t)n;
 }
 
-static void a_record_is_a_line_above_the_level(void **state UNUSED)
+static void records_below_the_log_level_are_not_written(void **state UNUSED)
 {
     char line[512];
 
@@ -53,7 +53,7 @@ static void a_record_is_a_line_above_the_level(void **state UNUSED)
 
 /* If the pipe is full, logging must not block. The writer drops records and later logs how many it
  * dropped. Every line that it does write is complete. */
-static void a_full_pipe_drops_and_counts(void **state UNUSED)
+static void records_are_dropped_and_counted_when_the_pipe_is_full(void **state UNUSED)
 {
     static char text[MIB(1)];
     char big[2000];
@@ -86,7 +86,7 @@ static void a_full_pipe_drops_and_counts(void **state UNUSED)
     assert_int_equal(lines, after.written - before.written + 2);
 }
 
-static void a_record_that_is_too_long_is_cut_but_ends(void **state UNUSED)
+static void long_record_is_truncated_and_ends_with_a_newline(void **state UNUSED)
 {
     static char big[2 * LOG_OUT_LINE_MAX];
     static char text[3 * LOG_OUT_LINE_MAX];
@@ -100,7 +100,7 @@ static void a_record_that_is_too_long_is_cut_but_ends(void **state UNUSED)
     assert_int_equal(text[n - 1], '\n');
 }
 
-static void log_every_lets_one_through_per_interval(void **state UNUSED)
+static void log_every_allows_one_record_per_interval(void **state UNUSED)
 {
     struct log_every e = {0};
     uint64_t suppressed = 99;
@@ -115,7 +115,7 @@ static void log_every_lets_one_through_per_interval(void **state UNUSED)
     assert_int_equal(suppressed, 0);
 }
 
-static void formats_have_names(void **state UNUSED)
+static void format_names_are_parsed(void **state UNUSED)
 {
     enum log_out_format format = LOG_OUT_LOGFMT;
 
@@ -130,11 +130,11 @@ static void formats_have_names(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_record_is_a_line_above_the_level),
-        TEST(a_full_pipe_drops_and_counts),
-        TEST(a_record_that_is_too_long_is_cut_but_ends),
-        cmocka_unit_test(log_every_lets_one_through_per_interval),
-        cmocka_unit_test(formats_have_names),
+        TEST(records_below_the_log_level_are_not_written),
+        TEST(records_are_dropped_and_counted_when_the_pipe_is_full),
+        TEST(long_record_is_truncated_and_ends_with_a_newline),
+        cmocka_unit_test(log_every_allows_one_record_per_interval),
+        cmocka_unit_test(format_names_are_parsed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -58,7 +58,7 @@ static void on_stop(void *arg)
     loop_stop(f->loop);
 }
 
-static void timers_fire_in_order_of_deadline_then_of_setting(void **state)
+static void timers_fire_by_deadline_and_then_in_the_order_set(void **state)
 {
     struct fixture *f = *state;
     struct loop_timer a, b, c, stop;
@@ -77,7 +77,7 @@ static void timers_fire_in_order_of_deadline_then_of_setting(void **state)
     assert_true(f->at_ms >= now_ms + 20);
 }
 
-static void a_timer_moved_later_or_cancelled_does_not_fire_early(void **state)
+static void postponed_or_canceled_timer_does_not_fire_early(void **state)
 {
     struct fixture *f = *state;
     struct loop_timer a, b, stop;
@@ -127,7 +127,7 @@ static void on_repost(void *arg)
     loop_post(f->loop, f->log_n < 3 ? on_repost : on_stop, f);
 }
 
-static void a_post_from_a_post_is_not_lost(void **state)
+static void callback_posted_from_a_callback_runs(void **state)
 {
     struct fixture *f = *state;
 
@@ -143,7 +143,7 @@ static void on_usr1(int signo, void *arg)
     on_stop(arg);
 }
 
-static void signals_come_through_the_loop(void **state)
+static void signals_are_delivered_through_the_loop(void **state)
 {
     struct fixture *f = *state;
 
@@ -176,41 +176,41 @@ static void job_done(void *arg)
     note(job->f, 'd');
 }
 
-static void the_pool_is_bounded_and_finishes_what_it_took(void **state)
+static void worker_pool_limits_its_queue_and_finishes_accepted_jobs(void **state)
 {
     struct fixture *f = *state;
     pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
     struct worker_pool *pool;
     struct job jobs[8];
-    size_t taken = 0;
+    size_t accepted = 0;
 
     assert_int_equal(worker_pool_new(f->loop, 2, 3, &pool), 0);
     pthread_mutex_lock(&gate);
     for (size_t i = 0; i < ARRAY_SIZE(jobs); i++) {
-        jobs[taken] = (struct job){.f = f, .gate = &gate};
-        if (worker_submit(pool, job_work, job_done, &jobs[taken]) == 0)
-            taken++;
+        jobs[accepted] = (struct job){.f = f, .gate = &gate};
+        if (worker_submit(pool, job_work, job_done, &jobs[accepted]) == 0)
+            accepted++;
     }
     /* The queue holds three jobs, and the two workers may have started up to two more. */
-    assert_in_range(taken, 3, 5);
+    assert_in_range(accepted, 3, 5);
     assert_int_equal(f->log_n, 0);
     pthread_mutex_unlock(&gate);
     worker_pool_free(pool);
-    assert_int_equal(f->log_n, taken);
+    assert_int_equal(f->log_n, accepted);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(timers_fire_in_order_of_deadline_then_of_setting, setup,
+        cmocka_unit_test_setup_teardown(timers_fire_by_deadline_and_then_in_the_order_set, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_timer_moved_later_or_cancelled_does_not_fire_early, setup,
+        cmocka_unit_test_setup_teardown(postponed_or_canceled_timer_does_not_fire_early, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(posts_from_a_thread_run_in_order, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_post_from_a_post_is_not_lost, setup, teardown),
-        cmocka_unit_test_setup_teardown(signals_come_through_the_loop, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_pool_is_bounded_and_finishes_what_it_took, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(callback_posted_from_a_callback_runs, setup, teardown),
+        cmocka_unit_test_setup_teardown(signals_are_delivered_through_the_loop, setup, teardown),
+        cmocka_unit_test_setup_teardown(worker_pool_limits_its_queue_and_finishes_accepted_jobs,
+                                        setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 #include "tests/lib/test.h"
 
-static void the_same_again_is_no_news(void **state)
+static void repeated_failure_is_reported_only_once(void **state)
 {
     struct load_state s = {0};
     int64_t since;
@@ -26,7 +26,7 @@ static void the_same_again_is_no_news(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_same_again_is_no_news),
+        cmocka_unit_test(repeated_failure_is_reported_only_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,9 +13,9 @@
 
 /* If systemd is busy and its socket queue is full, notifications must be delivered later. Losing
  * READY=1 would make systemd stop the service. */
-static void a_busy_manager_hears_it_later(void **state UNUSED)
+static void notifications_are_delivered_after_a_full_queue_drains(void **state UNUSED)
 {
-    static const char *const said[] = {"READY=1", "RELOADING=1", "READY=1"};
+    static const char *const messages[] = {"READY=1", "RELOADING=1", "READY=1"};
     int manager = socket(AF_UNIX, SOCK_DGRAM, 0), other = socket(AF_UNIX, SOCK_DGRAM, 0);
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     char *dir = folder_new(), *path = folder_file(dir, "notify"), text[64];
@@ -27,14 +27,14 @@ static void a_busy_manager_hears_it_later(void **state UNUSED)
     while (sendto(other, "x", 1, MSG_DONTWAIT, (struct sockaddr *)&at, sizeof(at)) == 1)
         filled++;
     assert_int_equal(errno, EAGAIN);
-    for (size_t i = 0; i < ARRAY_SIZE(said); i++)
-        service_notify(said[i]);
-    for (size_t i = 0; i < filled + ARRAY_SIZE(said); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
+        service_notify(messages[i]);
+    for (size_t i = 0; i < filled + ARRAY_SIZE(messages); i++) {
         ssize_t n = recv(manager, text, sizeof(text), 0);
 
         assert_true(n > 0);
         assert_str_eq(((struct str){.p = text, .n = (size_t)n}),
-                      i < filled ? "x" : said[i - filled]);
+                      i < filled ? "x" : messages[i - filled]);
     }
     (void)unsetenv("NOTIFY_SOCKET");
     close(manager);
@@ -45,7 +45,8 @@ static void a_busy_manager_hears_it_later(void **state UNUSED)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_busy_manager_hears_it_later)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(notifications_are_delivered_after_a_full_queue_drains)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

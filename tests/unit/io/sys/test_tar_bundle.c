@@ -11,17 +11,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct world {
-    char *folder, *file, *out;
+struct fixture {
+    char *dir, *file, *out;
 };
 
 static int set_up(void **state)
 {
-    struct world *w = xcalloc(1, sizeof(*w));
+    struct fixture *w = xcalloc(1, sizeof(*w));
 
-    w->folder = folder_new();
-    w->file = folder_file(w->folder, "b.tar");
-    w->out = folder_file(w->folder, "out");
+    w->dir = folder_new();
+    w->file = folder_file(w->dir, "b.tar");
+    w->out = folder_file(w->dir, "out");
     assert_int_equal(mkdir(w->out, 0700), 0);
     *state = w;
     return 0;
@@ -29,9 +29,9 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-    struct world *w = *state;
+    struct fixture *w = *state;
 
-    folder_remove(w->folder);
+    folder_remove(w->dir);
     free(w->file);
     free(w->out);
     free(w);
@@ -40,7 +40,7 @@ static int tear_down(void **state)
 
 static const char *const names[] = {"a.json", "big", "empty"};
 
-static void empty_out(const struct world *w)
+static void clear_output_dir(const struct fixture *w)
 {
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         char *path = folder_file(w->out, names[i]);
@@ -51,9 +51,9 @@ static void empty_out(const struct world *w)
 }
 
 /* Writes a bundle with a short text file, a file of the given size, and an empty file. */
-static void make(const struct world *w, size_t size)
+static void make_bundle(const struct fixture *w, size_t size)
 {
-    char *big = folder_file(w->folder, "source");
+    char *big = folder_file(w->dir, "source");
     struct buf content CLEARED = BUF_EMPTY;
     struct bundle *b = NULL;
     struct err err = {0};
@@ -71,28 +71,28 @@ static void make(const struct world *w, size_t size)
     free(big);
 }
 
-static int unpack(const struct world *w)
+static int unpack(const struct fixture *w)
 {
     struct err err = {0};
     int rc;
 
-    empty_out(w);
+    clear_output_dir(w);
     rc = bundle_unpack(w->file, w->out, &err);
     if (rc < 0)
         assert_non_null(strstr(err.text, "b.tar"));
     return rc;
 }
 
-static void what_goes_in_comes_out(void **state)
+static void files_round_trip(void **state)
 {
     static const size_t sizes[] = {0, 1, 511, 512, 513, MIB(1), MIB(2) + 7};
-    struct world *w = *state;
+    struct fixture *w = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
         struct buf got CLEARED = BUF_EMPTY;
         char *path = folder_file(w->out, "big");
 
-        make(w, sizes[i]);
+        make_bundle(w, sizes[i]);
         assert_int_equal(unpack(w), 0);
         assert_int_equal(file_read(path, MIB(4), &got, NULL), 0);
         assert_int_equal(got.n, sizes[i]);
@@ -103,36 +103,36 @@ static void what_goes_in_comes_out(void **state)
 }
 
 /* Users must be able to unpack and verify a bundle with standard tools. */
-static void tar_and_sha256sum_understand_it(void **state)
+static void tar_and_sha256sum_accept_the_bundle(void **state)
 {
-    struct world *w = *state;
+    struct fixture *w = *state;
     struct buf command CLEARED = BUF_EMPTY;
 
-    make(w, 3000);
-    empty_out(w);
+    make_bundle(w, 3000);
+    clear_output_dir(w);
     buf_add_fmt(&command, "cd '%s' && tar xf ../b.tar && sha256sum --quiet --strict -c SHA256SUMS",
                 w->out);
     assert_int_equal(system(command.p), 0); /* NOLINT(cert-env33-c) */
 }
 
-static void any_changed_byte_is_found(void **state)
+static void any_changed_byte_is_detected(void **state)
 {
-    struct world *w = *state;
+    struct fixture *w = *state;
     struct stat st;
     int fd;
 
-    make(w, 700);
+    make_bundle(w, 700);
     assert_int_equal(stat(w->file, &st), 0);
     fd = open(w->file, O_RDWR | O_CLOEXEC);
     for (off_t at = 0; at < st.st_size; at++) {
-        char was, other;
+        char original, other;
 
-        assert_int_equal(pread(fd, &was, 1, at), 1);
-        other = (char)(was ^ (1 << at % 8));
+        assert_int_equal(pread(fd, &original, 1, at), 1);
+        other = (char)(original ^ (1 << at % 8));
         assert_int_equal(pwrite(fd, &other, 1, at), 1);
         if (unpack(w) != -EBADMSG)
             fail_msg("byte %lld has changed, and nobody sees it", (long long)at);
-        assert_int_equal(pwrite(fd, &was, 1, at), 1);
+        assert_int_equal(pwrite(fd, &original, 1, at), 1);
     }
     assert_int_equal(unpack(w), 0);
     assert_int_equal(pwrite(fd, "x", 1, st.st_size), 1);
@@ -144,10 +144,10 @@ static void any_changed_byte_is_found(void **state)
     close(fd);
 }
 
-static void names_lead_nowhere_else(void **state)
+static void unsafe_file_names_are_rejected(void **state)
 {
     static const char *const bad[] = {"", "..", ".hidden", "a/b", "/etc/passwd", "a b", "a\nb"};
-    struct world *w = *state;
+    struct fixture *w = *state;
     struct bundle *b = NULL;
     struct err err = {0};
 
@@ -162,10 +162,10 @@ static void names_lead_nowhere_else(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_goes_in_comes_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(tar_and_sha256sum_understand_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(any_changed_byte_is_found, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(names_lead_nowhere_else, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(files_round_trip, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(tar_and_sha256sum_accept_the_bundle, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(any_changed_byte_is_detected, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(unsafe_file_names_are_rejected, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

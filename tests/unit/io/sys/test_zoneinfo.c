@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Compares the results with those of the C library, which reads the same zone files. */
-static void offsets_are_those_of_the_c_library(void **state)
+/* Compares the offsets with the C library, which reads the same zone files. */
+static void offsets_match_the_c_library(void **state)
 {
     (void)state;
     static const char *const zones[] = {
@@ -30,12 +30,12 @@ static void offsets_are_those_of_the_c_library(void **state)
         for (time_t t = 157766400; t < 4102444800; t += 15000) {
             struct tm tm;
             int got = zoneinfo_offset_s(name, (int64_t)t * 1000, z), again = 0;
-            struct str called;
+            struct str abbreviation;
 
             assert_non_null(localtime_r(&t, &tm));
-            assert_true(zoneinfo_at(name, t, &again, &called, z));
+            assert_true(zoneinfo_at(name, t, &again, &abbreviation, z));
             assert_int_equal(again, got);
-            assert_str_eq(called, tm.tm_zone);
+            assert_str_eq(abbreviation, tm.tm_zone);
             if (got != tm.tm_gmtoff)
                 fail_msg("%s at %lld: %d, not %ld", zones[i], (long long)t, got, tm.tm_gmtoff);
         }
@@ -51,20 +51,20 @@ static const char zone[] = "TZif2\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
                            "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\4"
                            "\0\0\x0e\x10\0\0AAA\0\nAAA-1\n";
 
-static void write_zone(const char *folder, const char *name)
+static void write_zone(const char *dir, const char *name)
 {
-    char *path = folder_file(folder, name);
+    char *path = folder_file(dir, name);
 
     assert_int_equal(
         file_write_atomic(path, (struct str){.p = zone, .n = sizeof(zone) - 1}, 0644, NULL), 0);
     free(path);
 }
 
-static void names_that_lead_elsewhere_are_unknown(void **state)
+static void unsafe_names_and_invalid_files_are_unknown_zones(void **state)
 {
     static const char *const names[] = {"",  "/A",     "../A",      "B/../A",
                                         "b", "broken", "directory", "A/"};
-    struct str called = STR_EMPTY;
+    struct str abbreviation = STR_EMPTY;
     struct zoneinfo *z;
     int offset_s = 7;
     char *path;
@@ -84,23 +84,23 @@ static void names_that_lead_elsewhere_are_unknown(void **state)
     for (size_t i = 1; i < ARRAY_SIZE(names); i++)
         assert_false(zoneinfo_known(str_from(names[i]), z));
     assert_int_equal(zoneinfo_offset_s(STR("nowhere"), 0, z), 0);
-    assert_false(zoneinfo_at(STR("nowhere"), 0, &offset_s, &called, z));
-    assert_true(zoneinfo_at(STR(""), 0, &offset_s, &called, z));
-    assert_str_eq(called, "UTC");
+    assert_false(zoneinfo_at(STR("nowhere"), 0, &offset_s, &abbreviation, z));
+    assert_true(zoneinfo_at(STR(""), 0, &offset_s, &abbreviation, z));
+    assert_str_eq(abbreviation, "UTC");
     assert_int_equal(offset_s, 0);
     zoneinfo_free(z);
 }
 
-static void a_file_is_read_once_until_told_otherwise(void **state)
+static void zone_file_is_cached_until_reload(void **state)
 {
-    struct zoneinfo *z = zoneinfo_new(*state), *refused = zoneinfo_new(*state);
+    struct zoneinfo *z = zoneinfo_new(*state), *fresh = zoneinfo_new(*state);
     char *path = folder_file(*state, "A");
 
     write_zone(*state, "A");
     assert_true(zoneinfo_known(STR("A"), z));
     assert_int_equal(unlink(path), 0);
-    assert_false(zoneinfo_known(STR("A"), refused));
-    zoneinfo_free(refused);
+    assert_false(zoneinfo_known(STR("A"), fresh));
+    zoneinfo_free(fresh);
     assert_true(zoneinfo_known(STR("A"), z));
     zoneinfo_take(z, zoneinfo_new(*state));
     assert_false(zoneinfo_known(STR("A"), z));
@@ -108,7 +108,7 @@ static void a_file_is_read_once_until_told_otherwise(void **state)
     free(path);
 }
 
-static void local_is_what_the_environment_says(void **state)
+static void local_zone_follows_the_tz_variable(void **state)
 {
     struct zoneinfo *z = zoneinfo_new(*state);
     char *path = folder_file(*state, "A");
@@ -164,7 +164,7 @@ static void write_zip(const char *path, size_t at, char to)
 }
 
 /* As in Go, the standard directories are searched if a zone is not found in $ZONEINFO. */
-static void zoneinfo_may_name_a_zip_or_nothing(void **state)
+static void zoneinfo_variable_can_name_a_zip_file(void **state)
 {
     static const struct {
         size_t at;
@@ -210,11 +210,11 @@ static int tear_down(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(offsets_are_those_of_the_c_library),
-        TEST(names_that_lead_elsewhere_are_unknown),
-        TEST(a_file_is_read_once_until_told_otherwise),
-        TEST(zoneinfo_may_name_a_zip_or_nothing),
-        TEST(local_is_what_the_environment_says),
+        cmocka_unit_test(offsets_match_the_c_library),
+        TEST(unsafe_names_and_invalid_files_are_unknown_zones),
+        TEST(zone_file_is_cached_until_reload),
+        TEST(zoneinfo_variable_can_name_a_zip_file),
+        TEST(local_zone_follows_the_tz_variable),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -141,7 +141,7 @@ static void issued_certificates_verify_for_their_purpose_only(void **state)
     }
 }
 
-static void keys_are_for_their_owner_only(void **state)
+static void keys_are_readable_only_by_their_owner(void **state)
 {
     static const char *const keys[] = {"ca.key", "site.fra1.edge.e1.key"};
     struct pki_entry e;
@@ -159,7 +159,7 @@ static void keys_are_for_their_owner_only(void **state)
     }
 }
 
-static void times_of_any_kind_can_be_asked_for(void **state)
+static void expired_and_future_certificates_can_be_issued(void **state)
 {
     struct pki_entry e;
 
@@ -172,14 +172,14 @@ static void times_of_any_kind_can_be_asked_for(void **state)
     free(e.file);
 }
 
-static int withdraw(const char *what, size_t *ret_n)
+static int revoke_certificate(const char *what, size_t *ret_n)
 {
     struct err err;
 
     return pki_revoke(dir, str_from(what), now_ms(), now_ms() + MS_PER_DAY, ret_n, &err);
 }
 
-static void a_revoked_certificate_stays_revoked(void **state)
+static void revoked_certificate_stays_revoked(void **state)
 {
     static const char *const names[] = {"fra1/e1", "site/fra1/edge/e1",
                                         "spiffe://" DOMAIN "/site/fra1/edge/e1", "e1"};
@@ -190,19 +190,19 @@ static void a_revoked_certificate_stays_revoked(void **state)
         size_t n = 0;
 
         issue(edge, days(-1, 30), &old);
-        assert_int_equal(withdraw(names[i], &n), 0);
+        assert_int_equal(revoke_certificate(names[i], &n), 0);
         assert_int_equal(n, 1);
         assert_int_equal(verify(old.file, X509_PURPOSE_SSL_CLIENT), X509_V_ERR_CERT_REVOKED);
-        assert_int_equal(withdraw(old.serial, &n), -EEXIST);
+        assert_int_equal(revoke_certificate(old.serial, &n), -EEXIST);
         issue(edge, days(-1, 30), &new); /* A revoked identity can get a new certificate. */
         assert_int_equal(verify(new.file, X509_PURPOSE_SSL_CLIENT), X509_V_OK);
-        assert_int_equal(withdraw(new.serial, &n), 0);
+        assert_int_equal(revoke_certificate(new.serial, &n), 0);
         free(old.file);
         free(new.file);
     }
 }
 
-static void a_short_name_must_be_unique(void **state)
+static void revocation_by_short_name_requires_a_unique_match(void **state)
 {
     struct pki_entry a, b;
     size_t n = 0;
@@ -210,16 +210,16 @@ static void a_short_name_must_be_unique(void **state)
     (void)state;
     issue(edge, days(-1, 30), &a);
     issue(team_edge, days(-1, 30), &b);
-    assert_int_equal(withdraw("fra1/e1", &n), -ENOTUNIQ);
-    assert_int_equal(withdraw("site/fra1/group/db/edge/e1", &n), 0);
+    assert_int_equal(revoke_certificate("fra1/e1", &n), -ENOTUNIQ);
+    assert_int_equal(revoke_certificate("site/fra1/group/db/edge/e1", &n), 0);
     assert_int_equal(verify(a.file, X509_PURPOSE_SSL_CLIENT), X509_V_OK);
     assert_int_equal(verify(b.file, X509_PURPOSE_SSL_CLIENT), X509_V_ERR_CERT_REVOKED);
-    assert_int_equal(withdraw("nobody", &n), -ENOENT);
+    assert_int_equal(revoke_certificate("nobody", &n), -ENOENT);
     free(a.file);
     free(b.file);
 }
 
-static void an_existing_ca_is_replaced_by_force_only(void **state)
+static void existing_ca_is_replaced_only_with_force(void **state)
 {
     struct pki_term term = days(-1, 10);
     struct pki_entry e;
@@ -236,7 +236,7 @@ static void an_existing_ca_is_replaced_by_force_only(void **state)
     free(e.file);
 }
 
-static void bad_requests_leave_nothing_behind(void **state)
+static void invalid_requests_leave_no_files_or_index_entries(void **state)
 {
     static const char *const evil[] = {"a,URI:spiffe://example.org/global/g2"};
     static const char *const good[] = {"g1"};
@@ -263,7 +263,7 @@ static void bad_requests_leave_nothing_behind(void **state)
     free(path);
 }
 
-static void the_index_tells_what_was_issued(void **state)
+static void index_lists_the_issued_certificates(void **state)
 {
     struct pki_entry a, b;
     struct pki_index x;
@@ -273,7 +273,7 @@ static void the_index_tells_what_was_issued(void **state)
     (void)state;
     issue(edge, days(-1, 30), &a);
     issue(user, days(-1, 30), &b);
-    assert_int_equal(withdraw("user/bob", &n), 0);
+    assert_int_equal(revoke_certificate("user/bob", &n), 0);
     assert_int_equal(pki_index_read(dir, &x, &err), 0);
     assert_int_equal(x.n, 2);
     assert_string_equal(x.trust_domain, DOMAIN);
@@ -288,7 +288,7 @@ static void the_index_tells_what_was_issued(void **state)
     free(b.file);
 }
 
-static void a_folder_without_a_ca_says_how_to_make_one(void **state)
+static void error_for_a_missing_ca_suggests_pki_init(void **state)
 {
     struct pki_index x;
     struct err err;
@@ -303,14 +303,14 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(issued_certificates_verify_for_their_purpose_only),
-        TEST(keys_are_for_their_owner_only),
-        TEST(times_of_any_kind_can_be_asked_for),
-        TEST(a_revoked_certificate_stays_revoked),
-        TEST(a_short_name_must_be_unique),
-        TEST(an_existing_ca_is_replaced_by_force_only),
-        TEST(bad_requests_leave_nothing_behind),
-        TEST(the_index_tells_what_was_issued),
-        TEST(a_folder_without_a_ca_says_how_to_make_one),
+        TEST(keys_are_readable_only_by_their_owner),
+        TEST(expired_and_future_certificates_can_be_issued),
+        TEST(revoked_certificate_stays_revoked),
+        TEST(revocation_by_short_name_requires_a_unique_match),
+        TEST(existing_ca_is_replaced_only_with_force),
+        TEST(invalid_requests_leave_no_files_or_index_entries),
+        TEST(index_lists_the_issued_certificates),
+        TEST(error_for_a_missing_ca_suggests_pki_init),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@
 
 #define DOMAIN "example.org"
 #define G1 "spiffe://example.org/global/g1"
-#define PATIENCE_MS 30000
+#define TEST_TIMEOUT_MS 30000
 
 struct fixture {
     char *dir;
@@ -105,7 +105,7 @@ static void load(SSL_CTX *ctx, const char *dir, const char *cert, const char *ke
 }
 
 /* Starts a server that presents server.pem and requires a client certificate from the test CA. */
-static void serve(struct fixture *f, int version_max)
+static void start_server(struct fixture *f, int version_max)
 {
     char *ca_file = folder_file(f->dir, "ca.pem");
     SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
@@ -150,10 +150,13 @@ static void on_done(const struct client_result *r, void *arg)
     snprintf(f->error, sizeof(f->error), "%s", r->error);
 }
 
-static void ask_with(struct fixture *f, const char *peer, struct tls_client *tls)
+static void send_and_wait(struct fixture *f, const char *peer, struct tls_client *tls)
 {
-    struct client_request r = {
-        .id = 1, .body = STR("x"), .timeout_ms = PATIENCE_MS, .tls = tls, .peer = str_from(peer)};
+    struct client_request r = {.id = 1,
+                               .body = STR("x"),
+                               .timeout_ms = TEST_TIMEOUT_MS,
+                               .tls = tls,
+                               .peer = str_from(peer)};
     struct err err;
     char url[64];
 
@@ -167,18 +170,18 @@ static void ask_with(struct fixture *f, const char *peer, struct tls_client *tls
         loop_step(f->loop);
 }
 
-static void assert_refused(struct fixture *f, const char *peer, const char *why)
+static void assert_rejected(struct fixture *f, const char *peer, const char *why)
 {
-    ask_with(f, peer, f->tls);
+    send_and_wait(f, peer, f->tls);
     if (f->outcome != CLIENT_TLS || strstr(f->error, why) == NULL)
         fail_msg("outcome %s, error \"%s\", expected \"%s\"", client_outcome_name(f->outcome),
                  f->error, why);
     assert_int_equal(raw_server_requests(f->server), 0);
 }
 
-static void assert_served(struct fixture *f, const char *peer)
+static void assert_accepted(struct fixture *f, const char *peer)
 {
-    ask_with(f, peer, f->tls);
+    send_and_wait(f, peer, f->tls);
     if (f->outcome != CLIENT_OK)
         fail_msg("outcome %s, error \"%s\"", client_outcome_name(f->outcome), f->error);
     assert_int_equal(f->status, 200);
@@ -195,7 +198,7 @@ static int setup(void **state)
     issue(f, global("g1"), days(-1, 30), "server");
     assert_int_equal(loop_new(&f->loop), 0);
     loop_enter(f->loop);
-    serve(f, TLS1_3_VERSION);
+    start_server(f, TLS1_3_VERSION);
     assert_int_equal(client_new(f->loop, NULL, &f->client, &err, on_done, f), 0);
     if (make_tls(f, f->dir, true, &err) < 0)
         fail_msg("%s", err.text);
@@ -218,39 +221,39 @@ static int teardown(void **state)
 
 /* ---- Server verification ---- */
 
-static void the_right_identity_is_served(void **state)
+static void expected_identity_is_accepted(void **state)
 {
     struct fixture *f = *state;
 
-    assert_served(f, G1);
-    assert_served(f, G1);
+    assert_accepted(f, G1);
+    assert_accepted(f, G1);
     assert_int_equal(raw_server_connections(f->server), 1);
 }
 
-static void a_foreign_identity_is_refused(void **state)
+static void unexpected_identity_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
-    assert_refused(f, "spiffe://example.org/global/g2",
-                   "expected is spiffe://example.org/global/g2");
-    assert_refused(f, "spiffe://other.org/global/g1", "trust domain");
-    assert_refused(f, "spiffe://example.org/site/fra1/edge/g1", "expected is");
+    assert_rejected(f, "spiffe://example.org/global/g2",
+                    "expected is spiffe://example.org/global/g2");
+    assert_rejected(f, "spiffe://other.org/global/g1", "trust domain");
+    assert_rejected(f, "spiffe://example.org/site/fra1/edge/g1", "expected is");
 }
 
-static void a_connection_checked_for_one_peer_serves_no_other(void **state)
+static void connection_is_not_reused_for_another_identity(void **state)
 {
     struct fixture *f = *state;
 
-    assert_served(f, G1);
-    ask_with(f, "spiffe://example.org/global/g2", f->tls);
+    assert_accepted(f, G1);
+    send_and_wait(f, "spiffe://example.org/global/g2", f->tls);
     assert_int_equal(f->outcome, CLIENT_TLS);
     /* Without a tls_client, the server is verified against the system CAs. */
-    ask_with(f, "", NULL);
+    send_and_wait(f, "", NULL);
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_int_equal(raw_server_requests(f->server), 1);
 }
 
-static void an_identity_is_never_left_unchecked(void **state)
+static void requests_that_cannot_verify_the_identity_are_rejected(void **state)
 {
     struct fixture *f = *state;
     struct client_request r = {
@@ -267,28 +270,28 @@ static void an_identity_is_never_left_unchecked(void **state)
     assert_int_equal(client_send(f->client, &r, &err), -EINVAL);
 }
 
-static void an_edges_certificate_is_no_servers(void **state)
+static void edge_certificate_is_rejected_as_a_server_certificate(void **state)
 {
     struct fixture *f = *state;
 
     issue(f, edge("e2"), days(-1, 30), "server");
-    serve(f, TLS1_3_VERSION);
-    assert_refused(f, "spiffe://example.org/site/fra1/edge/e2", "purpose");
+    start_server(f, TLS1_3_VERSION);
+    assert_rejected(f, "spiffe://example.org/site/fra1/edge/e2", "purpose");
 }
 
-static void an_expired_or_early_server_is_refused(void **state)
+static void expired_or_not_yet_valid_server_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
     issue(f, global("g1"), days(-3, -2), "server");
-    serve(f, TLS1_3_VERSION);
-    assert_refused(f, G1, "expired");
+    start_server(f, TLS1_3_VERSION);
+    assert_rejected(f, G1, "expired");
     issue(f, global("g1"), days(2, 3), "server");
-    serve(f, TLS1_3_VERSION);
-    assert_refused(f, G1, "not yet valid");
+    start_server(f, TLS1_3_VERSION);
+    assert_rejected(f, G1, "not yet valid");
 }
 
-static void another_cas_server_is_refused(void **state)
+static void server_from_another_ca_is_rejected(void **state)
 {
     struct fixture *f = *state;
     char *other = folder_new();
@@ -296,27 +299,27 @@ static void another_cas_server_is_refused(void **state)
 
     make_ca(other); /* This CA has the same name but a different key. */
     assert_int_equal(make_tls(f, other, false, &err), 0);
-    assert_refused(f, G1, "certificate");
+    assert_rejected(f, G1, "certificate");
     folder_remove(other);
 }
 
-static void a_revoked_server_is_refused_once_the_crl_is_here(void **state)
+static void revoked_server_is_rejected_after_the_crl_is_reloaded(void **state)
 {
     struct fixture *f = *state;
     struct err err;
     size_t n;
 
-    assert_served(f, G1);
+    assert_accepted(f, G1);
     assert_int_equal(
         pki_revoke(f->dir, STR("global/g1"), now_ms(), now_ms() + MS_PER_DAY, &n, &err), 0);
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
-    ask_with(f, G1, f->tls); /* The existing connection must not be reused. */
+    send_and_wait(f, G1, f->tls); /* The existing connection must not be reused. */
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_non_null(strstr(f->error, "revoked"));
     assert_int_equal(raw_server_requests(f->server), 1);
 }
 
-static void a_crl_past_its_time_counts_for_a_week(void **state)
+static void expired_crl_is_accepted_for_one_week(void **state)
 {
     struct fixture *f = *state;
     struct tls_client_info info;
@@ -324,35 +327,35 @@ static void a_crl_past_its_time_counts_for_a_week(void **state)
 
     make_crl(f, -6);
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
-    assert_served(f, G1);
+    assert_accepted(f, G1);
     tls_client_info_get(f->tls, &info);
     assert_true(info.crl_ends_wall_ms < now_ms());
     make_crl(f, -8);
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
-    ask_with(f, G1, f->tls);
+    send_and_wait(f, G1, f->tls);
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_non_null(strstr(f->error, "CRL has expired"));
 }
 
-static void an_older_tls_is_refused(void **state)
+static void tls_1_2_server_is_rejected(void **state)
 {
     struct fixture *f = *state;
 
-    serve(f, TLS1_2_VERSION);
-    ask_with(f, G1, f->tls);
+    start_server(f, TLS1_2_VERSION);
+    send_and_wait(f, G1, f->tls);
     assert_int_equal(f->outcome, CLIENT_TLS);
     assert_int_equal(raw_server_requests(f->server), 0);
 }
 
 /* ---- Reloading certificate files ---- */
 
-static void new_files_mean_new_connections(void **state)
+static void reload_forces_new_connections(void **state)
 {
     struct fixture *f = *state;
     struct tls_client_info info;
     struct err err;
 
-    assert_served(f, G1);
+    assert_accepted(f, G1);
     issue(f, edge("e9"), days(-1, 60), "edge");
     assert_int_equal(tls_client_reload(f->tls, &err), 0);
     tls_client_info_get(f->tls, &info);
@@ -361,7 +364,7 @@ static void new_files_mean_new_connections(void **state)
     assert_string_equal(info.identity.site, "fra1");
     assert_true(info.cert_ends_wall_ms > now_ms() + 59 * MS_PER_DAY);
     assert_true(info.ca_ends_wall_ms > now_ms() + 3600 * MS_PER_DAY);
-    assert_served(f, G1);
+    assert_accepted(f, G1);
     assert_int_equal(raw_server_connections(f->server), 2);
 }
 
@@ -374,7 +377,7 @@ static void write_file(struct fixture *f, const char *name, struct str content)
     free(path);
 }
 
-static void a_bad_set_leaves_the_old_one_in_force(void **state)
+static void failed_reload_keeps_the_previous_certificates(void **state)
 {
     struct fixture *f = *state;
     struct tls_client_info info;
@@ -406,10 +409,10 @@ static void a_bad_set_leaves_the_old_one_in_force(void **state)
     assert_true(load_state_fails(&info.load));
     assert_non_null(strstr(info.load.reason, "expired"));
     assert_string_equal(info.identity.node, "e1");
-    assert_served(f, G1);
+    assert_accepted(f, G1);
 }
 
-static void a_key_of_another_certificate_is_refused(void **state)
+static void key_that_does_not_match_the_certificate_is_rejected(void **state)
 {
     struct fixture *f = *state;
     struct buf key;
@@ -427,7 +430,7 @@ static void a_key_of_another_certificate_is_refused(void **state)
     free(path);
 }
 
-static void the_poll_tries_each_change_once(void **state)
+static void poll_reloads_once_per_file_change(void **state)
 {
     struct fixture *f = *state;
     struct tls_client_info info;
@@ -447,7 +450,7 @@ static void the_poll_tries_each_change_once(void **state)
 
 /* A failed reload is retried even if no file changes, because a certificate that is not yet valid
  * becomes valid over time. */
-static void a_set_that_failed_is_tried_again(void **state)
+static void failed_reload_is_retried(void **state)
 {
     struct fixture *f = *state;
     int64_t at_ms = 0;
@@ -463,7 +466,7 @@ static void a_set_that_failed_is_tried_again(void **state)
     assert_int_equal(r, 1);
 }
 
-static void a_daemon_starts_with_an_expired_certificate(void **state)
+static void startup_succeeds_with_an_expired_certificate(void **state)
 {
     struct fixture *f = *state;
     struct tls_client_info info;
@@ -479,22 +482,22 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(the_right_identity_is_served),
-        TEST(a_foreign_identity_is_refused),
-        TEST(a_connection_checked_for_one_peer_serves_no_other),
-        TEST(an_identity_is_never_left_unchecked),
-        TEST(an_edges_certificate_is_no_servers),
-        TEST(an_expired_or_early_server_is_refused),
-        TEST(another_cas_server_is_refused),
-        TEST(a_revoked_server_is_refused_once_the_crl_is_here),
-        TEST(a_crl_past_its_time_counts_for_a_week),
-        TEST(an_older_tls_is_refused),
-        TEST(new_files_mean_new_connections),
-        TEST(a_bad_set_leaves_the_old_one_in_force),
-        TEST(a_key_of_another_certificate_is_refused),
-        TEST(the_poll_tries_each_change_once),
-        TEST(a_set_that_failed_is_tried_again),
-        TEST(a_daemon_starts_with_an_expired_certificate),
+        TEST(expected_identity_is_accepted),
+        TEST(unexpected_identity_is_rejected),
+        TEST(connection_is_not_reused_for_another_identity),
+        TEST(requests_that_cannot_verify_the_identity_are_rejected),
+        TEST(edge_certificate_is_rejected_as_a_server_certificate),
+        TEST(expired_or_not_yet_valid_server_is_rejected),
+        TEST(server_from_another_ca_is_rejected),
+        TEST(revoked_server_is_rejected_after_the_crl_is_reloaded),
+        TEST(expired_crl_is_accepted_for_one_week),
+        TEST(tls_1_2_server_is_rejected),
+        TEST(reload_forces_new_connections),
+        TEST(failed_reload_keeps_the_previous_certificates),
+        TEST(key_that_does_not_match_the_certificate_is_rejected),
+        TEST(poll_reloads_once_per_file_change),
+        TEST(failed_reload_is_retried),
+        TEST(startup_succeeds_with_an_expired_certificate),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

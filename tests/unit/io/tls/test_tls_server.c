@@ -55,7 +55,7 @@ static int setup(void **state)
     return 0;
 }
 
-static void handshake_forget(struct fixture *f)
+static void handshake_clear(struct fixture *f)
 {
     SSL_free(f->server);
     SSL_free(f->client);
@@ -66,7 +66,7 @@ static int teardown(void **state)
 {
     struct fixture *f = *state;
 
-    handshake_forget(f);
+    handshake_clear(f);
     tls_server_free(f->tls);
     test_cert_clear(&f->ca);
     test_cert_clear(&f->own);
@@ -104,7 +104,7 @@ static bool handshake_ctx(struct fixture *f, SSL_CTX *ctx, SSL_SESSION *session)
     BIO *a, *b;
     char c;
 
-    handshake_forget(f);
+    handshake_clear(f);
     f->client = SSL_new(ctx);
     f->server = tls_server_accept(f->tls);
     assert_int_equal(BIO_new_bio_pair(&a, 0, &b, 0), 1);
@@ -135,7 +135,7 @@ static bool handshake(struct fixture *f, const struct test_cert *c)
 
 /* Runs the handshake and tls_peer_new with the given client certificate. Returns the peer, or NULL
  * if the client was rejected or presented no certificate. */
-static struct tls_peer *let_in(struct fixture *f, const struct test_cert *c)
+static struct tls_peer *accept_client(struct fixture *f, const struct test_cert *c)
 {
     struct tls_peer *peer = NULL;
 
@@ -153,16 +153,16 @@ static struct test_cert cert(const struct fixture *f, struct test_cert_options o
     return c;
 }
 
-static void refused(struct fixture *f, struct test_cert c, const char *reason)
+static void assert_rejected(struct fixture *f, struct test_cert c, const char *reason)
 {
-    struct tls_peer *peer = let_in(f, &c);
+    struct tls_peer *peer = accept_client(f, &c);
 
     if (peer != NULL || strstr(f->err.text, reason) == NULL)
         fail_msg("peer %p, \"%s\", wanted \"%s\"", (void *)peer, f->err.text, reason);
     test_cert_clear(&c);
 }
 
-static void a_good_client_is_let_in_as_its_identity(void **state)
+static void valid_client_is_accepted_with_its_identity(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c =
@@ -170,7 +170,7 @@ static void a_good_client_is_let_in_as_its_identity(void **state)
     struct tls_peer *peer;
 
     start(f);
-    peer = let_in(f, &c);
+    peer = accept_client(f, &c);
     assert_non_null(peer);
     assert_true(peer->verified);
     assert_int_equal(peer->identity.kind, IDENTITY_EDGE);
@@ -187,45 +187,53 @@ static void a_good_client_is_let_in_as_its_identity(void **state)
     test_cert_clear(&c);
 }
 
-static void who_is_not_one_edge_is_refused(void **state)
+static void invalid_client_certificates_are_rejected(void **state)
 {
     struct fixture *f = *state;
     struct test_cert other_ca, c;
     struct tls_shown shown;
 
     start(f);
-    assert_null(let_in(f, NULL));
+    assert_null(accept_client(f, NULL));
     assert_false(tls_server_shown(f->server, &shown));
     test_cert_make(&(struct test_cert_options){.common_name = "other", .ca = true}, NULL,
                    &other_ca);
     test_cert_make(&(struct test_cert_options){.san = EDGE, .serial = 0xabcd}, &other_ca, &c);
-    refused(f, c, "");
+    assert_rejected(f, c, "");
     assert_true(tls_server_shown(f->server, &shown));
     assert_string_equal(shown.subject, "spiffe://example.org/site/fra1/edge/e1");
     assert_string_equal(shown.issuer, "CN=other");
     assert_string_equal(shown.serial, "abcd");
     assert_string_equal(shown.why, "unable to get local issuer certificate");
     test_cert_clear(&other_ca);
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE, .from_s = -20, .until_s = -10}), "");
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE, .from_s = 100, .until_s = 200}), "");
-    refused(f, cert(f, (struct test_cert_options){0}), "no URI SAN");
-    refused(f, cert(f, (struct test_cert_options){.san = "DNS:e1.example.org"}), "no URI SAN");
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE ",URI:spiffe://example.org/x"}),
-            "more than one");
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE "," EDGE}), "more than one");
-    refused(f, cert(f, (struct test_cert_options){.san = "URI:spiffe://evil.org/global/g1"}),
-            "trust domain");
-    refused(f, cert(f, (struct test_cert_options){.san = "URI:spiffe://example.org/x/y"}), "path");
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE, .ca = true}), "CA");
-    refused(f,
-            cert(f, (struct test_cert_options){.san = EDGE,
-                                               .key_usage = "digitalSignature,keyCertSign"}),
-            "may sign");
-    refused(f, cert(f, (struct test_cert_options){.san = EDGE, .extended = "serverAuth"}), "");
+    assert_rejected(
+        f, cert(f, (struct test_cert_options){.san = EDGE, .from_s = -20, .until_s = -10}), "");
+    assert_rejected(
+        f, cert(f, (struct test_cert_options){.san = EDGE, .from_s = 100, .until_s = 200}), "");
+    assert_rejected(f, cert(f, (struct test_cert_options){0}), "no URI SAN");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = "DNS:e1.example.org"}),
+                    "no URI SAN");
+    assert_rejected(f,
+                    cert(f, (struct test_cert_options){.san = EDGE ",URI:spiffe://example.org/x"}),
+                    "more than one");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = EDGE "," EDGE}), "more than one");
+    assert_rejected(f,
+                    cert(f, (struct test_cert_options){.san = "URI:spiffe://evil.org/global/g1"}),
+                    "trust domain");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = "URI:spiffe://example.org/x/y"}),
+                    "path");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = EDGE, .ca = true}), "CA");
+    assert_rejected(
+        f,
+        cert(f,
+             (struct test_cert_options){.san = EDGE, .key_usage = "digitalSignature,keyCertSign"}),
+        "may sign");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = EDGE, .extended = "serverAuth"}),
+                    "");
 }
 
 /* Simulates a CA rotation, in which the server first trusts both CAs and then only the new one. */
-static void a_ca_can_be_replaced(void **state)
+static void ca_can_be_rotated(void **state)
 {
     struct fixture *f = *state;
     struct test_cert next_ca, old, next;
@@ -237,13 +245,13 @@ static void a_ca_can_be_replaced(void **state)
     old = cert(f, (struct test_cert_options){.san = EDGE});
     f->options.crl_file = NULL;
     start(f);
-    assert_null(let_in(f, &next));
+    assert_null(accept_client(f, &next));
     test_cert_write(both, &next_ca);
     (void)snprintf(command, sizeof(command), "cat '%s' >> '%s'", both, f->ca_file);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): the paths are trusted. */
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
-    old_peer = let_in(f, &old);
-    next_peer = let_in(f, &next);
+    old_peer = accept_client(f, &old);
+    next_peer = accept_client(f, &next);
     assert_true(old_peer != NULL && next_peer != NULL);
     test_cert_write(f->ca_file, &next_ca);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
@@ -257,7 +265,7 @@ static void a_ca_can_be_replaced(void **state)
     free(both);
 }
 
-static void the_federation_speaks_tls_1_3_only(void **state)
+static void federation_requires_tls_1_3(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
@@ -270,7 +278,7 @@ static void the_federation_speaks_tls_1_3_only(void **state)
     test_cert_clear(&c);
 }
 
-static void the_revoked_are_refused_and_put_out(void **state)
+static void revocation_applies_to_new_and_existing_connections(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE, .serial = 77}),
@@ -280,8 +288,8 @@ static void the_revoked_are_refused_and_put_out(void **state)
     const long serials[] = {77};
 
     start(f);
-    peer = let_in(f, &c);
-    other_peer = let_in(f, &other);
+    peer = accept_client(f, &c);
+    other_peer = accept_client(f, &other);
     assert_true(peer != NULL && other_peer != NULL);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 0);
     test_crl_write(f->crl_file, &f->ca, serials, 1, -DAY_S, DAY_S);
@@ -289,7 +297,7 @@ static void the_revoked_are_refused_and_put_out(void **state)
     assert_true(tls_peer_check(f->tls, peer, clock_wall_ms(), &f->err) < 0);
     assert_non_null(strstr(f->err.text, "revoked"));
     assert_int_equal(tls_peer_check(f->tls, other_peer, clock_wall_ms(), &f->err), 0);
-    assert_null(let_in(f, &c));
+    assert_null(accept_client(f, &c));
     tls_server_info_get(f->tls, &info);
     assert_int_equal(info.generation, 2);
     assert_int_equal(info.reloads_failed, 0);
@@ -299,7 +307,7 @@ static void the_revoked_are_refused_and_put_out(void **state)
     test_cert_clear(&other);
 }
 
-static void a_stale_crl_counts_for_a_week(void **state)
+static void expired_crl_is_accepted_for_one_week(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE, .serial = 77});
@@ -308,15 +316,15 @@ static void a_stale_crl_counts_for_a_week(void **state)
 
     test_crl_write(f->crl_file, &f->ca, NULL, 0, -9 * DAY_S, -6 * DAY_S);
     start(f);
-    peer = let_in(f, &c);
+    peer = accept_client(f, &c);
     assert_non_null(peer);
     tls_peer_free(peer);
     test_crl_write(f->crl_file, &f->ca, serials, 1, -9 * DAY_S, -6 * DAY_S);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
-    assert_null(let_in(f, &c)); /* The revocations in an expired CRL still apply. */
+    assert_null(accept_client(f, &c)); /* The revocations in an expired CRL still apply. */
     test_crl_write(f->crl_file, &f->ca, NULL, 0, -20 * DAY_S, -8 * DAY_S);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
-    assert_null(let_in(f, &c));
+    assert_null(accept_client(f, &c));
     test_cert_clear(&c);
 }
 
@@ -343,7 +351,7 @@ static void sessions_are_not_resumed(void **state)
     test_cert_clear(&c);
 }
 
-static void a_new_certificate_is_used_at_once(void **state)
+static void new_certificate_is_used_immediately(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
@@ -374,7 +382,7 @@ static void a_new_certificate_is_used_at_once(void **state)
     test_cert_clear(&next);
 }
 
-static void file_put(const char *path, const char *text)
+static void write_file(const char *path, const char *text)
 {
     FILE *file = fopen(path, "w");
 
@@ -383,7 +391,7 @@ static void file_put(const char *path, const char *text)
     assert_int_equal(fclose(file), 0);
 }
 
-static void a_bad_set_leaves_the_old_one(void **state)
+static void failed_reload_keeps_the_previous_certificates(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE}), bad;
@@ -391,7 +399,7 @@ static void a_bad_set_leaves_the_old_one(void **state)
     uint64_t failed = 0;
 
     start(f);
-#define STILL_WORKS() \
+#define ASSERT_FAILED_RELOAD_IS_HARMLESS() \
     do { \
         assert_true(tls_server_reload(f->tls, &f->err) < 0); \
         assert_true(handshake(f, &c)); \
@@ -400,26 +408,26 @@ static void a_bad_set_leaves_the_old_one(void **state)
         assert_int_equal(info.generation, 1); \
         assert_true(load_state_fails(&info.load)); \
     } while (0)
-    file_put(f->ca_file, "");
-    STILL_WORKS();
-    file_put(f->ca_file, "-----BEGIN CERTIFICATE-----\nrubbish\n-----END CERTIFICATE-----\n");
-    STILL_WORKS();
+    write_file(f->ca_file, "");
+    ASSERT_FAILED_RELOAD_IS_HARMLESS();
+    write_file(f->ca_file, "-----BEGIN CERTIFICATE-----\nrubbish\n-----END CERTIFICATE-----\n");
+    ASSERT_FAILED_RELOAD_IS_HARMLESS();
     unlink(f->ca_file);
-    STILL_WORKS();
+    ASSERT_FAILED_RELOAD_IS_HARMLESS();
     test_cert_write(f->ca_file, &f->ca);
-    file_put(f->crl_file, "-----BEGIN X509 CRL-----\n");
-    STILL_WORKS();
+    write_file(f->crl_file, "-----BEGIN X509 CRL-----\n");
+    ASSERT_FAILED_RELOAD_IS_HARMLESS();
     test_crl_write(f->crl_file, &f->ca, NULL, 0, -DAY_S, DAY_S);
     bad = cert(f, (struct test_cert_options){
                       .san = "URI:spiffe://example.org/global/g1", .from_s = -20, .until_s = -10});
     test_cert_write(f->cert_file, &bad);
     test_key_write(f->key_file, &bad);
-    STILL_WORKS(); /* The certificate has expired. */
+    ASSERT_FAILED_RELOAD_IS_HARMLESS(); /* The certificate has expired. */
     test_cert_clear(&bad);
     bad = cert(f, (struct test_cert_options){.san = "DNS:g1"});
     test_cert_write(f->cert_file, &bad);
     test_key_write(f->key_file, &bad);
-    STILL_WORKS(); /* The certificate has no SPIFFE identity. */
+    ASSERT_FAILED_RELOAD_IS_HARMLESS(); /* The certificate has no SPIFFE identity. */
     test_cert_clear(&bad);
     test_cert_write(f->cert_file, &f->own);
     test_key_write(f->key_file, &f->own);
@@ -429,7 +437,7 @@ static void a_bad_set_leaves_the_old_one(void **state)
     test_cert_clear(&c);
 }
 
-static void a_server_starts_with_an_expired_certificate_only(void **state)
+static void startup_allows_an_expired_certificate_but_not_a_wrong_key(void **state)
 {
     struct fixture *f = *state;
     struct test_cert old =
@@ -444,7 +452,7 @@ static void a_server_starts_with_an_expired_certificate_only(void **state)
     test_cert_clear(&old);
 }
 
-static void web_listeners_follow_client_auth(void **state)
+static void web_listener_enforces_the_client_auth_type(void **state)
 {
     static const struct {
         enum tls_client_auth auth;
@@ -469,7 +477,7 @@ static void web_listeners_follow_client_auth(void **state)
         start(f);
         assert_int_equal(handshake(f, NULL), cases[i].without);
         assert_int_equal(handshake(f, &foreign), cases[i].foreign);
-        peer = let_in(f, &own);
+        peer = accept_client(f, &own);
         assert_int_equal(SSL_is_init_finished(f->server), cases[i].own);
         if (cases[i].auth == TLS_NO_CLIENT_CERT) {
             assert_null(peer);
@@ -487,15 +495,15 @@ static void web_listeners_follow_client_auth(void **state)
 
 /* As in Go, the CA file of a web listener may contain only an intermediate or even the leaf
  * certificate. The federation listener requires a chain to a root CA. */
-static void any_certificate_of_a_web_ca_is_an_anchor(void **state)
+static void any_certificate_in_a_web_ca_file_is_a_trust_anchor(void **state)
 {
     struct fixture *f = *state;
-    struct test_cert middle, c;
-    const struct test_cert *anchors[] = {&middle, &c};
+    struct test_cert intermediate, c;
+    const struct test_cert *anchors[] = {&intermediate, &c};
 
     test_cert_make(&(struct test_cert_options){.common_name = "middle", .ca = true}, &f->ca,
-                   &middle);
-    test_cert_make(&(struct test_cert_options){.san = EDGE}, &middle, &c);
+                   &intermediate);
+    test_cert_make(&(struct test_cert_options){.san = EDGE}, &intermediate, &c);
     f->options.crl_file = NULL;
     f->options.client_auth = TLS_REQUIRE_AND_VERIFY_CLIENT_CERT;
     for (size_t i = 0; i < ARRAY_SIZE(anchors); i++) {
@@ -504,25 +512,25 @@ static void any_certificate_of_a_web_ca_is_an_anchor(void **state)
         test_cert_write(f->ca_file, anchors[i]);
         f->options.trust_domain = NULL;
         start(f);
-        peer = let_in(f, &c);
+        peer = accept_client(f, &c);
         assert_non_null(peer);
         assert_int_equal(tls_server_reload(f->tls, &f->err), 0);
         assert_int_equal(tls_peer_check(f->tls, peer, clock_wall_ms(), &f->err), 0);
         tls_peer_free(peer);
-        handshake_forget(f);
+        handshake_clear(f);
         tls_server_free(f->tls);
         f->options.trust_domain = DOMAIN;
         start(f);
-        assert_null(let_in(f, &c));
-        handshake_forget(f);
+        assert_null(accept_client(f, &c));
+        handshake_clear(f);
         tls_server_free(f->tls);
     }
     f->tls = NULL;
-    test_cert_clear(&middle);
+    test_cert_clear(&intermediate);
     test_cert_clear(&c);
 }
 
-static void allowed_sans_are_asked_for(void **state)
+static void allowed_sans_are_enforced(void **state)
 {
     struct fixture *f = *state;
     static const char *const sans[] = {"b.example.org", "10.0.0.1"};
@@ -535,21 +543,22 @@ static void allowed_sans_are_asked_for(void **state)
     f->options.allowed_sans = sans;
     f->options.allowed_sans_n = 2;
     start(f);
-    peer = let_in(f, &good);
+    peer = accept_client(f, &good);
     assert_non_null(peer);
     tls_peer_free(peer);
-    peer = let_in(f, &ip);
+    peer = accept_client(f, &ip);
     assert_non_null(peer);
     tls_peer_free(peer);
-    refused(f, cert(f, (struct test_cert_options){.san = "DNS:a,IP:10.0.0.2"}), "allowed SANs");
-    refused(f, cert(f, (struct test_cert_options){0}), "allowed SANs");
+    assert_rejected(f, cert(f, (struct test_cert_options){.san = "DNS:a,IP:10.0.0.2"}),
+                    "allowed SANs");
+    assert_rejected(f, cert(f, (struct test_cert_options){0}), "allowed SANs");
     test_cert_clear(&good);
     test_cert_clear(&ip);
 }
 
 /* A SPIFFE ID must be detected regardless of other SANs and of its length. Otherwise a certificate
  * with a very long ID would be identified by its common name. */
-static void a_spiffe_id_is_seen_at_a_web_listener(void **state)
+static void web_listener_detects_spiffe_ids(void **state)
 {
     struct fixture *f = *state;
     char too_long[400];
@@ -574,7 +583,7 @@ static void a_spiffe_id_is_seen_at_a_web_listener(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct test_cert c =
             cert(f, (struct test_cert_options){.common_name = "ann", .san = cases[i].san});
-        struct tls_peer *peer = let_in(f, &c);
+        struct tls_peer *peer = accept_client(f, &c);
 
         assert_non_null(peer);
         assert_int_equal(peer->spiffe, cases[i].spiffe);
@@ -591,7 +600,7 @@ struct web {
     int fd;
     SSL *ssl;
     /* Number of clients that connect and disconnect before the test client. */
-    unsigned gone_before;
+    unsigned disconnected_clients;
     bool impatient;
     unsigned requests, closes;
     uint64_t held;
@@ -622,7 +631,7 @@ static void on_tick(void *arg UNUSED)
 {
 }
 
-static void pump(struct web *w)
+static void step_loop(struct web *w)
 {
     struct loop_timer tick;
 
@@ -647,7 +656,7 @@ static void web_start(struct web *w, struct fixture *f, SSL_CTX *ctx)
     w->server = http_server_new(w->loop, NULL);
     assert_int_equal(http_server_listen(w->server, &o, &port, &f->err), 0);
     to.sin_port = htons(port);
-    for (unsigned i = 0; i < w->gone_before; i++) {
+    for (unsigned i = 0; i < w->disconnected_clients; i++) {
         int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
         assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
@@ -659,7 +668,7 @@ static void web_start(struct web *w, struct fixture *f, SSL_CTX *ctx)
     w->ssl = SSL_new(ctx);
     SSL_set_fd(w->ssl, w->fd);
     while (SSL_connect(w->ssl) != 1)
-        pump(w);
+        step_loop(w);
 }
 
 static void web_stop(struct web *w)
@@ -670,7 +679,7 @@ static void web_stop(struct web *w)
     loop_free(w->loop);
 }
 
-static void web_put(struct web *w, const char *p, size_t n)
+static void web_send(struct web *w, const char *p, size_t n)
 {
     SSL_set_mode(w->ssl, SSL_MODE_ENABLE_PARTIAL_WRITE);
     while (n > 0) {
@@ -680,12 +689,12 @@ static void web_put(struct web *w, const char *p, size_t n)
             p += sent;
             n -= (size_t)sent;
         } else {
-            pump(w);
+            step_loop(w);
         }
     }
 }
 
-static size_t web_hear(struct web *w, size_t at_least, char *ret, size_t room)
+static size_t web_receive(struct web *w, size_t at_least, char *ret, size_t room)
 {
     int64_t until_ms = loop_enter(w->loop).mono_ms + 10000;
     size_t n = 0;
@@ -698,20 +707,20 @@ static size_t web_hear(struct web *w, size_t at_least, char *ret, size_t room)
         else if (SSL_get_error(w->ssl, got) != SSL_ERROR_WANT_READ)
             break;
         else
-            pump(w);
+            step_loop(w);
         assert_true(loop_now(w->loop).mono_ms < until_ms);
     }
     return n;
 }
 
-static void large_bodies_travel_both_ways(void **state)
+static void large_bodies_are_transferred_in_both_directions(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
     SSL_CTX *ctx = client_ctx(&c);
     struct web w = {0};
     size_t n = 500000;
-    char *body = xmalloc(n), *answer = xmalloc(n + 4096);
+    char *body = xmalloc(n), *response = xmalloc(n + 4096);
 
     start(f);
     web_start(&w, f, ctx);
@@ -719,26 +728,26 @@ static void large_bodies_travel_both_ways(void **state)
     for (int i = 0; i < 2; i++) {
         static const char head[] = "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 500000\r\n\r\n";
 
-        web_put(&w, head, sizeof(head) - 1);
-        web_put(&w, body, n);
-        assert_true(web_hear(&w, n + 100, answer, n + 4096) > n);
-        assert_memory_equal(answer, "HTTP/1.1 200 OK\r\n", 17);
-        while (web_hear(&w, 0, answer, 1) > 0)
+        web_send(&w, head, sizeof(head) - 1);
+        web_send(&w, body, n);
+        assert_true(web_receive(&w, n + 100, response, n + 4096) > n);
+        assert_memory_equal(response, "HTTP/1.1 200 OK\r\n", 17);
+        while (web_receive(&w, 0, response, 1) > 0)
             ;
-        pump(&w);
-        while (SSL_read(w.ssl, answer, 4096) > 0)
+        step_loop(&w);
+        while (SSL_read(w.ssl, response, 4096) > 0)
             ;
     }
     assert_int_equal(w.requests, 2);
     assert_string_equal(w.site, "fra1");
     web_stop(&w);
     free(body);
-    free(answer);
+    free(response);
     SSL_CTX_free(ctx);
     test_cert_clear(&c);
 }
 
-static void a_connection_ends_at_the_request_after_revocation(void **state)
+static void connection_closes_on_the_first_request_after_revocation(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE, .serial = 77});
@@ -746,16 +755,16 @@ static void a_connection_ends_at_the_request_after_revocation(void **state)
     struct web w = {0};
     static const char get[] = "GET /x HTTP/1.1\r\nHost: h\r\n\r\n";
     const long serials[] = {77};
-    char answer[4096];
+    char response[4096];
 
     start(f);
     web_start(&w, f, ctx);
-    web_put(&w, get, sizeof(get) - 1);
-    assert_true(web_hear(&w, 30, answer, sizeof(answer)) >= 30);
+    web_send(&w, get, sizeof(get) - 1);
+    assert_true(web_receive(&w, 30, response, sizeof(response)) >= 30);
     test_crl_write(f->crl_file, &f->ca, serials, 1, -DAY_S, DAY_S);
     assert_int_equal(tls_server_poll(f->tls, &f->err), 1);
-    web_put(&w, get, sizeof(get) - 1);
-    assert_int_equal(web_hear(&w, 1, answer, sizeof(answer)), 0);
+    web_send(&w, get, sizeof(get) - 1);
+    assert_int_equal(web_receive(&w, 1, response, sizeof(response)), 0);
     assert_int_equal(w.requests, 1);
     assert_int_equal(http_server_stats(w.server)->refused_revoked, 1);
     web_stop(&w);
@@ -763,21 +772,21 @@ static void a_connection_ends_at_the_request_after_revocation(void **state)
     test_cert_clear(&c);
 }
 
-static void who_fails_the_handshake_never_asks(void **state)
+static void request_after_a_failed_handshake_is_not_handled(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = "DNS:nobody"});
     SSL_CTX *ctx = client_ctx(&c);
     struct web w = {0};
     static const char get[] = "GET /x HTTP/1.1\r\nHost: h\r\n\r\n";
-    char answer[4096];
+    char response[4096];
 
     start(f);
     /* In TLS 1.3, the client finishes its handshake before the server checks the client
      * certificate. */
     web_start(&w, f, ctx);
     (void)SSL_write(w.ssl, get, sizeof(get) - 1);
-    assert_int_equal(web_hear(&w, 1, answer, sizeof(answer)), 0);
+    assert_int_equal(web_receive(&w, 1, response, sizeof(response)), 0);
     assert_int_equal(w.requests, 0);
     assert_int_equal(http_server_stats(w.server)->handshake_failures, 1);
     web_stop(&w);
@@ -787,7 +796,7 @@ static void who_fails_the_handshake_never_asks(void **state)
 
 /* With a long accept backlog, the server skips the handshake for clients that have already
  * disconnected, and still serves clients that are waiting. */
-static void those_who_left_a_crowd_are_passed_over(void **state)
+static void disconnected_clients_in_a_long_backlog_are_skipped(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
@@ -797,7 +806,7 @@ static void those_who_left_a_crowd_are_passed_over(void **state)
     for (int impatient = 0; impatient < 2; impatient++) {
         /* Clients are skipped only on listeners with `impatient` set. The web listener, which
          * receives alerts, does not set it. */
-        struct web w = {.gone_before = 50, .impatient = impatient};
+        struct web w = {.disconnected_clients = 50, .impatient = impatient};
 
         web_start(&w, f, ctx);
         assert_int_equal(http_server_stats(w.server)->refused_crowded, impatient ? 50 : 0);
@@ -808,17 +817,17 @@ static void those_who_left_a_crowd_are_passed_over(void **state)
 }
 
 /* Kubernetes and load balancers check a port by connecting and then disconnecting. */
-static void a_tcp_probe_is_not_a_failed_handshake(void **state)
+static void tcp_probe_is_not_counted_as_a_failed_handshake(void **state)
 {
     struct fixture *f = *state;
     struct test_cert c = cert(f, (struct test_cert_options){.san = EDGE});
     SSL_CTX *ctx = client_ctx(&c);
-    struct web w = {.gone_before = 1};
+    struct web w = {.disconnected_clients = 1};
 
     start(f);
     web_start(&w, f, ctx);
     while (http_server_stats(w.server)->connections_open > 1)
-        pump(&w);
+        step_loop(&w);
     assert_int_equal(http_server_stats(w.server)->handshake_failures, 0);
     web_stop(&w);
     SSL_CTX_free(ctx);
@@ -830,25 +839,25 @@ static void a_tcp_probe_is_not_a_failed_handshake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_good_client_is_let_in_as_its_identity),
-        TEST(who_is_not_one_edge_is_refused),
-        TEST(a_ca_can_be_replaced),
-        TEST(the_federation_speaks_tls_1_3_only),
-        TEST(the_revoked_are_refused_and_put_out),
-        TEST(a_stale_crl_counts_for_a_week),
+        TEST(valid_client_is_accepted_with_its_identity),
+        TEST(invalid_client_certificates_are_rejected),
+        TEST(ca_can_be_rotated),
+        TEST(federation_requires_tls_1_3),
+        TEST(revocation_applies_to_new_and_existing_connections),
+        TEST(expired_crl_is_accepted_for_one_week),
         TEST(sessions_are_not_resumed),
-        TEST(a_new_certificate_is_used_at_once),
-        TEST(a_bad_set_leaves_the_old_one),
-        TEST(a_server_starts_with_an_expired_certificate_only),
-        TEST(web_listeners_follow_client_auth),
-        TEST(any_certificate_of_a_web_ca_is_an_anchor),
-        TEST(allowed_sans_are_asked_for),
-        TEST(a_spiffe_id_is_seen_at_a_web_listener),
-        TEST(large_bodies_travel_both_ways),
-        TEST(a_connection_ends_at_the_request_after_revocation),
-        TEST(who_fails_the_handshake_never_asks),
-        TEST(a_tcp_probe_is_not_a_failed_handshake),
-        TEST(those_who_left_a_crowd_are_passed_over),
+        TEST(new_certificate_is_used_immediately),
+        TEST(failed_reload_keeps_the_previous_certificates),
+        TEST(startup_allows_an_expired_certificate_but_not_a_wrong_key),
+        TEST(web_listener_enforces_the_client_auth_type),
+        TEST(any_certificate_in_a_web_ca_file_is_a_trust_anchor),
+        TEST(allowed_sans_are_enforced),
+        TEST(web_listener_detects_spiffe_ids),
+        TEST(large_bodies_are_transferred_in_both_directions),
+        TEST(connection_closes_on_the_first_request_after_revocation),
+        TEST(request_after_a_failed_handshake_is_not_handled),
+        TEST(tcp_probe_is_not_counted_as_a_failed_handshake),
+        TEST(disconnected_clients_in_a_long_backlog_are_skipped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
