@@ -3,6 +3,7 @@
 #include "common/core/gossip/snapshot_import.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
+#include "edge/core/alerts/am_import.h"
 #include "edge/core/edge.h"
 
 #include <unistd.h>

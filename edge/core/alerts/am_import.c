@@ -5,6 +5,7 @@
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 #include <errno.h>
 

@@ -6,10 +6,12 @@
 
 #include "common/core/engine/engine.h"
 
+struct arena;
 struct edge;
-struct nflog_record;
-struct silence;
 struct metrics;
+struct nflog_record;
+struct out;
+struct silence;
 
 enum import_result { IMPORT_TAKEN, IMPORT_KNOWN, IMPORT_EXPIRED, IMPORT_INVALID, IMPORT_RESULTS };
 
@@ -31,3 +33,5 @@ void edge_import(struct edge *e, const struct engine_import *in, struct now now,
 void edge_import_restore(struct edge *e, struct str key, struct str value);
 void edge_import_put_rows(struct edge *e, struct out *out); /* every row again */
 void edge_import_metrics(const struct edge *e, struct metrics *m);
+
+const char *edge_import_file_name(enum import_file file); /* in the data directory */

@@ -1,6 +1,7 @@
 #include "edge/core/alerts/events.h"
 
 #include "common/base/hash.h"
+#include "common/core/gossip/gossip_state.h"
 #include "common/core/group/group_flushes.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/labels_json.h"

@@ -13,6 +13,7 @@
 #include "common/core/notify/notifier.h"
 
 struct edge;
+struct out;
 
 struct edge_events { /* of the step under way */
     bool wanted;

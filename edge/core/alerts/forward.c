@@ -3,10 +3,17 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "edge/core/alerts/org_silences.h"
+#include "edge/core/alerts/suppression.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/followups.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_links.h"
+#include "edge/core/standby/api.h"
+#include "edge/core/standby/spool_overflow.h"
 #include "edge/core/standby/standby.h"
+#include "edge/core/uplink/metrics.h"
 #include "edge/core/uplink/uplink.h"
 
 /* The uplink lives from the first configuration on, so that its rows are not lost while the
@@ -55,10 +62,8 @@ bool forward_restore(struct edge *e, const struct row_op *row, struct now now)
 {
     if (row->kind < EDGE_ROW_NODE)
         return false;
-    if (e->uplink != NULL && row->kind == EDGE_ROW_STANDBY)
-        (void)standby_restore(e, uplink_standby(e->uplink), row, now);
-    else if (e->uplink != NULL && row->kind == EDGE_ROW_TOLD)
-        (void)standby_told_restore(uplink_standby(e->uplink)->told, row, now);
+    if (e->uplink != NULL && (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_TOLD))
+        standby_restore(e, uplink_standby(e->uplink), row, now);
     else if (e->uplink != NULL)
         uplink_restore(e->uplink, row, now);
     return true;

@@ -13,6 +13,7 @@
 
 struct edge;
 struct metrics;
+struct out;
 
 /* A new configuration is in edge->config (the first: before forward_restore). */
 void forward_config(struct edge *e, struct now now, struct out *out);

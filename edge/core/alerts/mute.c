@@ -4,7 +4,12 @@
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence_row.h"
+#include "edge/core/alerts/suppression.h"
+#include "edge/core/alerts/transitions.h"
+#include "edge/core/api/silences.h"
+#include "edge/core/cluster/inhibit_send.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -12,8 +12,13 @@
 #include "common/core/mute/inhibit.h"
 #include "common/core/mute/silence.h"
 
+struct arena;
 struct edge;
+struct inhibit;
 struct metrics;
+struct out;
+struct silence_listing;
+struct silence_set;
 
 enum mute_stage { MUTE_INHIBITION, MUTE_ACTIVE_TIME, MUTE_MUTE_TIME, MUTE_SILENCE, MUTE_STAGES };
 
@@ -84,16 +89,3 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
 
 void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now);
 uint64_t edge_mute_digest(const struct edge *e);
-
-/* ---- edge_silences.c: /api/v2/silences and /api/v2/silence/{id} ---- */
-
-/* False when the path (behind /api/v2) is neither. */
-bool edge_silences_request(struct edge *e, const struct engine_request *r, struct str path,
-                           enum matcher_mode mode, struct now now, struct out *out);
-/* ENGINE_MORE and ENGINE_GONE; no-ops for requests that are not a list's. */
-void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, struct out *out);
-void edge_silences_gone(struct edge *e, uint64_t request_id);
-/* The fate of a transaction: silences that were refused with it are ended. */
-void edge_silences_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
-                          struct out *out);
-void edge_silences_free(struct edge *e);

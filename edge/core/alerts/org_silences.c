@@ -3,6 +3,8 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/cluster/state_sync.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/uplink.h"
 

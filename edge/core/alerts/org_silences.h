@@ -7,6 +7,7 @@
 #include "common/core/engine/engine.h"
 
 struct edge;
+struct out;
 
 /* Those that the edge carried already, perhaps before it knew what they are. */
 void org_silences_start(struct edge *e, struct now now, struct out *out);

@@ -1,6 +1,13 @@
-#include "edge/core/node/node.h"
+#include "edge/core/alerts/persist.h"
 
 #include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/alert_log.h"
+#include "edge/core/alerts/alert_row.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/alerts/suppression.h"
+#include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 #include <errno.h>
 

@@ -10,8 +10,10 @@
 #include "common/core/engine/engine.h"
 #include "edge/core/alerts/alert_log.h"
 
+struct alert;
 struct edge;
 struct metrics;
+struct out;
 
 struct edge_alert_rows {
     struct alert_log_block block;   /* of this step */
@@ -61,3 +63,6 @@ MUST_CHECK int edge_restore_alert_log(struct edge *e, struct str key, struct str
 void edge_alert_rows_start(struct edge *e); /* all rows have been restored */
 
 void edge_alert_rows_metrics(const struct edge *e, struct metrics *m);
+
+/* alert->forward_txn while the row that it stands for has been refused and not put again. */
+#define EDGE_TXN_LATE UINT64_MAX

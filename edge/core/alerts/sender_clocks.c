@@ -1,9 +1,10 @@
 /* Reports senders whose clock may be wrong. Nothing here changes an alert. */
-#include "edge/core/node/node.h"
+#include "edge/core/alerts/sender_clocks.h"
 
 #include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_timestamps.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/node/node.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,15 @@
 /* A store that is behind: see edge_internal.h. */
-#include "edge/core/node/node.h"
+#include "edge/core/alerts/store_backlog.h"
 
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/am_import.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/alerts/persist.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 /* At most so many rows of a kind in one step. */
 #define ROWS_SLICE 2000

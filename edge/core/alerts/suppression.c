@@ -5,8 +5,13 @@
  * And what a group hears of it: an alert that nobody has heard of waits for the end of a silence,
  * not for its group's next flush behind that. The end of an inhibition hastens nothing: what it
  * kept back often ends soon after its source. */
+#include "edge/core/alerts/suppression.h"
+
 #include "common/base/vec.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/suppression_index.h"
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
 
 /* So many alerts are asked about in one step; the rest in the next one, which is due at once. */

@@ -1,6 +1,12 @@
-#include "edge/core/node/node.h"
+#include "edge/core/alerts/transitions.h"
 
 #include "common/core/integrations/integration.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/alerts/persist.h"
+#include "edge/core/alerts/suppression.h"
+#include "edge/core/cluster/inhibit_send.h"
+#include "edge/core/node/node.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,17 @@
 /* GET /metrics: the deciding part's. Under Alertmanager's names where they mean the same; counters
  * and gauges are kept as things happen, so that nothing here walks the alerts. */
-#include "common/core/metrics/metrics.h"
+#include "edge/core/api/metrics.h"
+
 #include "common/base/map.h"
+#include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/am_import.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/alerts/sender_clocks.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/missing_peers.h"
+#include "edge/core/health/clocks.h"
 #include "edge/core/node/node.h"
 
 /* That have series of their own; the others share one without a name. */

@@ -1,7 +1,8 @@
 /* What the web page shows of alerts: docs/formats/edge-api.md. */
-#include "edge/core/node/node.h"
+#include "edge/core/api/overview.h"
 
 #include "common/base/hash.h"
+#include "edge/core/node/node.h"
 
 static uint64_t muted_by(void *arg, const struct inhibit **ret)
 {

@@ -1,13 +1,25 @@
-#include "edge/core/health/heartbeat_monitors.h"
-#include "edge/core/node/node.h"
-#include "edge/core/uplink/uplink.h"
+#include "edge/core/api/routes.h"
 
 #include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_timestamps.h"
 #include "common/core/api/cors.h"
 #include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
+#include "edge/core/alerts/events.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/persist.h"
+#include "edge/core/alerts/sender_clocks.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/api/connect_status.h"
+#include "edge/core/api/metrics.h"
+#include "edge/core/api/overview.h"
+#include "edge/core/api/silences.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/missing_peers.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/status.h"
 
 #include <errno.h>
 

@@ -1,9 +1,16 @@
 /* Silences over HTTP, as Alertmanager answers. What a POST or a DELETE has done is answered when it
  * is on disk. */
+#include "edge/core/api/silences.h"
+
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_silences.h"
 #include "common/core/model/matcher_disjoint.h"
+#include "edge/core/alerts/events.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/api/routes.h"
+#include "edge/core/cluster/state_sync.h"
 #include "edge/core/node/node.h"
 
 #include <errno.h>

@@ -1,9 +1,18 @@
 #include "edge/core/cluster/cluster.h"
 
 #include "common/core/api/cluster_status.h"
+#include "common/core/gossip/gossip_state.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/am_import.h"
+#include "edge/core/cluster/duty_gossip.h"
+#include "edge/core/cluster/inhibit_receive.h"
+#include "edge/core/cluster/inhibit_send.h"
+#include "edge/core/cluster/missing_peers.h"
+#include "edge/core/cluster/state_sync.h"
+#include "edge/core/cluster/turns_gossip.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 /* ---- events ---- */
 

@@ -15,16 +15,17 @@
 #include "common/core/notify/peer_turns.h"
 #include "edge/core/alerts/am_import.h"
 
-struct alert;
-struct edge;
-struct group;
-struct metrics;
 struct api_status;
+struct arena;
+struct edge;
+struct edge_sources;
+struct metrics;
+struct out;
+struct turns;
 
 enum cluster_channel { CLUSTER_SILENCES, CLUSTER_NFLOG, CLUSTER_CHANNELS };
 
-#define DUTY_SPEAKERS_MAX 64           /* edges whose last word about duty is remembered */
-#define DUTY_LISTEN_MS (10 * MS_PER_S) /* before a grant, until the cluster has settled */
+#define DUTY_SPEAKERS_MAX 64 /* edges whose last word about duty is remembered */
 
 struct duty_speaker { /* id 0: none */
     uint64_t id, seq;
@@ -104,65 +105,3 @@ size_t edge_cluster_ours(const struct edge *e); /* edges present, this one inclu
 void edge_cluster_expect(struct edge *e, size_t ours);
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret);
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a);
-
-/* ---- edge_cluster_state.c: what the channels carry ---- */
-
-void edge_cluster_send_silence(struct edge *e, const struct silence *s); /* of ours, changed */
-/* An on_set of the notification log; arg is the edge. */
-void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, void *arg);
-void edge_cluster_take_message(struct edge *e, struct str bytes, struct out *out);
-/* What waits to go out in bulk, if it is time. Returns when to come again. */
-int64_t edge_cluster_send_bulk(struct edge *e);
-void edge_cluster_undelivered(struct edge *e,
-                              struct str bytes); /* a message did not reach a peer */
-void edge_cluster_take_state(struct edge *e, struct str bytes, struct out *out);
-/* A local_state of struct gossip_options; arg is the edge. Whole records, as many as b has room
- * for: silences before the notification log. */
-void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void *arg);
-void edge_cluster_log_left_out(struct edge *e, struct out *out); /* at the end of a step */
-
-/* ---- edge_cluster_turns.c: who notifies a group ---- */
-
-/* An announce of struct notifier_options; arg is the edge. */
-void edge_cluster_announce(uint64_t turn_group, enum turn_event event, void *arg);
-void edge_cluster_send_turns(struct edge *e); /* at the end of a step */
-/* An ask of the same. */
-void edge_cluster_ask(void *arg);
-/* A groups_late; arg is the edge. Behind Alertmanagers we flush a group that they have, too, when
- * they do, in step with what the log says they have sent: else their waits and ours could end at
- * one moment. */
-int64_t edge_cluster_late_ms(const struct group *group, struct now now, void *arg);
-void edge_cluster_take_turns(struct edge *e, struct str data, struct out *out);
-void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out);
-void edge_cluster_turns_metrics(const struct edge_cluster *cluster, struct metrics *m);
-
-/* ---- edge_cluster_duty.c: who grants paging duty; see duty.h ---- */
-
-void edge_cluster_send_duty(struct edge *e); /* at the end of a step */
-void edge_cluster_take_duty(struct edge *e, struct str data);
-void edge_cluster_run_duty(struct edge *e, struct out *out); /* before the uplink */
-void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m);
-
-/* ---- edge_cluster_standby.c: the steps of edges that stand by; see standby.h ---- */
-
-struct standby;
-/* What has changed. Returns when to come again (mono). */
-int64_t edge_cluster_send_standby(struct edge *e, struct standby *s, struct now now);
-void edge_cluster_take_standby(struct edge *e, struct str data, struct out *out);
-
-/* ---- edge_cluster_sources.c, edge_cluster_others.c: sources of inhibition; see edge_sources.h
- * ---- */
-
-void edge_cluster_sources_start(struct edge *e);
-void edge_cluster_sources_free(struct edge *e);
-/* The rules are others, and inhibition has been fed with our own alerts. */
-void edge_cluster_sources_config(struct edge *e);
-/* An alert of ours has become a source of some rule, or is none any more. */
-void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct arena *scratch);
-void edge_cluster_source_ended(struct edge *e, uint64_t fp);
-void edge_cluster_sources_joined(struct edge *e, struct str peer);
-void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out);
-void edge_cluster_take_sources(struct edge *e, struct str data, struct out *out);
-void edge_cluster_run_sources(struct edge *e, struct out *out);     /* leases */
-int64_t edge_cluster_send_sources(struct edge *e, struct out *out); /* at the end of a step */
-void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct metrics *m);

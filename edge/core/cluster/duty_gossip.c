@@ -1,6 +1,9 @@
+#include "edge/core/cluster/duty_gossip.h"
+
 #include "common/base/hash.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/standby.h"
 #include "edge/core/uplink/paging_duty.h"
@@ -17,6 +20,8 @@ enum {
     SAID_LEFT = 7,
     SAID_GRANTING = 8
 };
+
+#define DUTY_LISTEN_MS (10 * MS_PER_S) /* before a grant, until the cluster has settled */
 
 /* NULL: there is no duty to speak of. */
 static struct edge_duty *duty_of(const struct edge *e)

@@ -1,5 +1,11 @@
 /* Sources of inhibition that other peers report. */
-#include "edge/core/cluster/inhibit.h"
+#include "edge/core/cluster/inhibit_receive.h"
+
+#include "edge/core/alerts/mute.h"
+#include "edge/core/cluster/inhibit_codec.h"
+#include "edge/core/cluster/inhibit_internal.h"
+#include "edge/core/cluster/inhibit_send.h"
+#include "edge/core/node/node.h"
 
 /* ---- what is held ---- */
 

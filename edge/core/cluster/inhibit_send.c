@@ -1,6 +1,11 @@
+#include "edge/core/cluster/inhibit_send.h"
+
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
-#include "edge/core/cluster/inhibit.h"
+#include "edge/core/cluster/inhibit_codec.h"
+#include "edge/core/cluster/inhibit_internal.h"
+#include "edge/core/cluster/inhibit_receive.h"
+#include "edge/core/node/node.h"
 
 #define BOOT_SALT UINT64_C(0x626f6f74)
 

@@ -1,6 +1,7 @@
 #include "edge/core/cluster/missing_peers.h"
 
 #include "common/core/metrics/metrics.h"
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 

@@ -7,6 +7,7 @@
 
 struct edge;
 struct metrics;
+struct out;
 
 #define PEERS_HOLD_MS (30 * MS_PER_S)   /* a number is logged once it has stayed so long */
 #define PEERS_ALARM_MS (2 * MS_PER_MIN) /* missing for so long: the alarm */

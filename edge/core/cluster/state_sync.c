@@ -1,9 +1,17 @@
+#include "edge/core/cluster/state_sync.h"
+
 #include "common/core/gossip/snapshot_import.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/mute/silence.h"
+#include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/am_records.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/duty_gossip.h"
+#include "edge/core/cluster/inhibit_receive.h"
+#include "edge/core/cluster/turns_gossip.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/gossip.h"
 
 #include <errno.h>
 

@@ -1,6 +1,10 @@
+#include "edge/core/cluster/turns_gossip.h"
+
 #include "common/base/hash.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/transitions.h"
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 
 /* The message: docs/formats/gossip.md. */

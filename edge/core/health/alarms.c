@@ -1,7 +1,11 @@
 #include "edge/core/health/alarms.h"
 
 #include "common/base/text/time_text.h"
+#include "edge/core/alerts/events.h"
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
 #define ALARM_ENDS_MS (365 * MS_PER_DAY) /* an alarm of ours ends when we say so */

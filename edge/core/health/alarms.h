@@ -23,6 +23,7 @@
 
 struct edge;
 struct federation_config;
+struct out;
 
 /* An alert of the edge's own begins (firing) or ends. admitted: it may go up, if it is one of those
  * that do; alarms do not. */

@@ -3,11 +3,12 @@
  * Nobody's clock is the right one by itself. What most agree on is taken for the time: of two, our
  * own. When that is another time than this machine's, the edge goes by it: silences and time
  * intervals would mute at the wrong hours else. */
+#include "edge/core/health/clocks.h"
+
+#include "common/core/metrics/metrics.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/clock_samples.h"
-
-#include "common/core/metrics/metrics.h"
 
 #include <stdlib.h>
 

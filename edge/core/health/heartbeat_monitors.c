@@ -2,8 +2,11 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/gossip/wire/parts.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 
 #define OWN_LABELS 4
 

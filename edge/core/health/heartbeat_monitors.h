@@ -11,6 +11,7 @@
 #include "common/core/model/labels.h"
 
 struct edge;
+struct out;
 
 /* A new configuration is in e->config, and alerts are in their groups. */
 void edge_monitors_config(struct edge *e, struct now now, struct out *out);

@@ -1,5 +1,7 @@
 /* Tells of receivers that accept nothing: whoever was to hear of an alert there hears nothing of
  * it, nor of the receiver's fault. An alarm is no way around it: it goes where the routes lead. */
+#include "edge/core/health/receiver_outages.h"
+
 #include "common/core/notify/receiver_outages.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"

@@ -1,7 +1,7 @@
 #include "edge/core/health/snitch.h"
 
 #include "edge/core/node/node.h"
-#include "edge/core/uplink/uplink.h"
+#include "edge/core/uplink/status.h"
 
 static const char *what_is_wrong(const struct edge *e, struct now now)
 {

@@ -5,6 +5,7 @@
 #include "common/core/engine/engine.h"
 
 struct edge;
+struct out;
 
 int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out);
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,

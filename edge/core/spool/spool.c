@@ -1,8 +1,11 @@
-#include "edge/core/spool/spool_internal.h"
+#include "edge/core/spool/spool.h"
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/spool/priority.h"
+#include "edge/core/spool/spool_internal.h"
+#include "edge/core/spool/spool_query.h"
 
 #include <assert.h>
 

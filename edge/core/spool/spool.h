@@ -17,6 +17,9 @@
 #include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
+struct out;
+struct spool;
+
 #define SPOOL_STREAM_CHARS 36
 #define SPOOL_KIND_CHARS 15
 #define SPOOL_KINDS_MAX 16
@@ -25,8 +28,6 @@
 #define SPOOL_ROW_FULL_BYTES KIB(4) /* a spool without so much room is told as full */
 #define SPOOL_ROW_OVERHEAD 160      /* bytes of tables counted for a row besides its text */
 #define SPOOL_COMMIT_WAIT_MS (3 * MS_PER_S)
-
-struct spool;
 
 struct spool_row { /* lent, until the next change to the spool */
     uint64_t seq;
@@ -62,23 +63,6 @@ struct spool_change {
 struct spool *spool_new(uint64_t bytes_max);
 void spool_free(struct spool *s);
 void spool_set_bytes_max(struct spool *s, uint64_t bytes_max);
-
-/* ---- start ---- */
-
-/* META rows "stream" and "spool", and SPOOL rows. A row that does not parse is dropped and counted
- * as damage: the epoch is then raised at start. */
-void spool_restore(struct spool *s, const struct row_op *row, struct now now);
-/* Makes the stream when there is none; raises the epoch when the store has lost rows. */
-void spool_start(struct spool *s, const struct engine_start *start, struct now now,
-                 struct out *out);
-
-struct str spool_stream(const struct spool *s);
-uint64_t spool_epoch(const struct spool *s);
-uint64_t spool_high(const struct spool *s);       /* greatest seq given */
-uint64_t spool_start_high(const struct spool *s); /* high when this process began, in this epoch: a
-                                                     global that has more knows rows that we lost */
-uint64_t spool_sendable(const struct spool *s);   /* rows up to here may be sent */
-uint64_t spool_floor(const struct spool *s);      /* every configured global has all up to here */
 
 /* ---- change ---- */
 
@@ -122,51 +106,3 @@ bool spool_stored(struct spool *s, uint64_t txn, enum store_result result);
 /* Rows that have waited for the store long enough may be sent, too. Returns when the next ones
  * have; TIME_NEVER. */
 int64_t spool_check_waits(struct spool *s, struct now now);
-
-/* ---- read ---- */
-
-/* The newest row of fp, while it is kept: false when the spool knows nothing of fp. */
-bool spool_newest(const struct spool *s, uint64_t fp, struct spool_row *ret);
-/* The first kept row with seq ≥ from; false when there is none. */
-bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret);
-/* Calls for every alert that fires with its newest row, in order of seq. */
-void spool_each_firing(const struct spool *s,
-                       void (*on_row)(const struct spool_row *row, void *arg), void *arg);
-
-/* What a node does not take: it gets voids in its place. */
-struct spool_refused {
-    uint64_t *v; /* rows, by seq, rising */
-    size_t n, cap;
-    char kinds[SPOOL_KINDS_MAX][SPOOL_KIND_CHARS + 1]; /* all that it knows beside episodes */
-    size_t kinds_n;
-};
-
-bool spool_knows_kind(const struct spool_refused *refused, struct str kind); /* NULL: it does */
-
-bool spool_is_refused(const struct spool_refused *refused, uint64_t seq); /* NULL: none is */
-
-/* Writes `"from":F,"to":T,"rows":[…],"voids":[…]` without braces into b: rows from `from` on, at
- * most `to`, rows_max rows and about bytes_max bytes. Returns T. from ≤ to ≤ high. */
-uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
-                           const struct spool_refused *refused, size_t rows_max, size_t bytes_max,
-                           struct buf *b, size_t *ret_rows);
-
-struct spool_stats {
-    size_t rows;    /* kept */
-    size_t pending; /* of them with seq > floor */
-    size_t firing;
-    size_t unconfirmed; /* of them those that no source has repeated in this life */
-    uint64_t bytes;
-    uint64_t bytes_max;
-    int64_t oldest_pending_mono_ms; /* TIME_NEVER when nothing is pending */
-    uint64_t accepted, coalesced, freed;
-    uint64_t damaged; /* rows dropped at restore */
-};
-
-size_t spool_pending(const struct spool *s); /* rows that some configured global lacks */
-struct spool_stats spool_stats(const struct spool *s);
-/* How many kept rows have seq > after; stops counting at `limit`. */
-size_t spool_count_after(const struct spool *s, uint64_t after, size_t limit);
-/* The first row with seq ≥ from that goes before a flood (floods.h); 0: there is none. */
-uint64_t spool_first_from(const struct spool *s, uint64_t from);
-uint64_t spool_digest(const struct spool *s); /* for engine_digest */

@@ -5,6 +5,9 @@
 #include "common/base/map.h"
 #include "edge/core/spool/priority.h"
 #include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+
+struct out;
 
 #define SPOOL_REASON_CHARS 15
 #define SPOOL_KEY_STREAM STR("stream")

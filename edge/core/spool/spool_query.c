@@ -1,4 +1,7 @@
 /* What the spool knows: rows, batches for the uplink, counts. */
+#include "edge/core/spool/spool_query.h"
+
+#include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_internal.h"
 
 static void row_view(const struct kept_row *r, struct spool_row *ret)

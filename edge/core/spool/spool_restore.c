@@ -1,11 +1,14 @@
 /* The spool as a start finds it in the store. */
-#include "edge/core/spool/spool_internal.h"
+#include "edge/core/spool/spool_restore.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/engine/epoch_step.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/spool/priority.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_internal.h"
 
 /* ---- a row, as kept_row_put wrote it ---- */
 

@@ -1,9 +1,11 @@
 /* Rows of the spool as text: the same is stored and sent. */
-#include "edge/core/spool/spool_internal.h"
+#include "edge/core/spool/spool_row.h"
 
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_internal.h"
 
 #include <assert.h>
 

@@ -2,9 +2,13 @@
  * there at that moment, and one of the global tier the alerts that its node knew. The other edges
  * are told the moment, and the alerts by name. What ends and fires again stays covered while its
  * incident goes on (common/core/model/reopen.h). */
+#include "edge/core/standby/ack_coverage.h"
+
 #include "common/base/vec.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
 
 bool standby_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
 {

@@ -2,10 +2,13 @@
  * of its own, which is open without a login, as "/" may be behind one. There a key shows one
  * incident, and acknowledges it, as at the global tier; it is made of the site's key, so any edge
  * of the site takes it. */
+#include "edge/core/standby/ack_links.h"
+
 #include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/api.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
 #define INCIDENTS "/api/v1/incidents/"

@@ -1,9 +1,11 @@
 /* Alerts of which the site's edges tell each other that somebody knows of them. One that was down
  * hears of an alert when its source repeats it, and cannot tell how long it has fired. */
+#include "edge/core/standby/alert_set.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/standby_internal.h"
 
 #define NAMES_MAX 200 /* of one incident: others are paged as if nobody knew of them */
 

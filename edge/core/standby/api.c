@@ -1,13 +1,25 @@
 /* /api/v1/incidents, as at the global tier: what the site's edges escalate while they stand by, and
  * acknowledgements of it. */
+#include "edge/core/standby/api.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/api/cors.h"
 #include "common/core/api/http.h"
 #include "common/core/model/labels_json.h"
+#include "edge/core/alerts/suppression.h"
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/ack_links.h"
+#include "edge/core/standby/global_state.h"
+#include "edge/core/standby/notes.h"
+#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
 #define PATH "/api/v1/incidents"
@@ -242,6 +254,68 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
     arena_free(a);
 }
 
+struct timeline_entry {
+    int64_t at_wall_ms;
+    const char *what, *who;
+    struct str text;
+};
+
+struct timeline {
+    struct timeline_entry *v;
+    size_t n, cap;
+};
+
+static void timeline_add(struct timeline *t, const struct timeline_entry *e)
+{
+    size_t at = t->n;
+
+    (void)VEC_PUSH(t);
+    while (at > 0 && t->v[at - 1].at_wall_ms > e->at_wall_ms) {
+        t->v[at] = t->v[at - 1];
+        at--;
+    }
+    t->v[at] = *e;
+}
+
+/* Writes `"timeline":[…]`, oldest entry first, in the same form as a global node does. */
+static void write_timeline(struct json_writer *w, const struct standby_incident *i, struct arena *a)
+{
+    const struct standby_ack *ack = &i->r.ack;
+    struct timeline t = {0};
+
+    VEC_EACH (&i->paged, const struct standby_paged, p)
+        timeline_add(&t,
+                     &(struct timeline_entry){.at_wall_ms = p->at_wall_ms,
+                                              .what = p->refused ? "page refused" : "paged",
+                                              .who = p->to,
+                                              .text = arena_fmt(a, "standby, step %lu", p->step)});
+    VEC_EACH (&i->notes, const struct standby_note, n)
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = n->at_wall_ms,
+                                                  .what = "note",
+                                                  .who = n->by,
+                                                  .text = str_from(n->text)});
+    if (ack->id[0] != '\0')
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms,
+                                                  .what = "acknowledged",
+                                                  .who = ack->by,
+                                                  .text = str_from(ack->comment)});
+    if (i->ack_timed_out)
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms + ack->timeout_ms,
+                                                  .what = "unacknowledged",
+                                                  .who = "ack_timeout",
+                                                  .text = STR("the acknowledgement timed out")});
+    json_key_array(w, "timeline");
+    VEC_EACH (&t, const struct timeline_entry, e) {
+        json_open_object(w);
+        JSON_PUT(w, KV_TIME("at", e->at_wall_ms), KV("what", e->what), KV("who", e->who));
+        if (e->text.n > 0)
+            json_put_str(w, "text", e->text);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    VEC_CLEAR(&t);
+}
+
 static void show(struct edge *e, const struct standby *s, const struct standby_incident *i,
                  const struct engine_request *r, struct now now, struct out *out)
 {
@@ -253,7 +327,7 @@ static void show(struct edge *e, const struct standby *s, const struct standby_i
     json_key(&w, "incident");
     write_incident(e, i, now, &w);
     write_members(e, i, now, &w);
-    standby_write_timeline(&w, i, out_arena(out));
+    write_timeline(&w, i, out_arena(out));
     json_put_str(&w, "you", r->who.user);
     json_put_bool(&w, "by_link", s->by_link);
     write_idle(e, s, now, out_arena(out), &w);

@@ -1,8 +1,13 @@
 /* What a global node had paged before the cut, and when its next step would be due. An edge that
  * was restarted since may know nothing of that, and would page at once: the others tell it. That
  * holds up alerts by name, and none for longer than the step's delay. */
+#include "edge/core/standby/deferred_alerts.h"
+
 #include "common/base/json/json_fields.h"
-#include "edge/core/standby/standby.h"
+#include "common/core/alerts/alerts.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,12 @@
-#include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/followups.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/standby_internal.h"
 
 #define PAGES_MAX 10000 /* beyond, the one that was paged first hears no more */
 

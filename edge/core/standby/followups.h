@@ -8,8 +8,20 @@
  * that a message was begun. */
 #pragma once
 
-#include "edge/core/standby/standby.h"
+#include "common/base/now.h"
 
+struct arena;
+struct attempt;
+struct edge;
+struct engine_delivery;
+struct metrics;
+struct notice_page;
+struct out;
+struct rand;
+struct receiver;
+struct receiver_integration;
+struct row_op;
+struct standby_incident;
 struct standby_told;
 
 struct standby_told *standby_told_new(struct rand *rand);
@@ -27,15 +39,6 @@ void standby_told_add(struct edge *e, struct standby_told *t, const struct stand
 /* Another edge has paged the receivers of the incident's last step. */
 void standby_told_yield(struct edge *e, struct standby_told *t, const struct standby_incident *i,
                         struct out *out);
-/* Pages the incident's current step again, because it reopened after the resolved notification.
- * Defined in standby_pages.c. */
-void standby_page_again(struct edge *e, struct standby *s, struct standby_incident *i,
-                        struct now now, struct out *out);
-/* Records a page that a receiver has accepted, like standby_note_page. If it has opened an alert in
- * a service, its id is the start of the alert's key, so that the global tier can match the
- * service's webhooks. Defined in standby_paged.c. */
-void standby_note_accepted(struct standby *s, struct standby_incident *i, struct str to,
-                           const struct attempt *page, struct now now);
 /* Returns the next wake-up (mono). */
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out);
 /* False: the send was none of ours. */

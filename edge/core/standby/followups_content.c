@@ -1,4 +1,5 @@
 /* What a message to those who were paged says. */
+#include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 
 static size_t notice_alerts(const struct edge *e, const struct told_page *p, struct arena *a,

@@ -1,9 +1,14 @@
 /* What has come of the incidents that this edge paged for, and what those who were paged are to
  * hear of it. */
-#include "edge/core/standby/followups_internal.h"
-
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/spool_overflow.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
 #define LOOK_MS (5 * MS_PER_S)

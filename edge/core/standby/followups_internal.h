@@ -4,8 +4,15 @@
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/model/reopen.h"
-#include "edge/core/node/node.h"
+#include "common/core/model/standby_id.h"
+#include "common/core/notify/attempt.h"
 #include "edge/core/standby/followups.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
+
+struct arena;
+struct edge;
+struct out;
 
 #define TOLD_ALERTS_MAX 10 /* that a message names */
 #define TOLD_KEY_N 32

@@ -1,6 +1,7 @@
 /* Messages to those who were paged: the sends, until somebody takes them or they are given up. */
+#include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
-
+#include "edge/core/standby/pages.h"
 #include "edge/core/uplink/uplink.h"
 
 #define COMPONENT "standby"

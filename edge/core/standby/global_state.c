@@ -1,10 +1,14 @@
 /* What the global nodes have done about the site's incidents, by the mirrors that the edge carries
  * (docs/formats/federation.md): whether people have acknowledged them, and when the next step is
  * due. Read once, when the edge begins to stand by: from then on no mirror comes. */
+#include "edge/core/standby/global_state.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/clock_samples.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty.h"

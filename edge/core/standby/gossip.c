@@ -1,10 +1,19 @@
 /* What the site's edges tell each other of the steps that they take while they stand by:
  * docs/formats/gossip.md. Records are registers, so the order in which they come does not matter,
  * and to say one twice does no harm: a packet may be lost, so each is. */
+#include "edge/core/standby/gossip.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/core/gossip/wire/parts.h"
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/deferred_alerts.h"
+#include "edge/core/standby/global_state.h"
+#include "edge/core/standby/notes.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/site_key.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
 

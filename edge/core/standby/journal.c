@@ -1,7 +1,10 @@
 /* What the site's edges did while they stood by goes up before a global node is granted the duty:
  * it then pages nobody too soon. */
+#include "edge/core/standby/journal.h"
+
 #include "common/base/json/json.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
 
 #define JOURNAL_MAX 500      /* records in one request */
 #define JOURNAL_BYTES MIB(1) /* and so much text: a node takes 4 MiB, with one record more */

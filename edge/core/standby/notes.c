@@ -1,8 +1,10 @@
 /* What people note of an incident at an edge that stands by. A note never changes: of two lists of
  * an incident both count. */
+#include "edge/core/standby/notes.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/standby_internal.h"
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct standby_note, "id", id),

@@ -1,10 +1,12 @@
 /* Whom this edge has paged of an incident, and when: for whoever looks a page up, at this edge and
  * later at the global nodes. The other edges are not told: they page by the record alone, which is
  * to fit into one packet. */
+#include "edge/core/standby/page_log.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/message.h"
-#include "edge/core/standby/followups.h"
+#include "edge/core/standby/standby_internal.h"
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct standby_paged, "id", id),

@@ -1,13 +1,18 @@
 /* Pages of an edge that stands by: one for each integration of the receivers of the incident's last
  * step. Each waits for that step to be stored, and is then sent until it is accepted or refused for
  * good, the next step is taken, or nothing fires any more. */
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/pages.h"
 
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/model/reopen.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
+#include "edge/core/standby/global_state.h"
+#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/standby_internal.h"
 
 #define COMPONENT "standby"
 #define ALERTS_MAX 30             /* in one message; the rest is counted */
@@ -372,8 +377,8 @@ bool standby_is_sending(const struct standby *s, struct now now)
            (s->on || now.mono_ms < s->ended_mono_ms + STANDBY_HAND_OVER_MS);
 }
 
-bool standby_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
-                       struct now now, struct out *out)
+bool standby_page_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
+                            struct now now, struct out *out)
 {
     struct attempt *a;
     enum attempt_state state;
@@ -381,7 +386,7 @@ bool standby_delivered(struct edge *e, struct standby *s, const struct engine_de
     standby_note_changes(e, &s->config, &s->attempts);
     state = attempts_delivered(&s->attempts, d, &a, now, out);
     if (state == ATTEMPT_UNKNOWN)
-        return standby_told_delivered(e, s->told, d, now, out);
+        return false;
     go_on(e, s, CONTAINER_OF(a, struct standby_page, attempt), state, now, out);
     return true;
 }

@@ -1,8 +1,15 @@
 /* What an edge has done for an incident while it stood by, as text. */
+#include "edge/core/standby/record.h"
+
 #include "common/base/json/json_fields.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/followups.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/notes.h"
+#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/site_key.h"
+#include "edge/core/standby/standby_internal.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -220,7 +227,8 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     return true;
 }
 
-bool standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
+bool standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
+                            struct now now)
 {
     struct standby_incident *i;
     struct json_object *o = NULL;

@@ -1,9 +1,22 @@
 /* What fires at the site, and which of it an edge that stands by is to page. */
+#include "edge/core/standby/select_alerts.h"
+
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
+#include "edge/core/alerts/suppression.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/deferred_alerts.h"
+#include "edge/core/standby/global_state.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/spool_overflow.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
 #define REVIEWED_PER_MS 100 /* alerts: a look at many is followed by a longer pause */

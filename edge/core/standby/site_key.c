@@ -2,10 +2,12 @@
  * the store. The site's key: global nodes make it of their own and give it to the site's edges
  * alone, which sign with it what they tell each other while they stand by: else whoever reaches the
  * cluster's port could acknowledge. And their reopen_window (common/core/model/reopen.h). */
+#include "edge/core/standby/site_key.h"
+
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "edge/core/node/rows.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/standby_internal.h"
 
 #define ROW_KEY "site-key" /* no incident's */
 #define ROW_WINDOW "reopen-window"

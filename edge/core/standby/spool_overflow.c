@@ -1,8 +1,11 @@
 /* Alerts that a full spool has refused: they are to go up, but there is no row of them to find them
  * by. Noted while the edge stands by, and forgotten when they end, or when the spool has them. */
+#include "edge/core/standby/spool_overflow.h"
+
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/standby_internal.h"
 
 struct standby_refused {
     uint64_t fp;

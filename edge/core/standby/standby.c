@@ -2,8 +2,20 @@
 
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/missing_peers.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
 #include "edge/core/standby/followups.h"
+#include "edge/core/standby/global_state.h"
+#include "edge/core/standby/gossip.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/record.h"
+#include "edge/core/standby/select_alerts.h"
+#include "edge/core/standby/spool_overflow.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
 
@@ -323,6 +335,14 @@ bool standby_is_shared(const struct edge *e, const struct standby *s)
            edge_cluster_ours(e) > 1;
 }
 
+void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
+{
+    if (row->kind == EDGE_ROW_TOLD)
+        (void)standby_told_restore(s->told, row, now);
+    else
+        (void)standby_restore_record(e, s, row, now);
+}
+
 void standby_start(struct standby *s, uint64_t seed, struct now now)
 {
     if (s->started) /* A reload must not restart the wait for the global nodes. */
@@ -376,6 +396,13 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
     int64_t wake = escalate(e, s, now, out);
 
     return min_i64(wake, standby_told_run(e, s->told, now, out));
+}
+
+bool standby_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
+                       struct now now, struct out *out)
+{
+    return standby_page_delivered(e, s, d, now, out) ||
+           standby_told_delivered(e, s->told, d, now, out);
 }
 
 /* ---- the rest ---- */

@@ -1,6 +1,9 @@
-#include "edge/core/uplink/uplink_internal.h"
+#include "edge/core/uplink/anti_entropy.h"
 
 #include "common/base/hash.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/uplink_internal.h"
 
 #define DIGEST_LOST_MS (5 * MS_PER_S)
 

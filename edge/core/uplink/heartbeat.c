@@ -1,6 +1,10 @@
-#include "edge/core/uplink/uplink_internal.h"
+#include "edge/core/uplink/heartbeat.h"
 
-#define CLOCK_KNOWN_MS MS_PER_MIN
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/batches.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/status.h"
+#include "edge/core/uplink/uplink_internal.h"
 
 static void write_echo(const struct uplink *u, size_t i, struct json_writer *w)
 {
@@ -163,32 +167,6 @@ static void take_clock(const struct uplink *u, struct uplink_node *n, const stru
     n->clock_corrected_ms = corrected_ms;
     n->clock_ahead_ms = wall_ms + way_ms - (now.wall_ms - u->clock_corrected_ms);
     n->clock_mono_ms = now.mono_ms;
-}
-
-size_t uplink_clocks(const struct uplink *u, struct now now, struct uplink_clock *ret)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < u->nodes_n; i++) {
-        const struct uplink_node *node = u->nodes[i];
-
-        if (node->clock_mono_ms > 0 && now.mono_ms - node->clock_mono_ms <= CLOCK_KNOWN_MS)
-            ret[n++] = (struct uplink_clock){.name = str_from(node->name),
-                                             .ahead_ms = node->clock_ahead_ms,
-                                             .corrected_ms = node->clock_corrected_ms};
-    }
-    return n;
-}
-
-void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms)
-{
-    u->clock_corrected_ms = corrected_ms;
-}
-
-void uplink_clock_set(struct uplink *u, int64_t by_ms)
-{
-    for (size_t i = 0; i < u->nodes_n; i++)
-        u->nodes[i]->clock_ahead_ms -= by_ms;
 }
 
 static bool answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,

@@ -1,3 +1,10 @@
+#include "edge/core/uplink/mirror_relay.h"
+
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/journal.h"
+#include "edge/core/standby/site_key.h"
+#include "edge/core/uplink/mirror_cache.h"
+#include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 #define POLL_PAUSE_MS MS_PER_S /* after an answer without news that came at once */

@@ -1,4 +1,9 @@
 /* How the way to the global nodes stands: for alarms, and for people who ask. */
+#include "edge/core/uplink/status.h"
+
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 bool uplink_is_heard(const struct uplink *u)

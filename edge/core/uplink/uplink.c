@@ -1,6 +1,20 @@
-#include "edge/core/uplink/uplink_internal.h"
+#include "edge/core/uplink/uplink.h"
 
 #include "edge/core/node/rows.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/spool/spool_restore.h"
+#include "edge/core/standby/journal.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/anti_entropy.h"
+#include "edge/core/uplink/batches.h"
+#include "edge/core/uplink/heartbeat.h"
+#include "edge/core/uplink/mirror_cache.h"
+#include "edge/core/uplink/mirror_relay.h"
+#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/status.h"
+#include "edge/core/uplink/uplink_internal.h"
 
 #include <assert.h>
 

@@ -9,13 +9,13 @@
 
 #include "common/core/engine/engine.h"
 #include "common/core/metrics/metrics.h"
-#include "edge/core/config/config.h"
-#include "edge/core/spool/spool.h"
 
-struct uplink;
 struct edge_duty;
+struct federation_config;
+struct out;
+struct spool;
 struct standby;
-struct api_status;
+struct uplink;
 
 struct uplink *uplink_new(void);
 void uplink_free(struct uplink *u);
@@ -61,22 +61,8 @@ void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms,
                         void (*fn)(struct str incident, struct str body, int64_t taken_mono_ms,
                                    void *arg),
                         void *arg);
-/* Some global node has the row with that number, as far as it has said so to this process. */
-bool uplink_is_known(const struct uplink *u, uint64_t seq);
 
-/* Alarms that the edge raises about its uplink; it polls them after every step. */
-/* Rows wait, and no node has taken them for 60 s; or none has answered at all for 5 min. */
-bool uplink_is_down(const struct uplink *u, struct now now);
-bool uplink_is_heard(const struct uplink *u); /* some node has answered our newest request */
-/* What is wrong, node by node; "" when nothing is known to be. */
-struct str uplink_why(const struct uplink *u, struct arena *a);
-void uplink_status(const struct uplink *u, struct arena *a, struct api_status *ret);
 /* Frees what may be given up early; counted, logged. */
 void uplink_make_room(struct uplink *u, struct out *out);
-bool uplink_spool_full(const struct uplink *u);
-/* The node that holds duty for this site, as far as this edge knows; "" for none. */
-struct str uplink_holder(const struct uplink *u, struct now now);
 
-/* Prometheus text format: tocsin_uplink_*, tocsin_spool_*, tocsin_mirrors_*. */
-void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now);
 uint64_t uplink_digest(const struct uplink *u);

@@ -7,11 +7,15 @@
 #include "common/base/rand.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_v2.h"
-#include "edge/core/standby/standby.h"
-#include "edge/core/uplink/clock_samples.h"
-#include "edge/core/uplink/mirror_cache.h"
+#include "edge/core/config/config.h"
+#include "edge/core/spool/spool_row.h"
 #include "edge/core/uplink/paging_duty.h"
-#include "edge/core/uplink/uplink.h"
+
+struct edge_mirrors;
+struct json_object;
+struct out;
+struct spool;
+struct standby;
 
 #define UPLINK_WHY_MAX 240
 #define UPLINK_WHY_MS (10 * MS_PER_MIN) /* the log has a cause again after so long */
@@ -160,8 +164,6 @@ struct uplink {
     void *is_over_arg;
 };
 
-/* ---- uplink.c ---- */
-
 /* Begins `{"v":1,"stream":…,"epoch":…` in w over a fresh buffer b. */
 void uplink_open_body(const struct uplink *u, struct buf *b, struct json_writer *w);
 /* Sends the body (moved into the arena; NULL for GET) on the channel. path begins with '/'. */
@@ -187,42 +189,3 @@ const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink
                                            struct str body, struct out *out);
 size_t uplink_index(const struct uplink *u, const struct uplink_node *n);
 struct str uplink_arena_body(struct buf *b, struct out *out);
-
-/* ---- uplink_state.c ---- */
-
-/* When the path counts as down, if nothing changes until then. */
-int64_t uplink_down_ms(const struct uplink *u);
-
-/* ---- lanes.c ---- */
-
-/* An answer says where the node is with our stream; false when it does not parse. */
-bool lanes_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                    struct json_object *o, struct now now, struct out *out);
-void lanes_forget(struct uplink_node *n); /* the epoch was raised */
-int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-/* With each step: notes since when the node takes nothing. */
-void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now);
-/* It has taken nothing for UPLINK_STUCK_MS, and a node that could have duty has more. */
-bool lanes_are_lost(struct uplink_node *n); /* its store is an older one */
-bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, struct now now);
-void lanes_answered(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
-                    const struct channel *sent, const struct engine_delivery *d, struct now now,
-                    struct out *out);
-
-/* ---- heartbeat.c, digest.c, relay.c ---- */
-
-int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-/* d is any outcome, failures included */
-void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                         const struct engine_delivery *d, struct now now, struct out *out);
-int64_t digest_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-void digest_answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                     const struct engine_delivery *d, struct now now, struct out *out);
-int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                         const struct engine_delivery *d, struct now now, struct out *out);
-void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
-                             const struct engine_delivery *d, struct now now, struct out *out);
-void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result, struct now now);
-/* A heartbeat was answered: has the node been started anew? */
-void relay_note_boot(struct uplink *u, struct uplink_node *n);

@@ -7,7 +7,7 @@
 
 #include "common/core/model/standby_id.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
+#include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
 #define AM \

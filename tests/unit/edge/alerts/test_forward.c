@@ -2,6 +2,7 @@
  */
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"

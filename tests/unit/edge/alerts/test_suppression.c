@@ -1,6 +1,8 @@
 /* What the uplink is told of muting: transitions of forwarded alerts, with their cause. */
 #include "edge/core/alerts/suppression_index.h"
 #include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"

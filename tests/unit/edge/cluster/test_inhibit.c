@@ -4,7 +4,11 @@
 
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/notify/peer_turns.h"
-#include "edge/core/cluster/inhibit.h"
+#include "edge/core/cluster/inhibit_codec.h"
+#include "edge/core/cluster/inhibit_internal.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink.h"
 
 #define CONFIG_OF(rules) \

@@ -4,6 +4,7 @@
 #include "common/core/gossip/snapshot_import.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/silence_record.h"
+#include "edge/core/cluster/state_sync.h"
 #include "edge/core/node/node.h"
 
 #define SILENCE(comment) \

@@ -1,6 +1,9 @@
 /* Edges escalate by standby.steps while no global node can, in virtual time. */
 #include "tests/unit/edge/standby_world.h"
 
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+
 static void what_fires_behind_a_cut_is_escalated_until_it_ends(void **state)
 {
     struct world w;

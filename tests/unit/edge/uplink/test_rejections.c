@@ -1,5 +1,6 @@
 /* What the edge does when a global node refuses, and what its metrics tell of the uplink. */
 #include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
 #include "edge/core/uplink/uplink.h"
 #include "tests/unit/edge/uplink_world.h"
 

@@ -15,8 +15,10 @@
 #pragma once
 
 #include "common/base/map.h"
-#include "edge/core/cluster/inhibit_codec.h"
+#include "common/core/model/labels.h"
 #include "edge/core/node/node.h"
+
+struct edge;
 
 #define SOURCES_LEASE_MS (90 * MS_PER_S)
 #define SOURCES_RENEW_MS (10 * MS_PER_S) /* between messages without changes */
@@ -98,14 +100,3 @@ static inline bool edge_sources_matter(const struct edge *e)
 {
     return e->config != NULL && e->config->am->inhibit_rules_n > 0;
 }
-
-/* ---- edge_cluster_sources.c ---- */
-
-/* To one peer: all that we have. */
-void edge_sources_answer(struct edge *e, struct str peer, uint64_t question);
-void edge_sources_send(struct edge *e, struct str peer, struct str data);
-
-/* ---- edge_cluster_others.c ---- */
-
-void edge_others_config(struct edge *e); /* of inhibition, which is new */
-void edge_others_free(struct edge_sources *s);

@@ -1,0 +1,20 @@
+/* Detects alert senders whose clock may be wrong, and reports them in the log and in metrics. */
+#pragma once
+
+#include "common/base/now.h"
+
+struct alert;
+struct alert_input;
+struct api_post;
+struct edge;
+struct engine_request;
+struct metrics;
+struct out;
+
+/* Fills in what alert_read needs to know about the sender of a post. */
+void edge_senders_identify(const struct engine_request *r, struct api_post *post);
+/* Counts and logs the post `in` if its timestamps look wrong. It has just been applied to `a`. */
+void edge_senders_report(struct edge *e, const struct engine_request *r,
+                         const struct alert_input *in, const struct alert *a, struct now now,
+                         struct out *out);
+void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now);

@@ -1,0 +1,41 @@
+/* Applies a change of an alert to inhibition, groups, the store and the spool. Also expires and
+ * sweeps alerts, and regroups them after a reload. */
+#pragma once
+
+#include "common/core/alerts/alerts.h"
+
+struct arena;
+struct edge;
+struct flush;
+struct group;
+struct nflog_entry;
+struct out;
+struct route;
+
+/* Alerts get so long to be repeated by their sources after the edge was away. */
+#define EDGE_UNREFRESHED_MS ALERTS_GRACE_MS
+
+/* admitted: a new episode may be opened at the uplink. */
+void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
+                        struct now now, struct out *out);
+bool edge_forwards(const struct edge *e, struct labels labels); /* matches the forward matchers */
+/* Ends that have come without a word, and the wait for those who could not be heard. */
+void edge_expire_alerts(struct edge *e, struct now now, struct out *out);
+void edge_sweep_alerts(struct edge *e, struct now now, struct out *out);
+void edge_regroup(struct edge *e, struct now now, struct out *out); /* after a new configuration */
+/* Whether somebody on that route was notified that the alert of these labels fires, by the log. */
+bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
+                  struct arena *scratch);
+
+/* What one integration of the group's receiver was sent last; NULL: nothing that is known. */
+const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
+                                         size_t integration);
+
+/* The edge is back, and its alerts are in their groups. */
+void edge_unrefreshed_begin(struct edge *e, struct now now);
+void edge_unrefreshed_look(struct edge *e, struct now now, struct out *out); /* first in a step */
+/* Takes out of a new flush what is to wait. Before muting. */
+void edge_unrefreshed_flush(struct edge *e, struct flush *f);
+
+/* A step that comes so late after the time asked for: the machine was suspended. */
+#define EDGE_AWAY_MS MS_PER_MIN

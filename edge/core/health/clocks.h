@@ -1,0 +1,16 @@
+/* Compares this machine's clock with the clocks of the global nodes, corrects the time of each
+ * step by the majority, and raises an alarm for each wrong clock. */
+#pragma once
+
+#include "common/base/now.h"
+
+struct edge;
+struct metrics;
+struct out;
+
+/* Returns the time for this step: the machine's time plus the correction. If the machine's clock
+ * was stepped, the correction is updated first. */
+struct now edge_clock_now(struct edge *e, struct now machine);
+/* Compares them now and then; the next time (mono). */
+int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out);
+void edge_clocks_metrics(const struct edge *e, struct metrics *m);

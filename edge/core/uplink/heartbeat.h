@@ -1,0 +1,15 @@
+/* Sends heartbeats to one global node. They carry the paging duty grant. */
+#pragma once
+
+#include "common/base/now.h"
+
+struct channel;
+struct engine_delivery;
+struct out;
+struct uplink;
+struct uplink_node;
+
+int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
+/* d is any outcome, failures included */
+void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                         const struct engine_delivery *d, struct now now, struct out *out);

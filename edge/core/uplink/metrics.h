@@ -1,0 +1,10 @@
+/* The metrics of the uplink, the spool and the mirror cache. */
+#pragma once
+
+#include "common/base/now.h"
+
+struct metrics;
+struct uplink;
+
+/* Prometheus text format: tocsin_uplink_*, tocsin_spool_*, tocsin_mirrors_*. */
+void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now);
