@@ -7,6 +7,7 @@
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/events.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
 #include "edge/core/alerts/store_backlog.h"
@@ -17,20 +18,32 @@
 #include "edge/core/api/routes.h"
 #include "edge/core/api/silences.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/missing_peers.h"
+#include "edge/core/cluster/duty_gossip.h"
+#include "edge/core/cluster/gossip_parts.h"
+#include "edge/core/cluster/inhibit_receive.h"
+#include "edge/core/cluster/inhibit_send.h"
+#include "edge/core/cluster/state_sync.h"
 #include "edge/core/cluster/turns_gossip.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/health/clocks.h"
 #include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/health/missing_peers.h"
 #include "edge/core/health/receiver_outages.h"
 #include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/standby/gossip.h"
+#include "edge/core/standby/journal.h"
+#include "edge/core/standby/spool_overflow.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/uplink.h"
 
 #include <stdlib.h>
 
 /* So many groups are notified in one step; the rest in the next one, which is due at once. */
 #define FLUSHES_PER_STEP 256
+/* A step that comes so late after the time asked for: the machine was suspended. */
+#define AWAY_MS MS_PER_MIN
 
 static uint64_t config_settings(void *config, const struct receiver *r)
 {
@@ -108,6 +121,33 @@ static struct notifier_fallback config_fallback(void *config, const struct recei
                      : (struct notifier_fallback){0};
 }
 
+/* ---- wiring ---- */
+
+static void on_spool_full(struct edge *e, const struct alert *a, struct now now)
+{
+    standby_note_refused(e, e->standby, a, now);
+}
+
+static const struct alert_hooks alert_hooks = {
+    .on_source_begun = edge_cluster_source_begun,
+    .on_source_ended = edge_cluster_source_ended,
+    .on_org_silence = edge_cluster_send_silence,
+    .on_rows_lost = edge_cluster_put_rows,
+    .on_spool_full = on_spool_full,
+    .cluster_position = edge_cluster_position,
+};
+
+/* The parts are sent in this order at the end of a step. Standby sends from standby_run instead. */
+static const struct gossip_part_type gossip_parts[] = {
+    {PART_TURNS, edge_cluster_take_turns, edge_cluster_send_turns},
+    {PART_DUTY, edge_cluster_take_duty, edge_cluster_send_duty},
+    {PART_SILENCES, edge_cluster_take_silences, edge_cluster_send_bulk_silences},
+    {PART_NFLOG, edge_cluster_take_nflog, edge_cluster_send_bulk_nflog},
+    {PART_HEARTBEATS, edge_monitors_take, edge_monitors_send},
+    {PART_SOURCES, edge_cluster_take_sources, edge_cluster_send_sources},
+    {PART_STANDBY, standby_gossip_receive, NULL},
+};
+
 /* ---- inputs ---- */
 
 static void tell_config(const struct edge *e, const char *cause, struct out *out)
@@ -130,7 +170,11 @@ static void take_config(struct edge *e, struct edge_config *config, struct now n
     e->configs++;
     edge_metrics_config(e);
     edge_mute_config(e);
+    edge_cluster_sources_config(e);
+    edge_suppress_config(e);
     forward_config(e, now, out);
+    if (e->started && edge_is_federated(e))
+        standby_start(e->standby, e->options.seed, now);
     edge_peers_config(e, out);
     if (old != NULL)
         edge_regroup(e, now, out);
@@ -172,13 +216,24 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = edge_mute_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_GROUP)
         r = groups_restore(e->groups, row->key, row->value, &err);
-    else if (row->kind != EDGE_ROW_SENDER && !forward_restore(e, row, now))
+    else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_TOLD)
+        standby_restore(e, e->standby, row, now);
+    else if (row->kind >= EDGE_ROW_NODE)
+        uplink_restore(e->uplink, row, now); /* It ignores kinds that it does not know. */
+    else
         r = err_set(&err, -1, "nobody knows this kind of row");
     if (r == 0)
         return;
     e->count.rows_bad++;
     OUT_LOG(out, LOG_ERROR, "edge", "a row of the store cannot be used", KV("kind", row->kind),
             KV("err", (const char *)err.text));
+}
+
+/* Gives senders time to repeat their alerts after the edge was stopped or suspended. */
+static void begin_grace_period(struct edge *e, struct now now)
+{
+    edge_unrefreshed_begin(e, now);
+    monitors_give_time(&e->monitors, now);
 }
 
 static void start(struct edge *e, const struct engine_start *s, struct now now, struct out *out)
@@ -196,8 +251,10 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
     edge_regroup(e, now, out);
     groups_restored(e->groups);
     groups_hasten(e->groups, settings_of, e, now);
-    edge_unrefreshed_begin(e, now);
+    begin_grace_period(e, now);
     forward_start(e, s, now, out);
+    if (edge_is_federated(e))
+        standby_start(e->standby, e->options.seed, now);
     e->started = true;
     edge_alarms_follow(e, e->config->federation, now, out);
     edge_monitors_start(e, now, out);
@@ -215,11 +272,14 @@ static void stored(struct edge *e, uint64_t txn, enum store_result result, struc
         forward_stored(e, txn, result, now, out);
 }
 
+/* If no module claims the send, it was cancelled. */
 static void delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                       struct out *out)
 {
-    if (!edge_snitch_delivered(e, d, now, out) && !notifier_delivered(e->notifier, d, now, out))
-        (void)forward_delivered(e, d, now, out); /* else one that was cancelled */
+    if (edge_snitch_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
+        return;
+    if (edge_is_federated(e) && !forward_delivered(e, d, now, out))
+        (void)standby_delivered(e, e->standby, d, now, out);
 }
 
 /* ---- what is due ---- */
@@ -256,6 +316,8 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
     edge_expire_alerts(e, now, out);
     /* Before any flush, too: whose turn a group is follows from the peers that are there. */
     edge_cluster_run(e, now, out);
+    if (edge_is_federated(e))
+        standby_update_duty(e, e->standby);
     from = notifies_from_ms(e);
     if (e->stopping || from == TIME_NEVER) /* what is under way may end, and nothing new begins */
         return;
@@ -277,6 +339,16 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
     }
 }
 
+static void detect_suspension(struct edge *e, struct now now, struct out *out)
+{
+    if (!e->started || now.mono_ms < e->wake_mono_ms || now.mono_ms - e->wake_mono_ms < AWAY_MS)
+        return;
+    OUT_LOG(out, LOG_WARN, "edge",
+            "this process stood still: alerts have time to be repeated before they end",
+            KV("late_ms", now.mono_ms - e->wake_mono_ms));
+    begin_grace_period(e, now);
+}
+
 /* What the last step has left. */
 static void begin_step(struct edge *e, struct now now, struct out *out)
 {
@@ -286,7 +358,7 @@ static void begin_step(struct edge *e, struct now now, struct out *out)
     edge_cluster_begin(e, now, out);
     /* A machine that was suspended finds every alert overdue. Unless that is noticed before
      * anything is due, all of them would be taken for resolved. */
-    edge_unrefreshed_look(e, now, out);
+    detect_suspension(e, now, out);
     if (e->started)
         edge_mute_tick(e, now, out);
 }
@@ -318,6 +390,17 @@ static int64_t run_others(struct edge *e, struct now now, struct out *out)
     return min_i64(wake, edge_snitch_run(e, now, out));
 }
 
+/* Runs the uplink, and standby for the time in which the uplink reaches no global node. */
+static int64_t run_federation(struct edge *e, struct now now, struct out *out)
+{
+    int64_t wake = forward_run(e, now, out);
+
+    edge_alarm_uplink(e, now, out);
+    /* Standby runs after the uplink, because a grant that is sent in this step ends it. */
+    wake = min_i64(wake, standby_run(e, e->standby, now, out));
+    return forward_end_overruled(e, now) ? now.mono_ms : wake;
+}
+
 /* What follows from the step for the store and the peers, and when the next one is due: asked last,
  * since whatever ran before may have moved it. */
 static int64_t settle(struct edge *e, struct now now, struct out *out)
@@ -341,8 +424,8 @@ static int64_t end_step(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake = e->started && !e->stopping ? run_others(e, now, out) : TIME_NEVER;
 
-    /* The uplink, and standby while it reaches no global node. */
-    wake = min_i64(wake, forward_step(e, now, out));
+    if (e->started && edge_is_federated(e))
+        wake = min_i64(wake, run_federation(e, now, out));
     if (e->started)
         wake = min_i64(wake, edge_overview_run(e, now, out));
     wake = min_i64(wake, settle(e, now, out));
@@ -421,7 +504,8 @@ static void edge_free(struct engine *engine)
 {
     struct edge *e = edge_of(engine);
 
-    forward_free(e);
+    standby_free(e, e->standby);
+    uplink_free(e->uplink);
     notifier_free(e->notifier);
     groups_free(e->groups);
     overviews_free(e->overviews);
@@ -433,6 +517,7 @@ static void edge_free(struct engine *engine)
     nflog_free(e->nflog);
     edge_cluster_free(e);
     edge_suppress_free(e);
+    edge_silences_free(e);
     edge_mute_free(e);
     deferred_free(e->deferred);
     edge_late_free(e);
@@ -454,7 +539,7 @@ static uint64_t edge_digest(const struct engine *engine)
     h = hash_mix(h, nflog_digest(e->nflog));
     h = hash_mix(h, edge_mute_digest(e));
     h = hash_mix(h, notifier_digest(e->notifier));
-    return hash_mix(h, forward_digest(e));
+    return hash_mix(h, hash_mix(uplink_digest(e->uplink), standby_digest(e->standby)));
 }
 
 static const struct engine_ops edge_ops = {
@@ -505,7 +590,11 @@ struct engine *edge_new(const struct edge_options *options)
     buf_init(&e->turned, 0);
     e->groups = groups_new(e->options.groups_max);
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);
-    edge_cluster_init(e);
+    e->standby = standby_new();
+    /* The uplink exists even without a federation, so that its rows survive while that is off. */
+    e->uplink = uplink_new(standby_uplink_hooks(e->standby));
+    e->hooks = &alert_hooks;
+    edge_cluster_init(e, gossip_parts, ARRAY_SIZE(gossip_parts));
     groups_set_late(e->groups, edge_cluster_late_ms, e);
     notify = (struct notifier_options){.external_url = e->options.external_url,
                                        .version = e->options.version,
@@ -532,4 +621,11 @@ struct engine *edge_new(const struct edge_options *options)
     e->api = api_v2_new(e->alerts, e->groups, e->options.external_url, edge_alert_status, e);
     edge_overview_init(e);
     return &e->engine;
+}
+
+bool edge_wants_import(const struct engine *engine, enum import_file file)
+{
+    const struct edge *e = (const struct edge *)engine; /* the first field */
+
+    return !edge_import_is_done(e, file);
 }

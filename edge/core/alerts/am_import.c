@@ -28,11 +28,9 @@ struct str edge_import_result_name(enum import_result r)
     return str_from(result_names[r]);
 }
 
-bool edge_wants_import(const struct engine *engine, enum import_file file)
+bool edge_import_is_done(const struct edge *e, enum import_file file)
 {
-    const struct edge *e = (const struct edge *)engine; /* the first field */
-
-    return e->import.row[file].n == 0;
+    return e->import.row[file].n > 0;
 }
 
 /* ---- records ---- */

@@ -30,6 +30,8 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
 struct str edge_import_result_name(enum import_result r);
 
 void edge_import(struct edge *e, const struct engine_import *in, struct now now, struct out *out);
+/* Returns whether the file has been imported completely, by this process or an earlier one. */
+bool edge_import_is_done(const struct edge *e, enum import_file file);
 void edge_import_restore(struct edge *e, struct str key, struct str value);
 void edge_import_put_rows(struct edge *e, struct out *out); /* every row again */
 void edge_import_metrics(const struct edge *e, struct metrics *m);

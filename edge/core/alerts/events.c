@@ -280,8 +280,7 @@ static bool begin(struct edge *e, struct event *ev, const char *type, const char
 
 static void end(struct edge *e, struct event *ev)
 {
-    const struct gossip *g = e->cluster.base.gossip;
-    size_t position = g != NULL ? gossip_position(g) : 0;
+    size_t position = e->hooks->cluster_position(e);
 
     json_close_object(&ev->w);
     json_close_object(&ev->w);

@@ -2,33 +2,13 @@
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/org_silences.h"
 #include "edge/core/alerts/suppression.h"
-#include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
-#include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
-#include "edge/core/standby/ack_links.h"
-#include "edge/core/standby/api.h"
-#include "edge/core/standby/spool_overflow.h"
-#include "edge/core/standby/standby.h"
-#include "edge/core/uplink/metrics.h"
 #include "edge/core/uplink/uplink.h"
-
-/* The uplink lives from the first configuration on, so that its rows are not lost while the
- * federation is switched off; it begins to speak with the first federation. */
-static bool is_on(const struct edge *e)
-{
-    return e->uplink != NULL && e->config != NULL && e->config->federation != NULL;
-}
-
-static void start_uplink(struct edge *e, const struct engine_start *start, struct now now,
-                         struct out *out)
-{
-    uplink_start(e->uplink, start, now, out);
-    standby_start(uplink_standby(e->uplink), e->options.seed, now);
-}
 
 static bool is_over(uint64_t fp, void *arg)
 {
@@ -40,33 +20,11 @@ static bool is_over(uint64_t fp, void *arg)
 
 void forward_config(struct edge *e, struct now now, struct out *out)
 {
-    if (e->uplink == NULL) {
-        e->uplink = uplink_new();
-        uplink_set_is_over(e->uplink, is_over, e);
-    }
+    uplink_set_is_over(e->uplink, is_over, e);
     uplink_configure(e->uplink, e->config->federation, e->options.node,
                      e->config->am->global.resolve_timeout_ms, now, out);
-    if (e->started && is_on(e))
-        start_uplink(e, &e->start, now, out);
-}
-
-void forward_free(struct edge *e)
-{
-    if (e->uplink != NULL)
-        standby_free(e, uplink_standby(e->uplink));
-    uplink_free(e->uplink);
-    e->uplink = NULL;
-}
-
-bool forward_restore(struct edge *e, const struct row_op *row, struct now now)
-{
-    if (row->kind < EDGE_ROW_NODE)
-        return false;
-    if (e->uplink != NULL && (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_TOLD))
-        standby_restore(e, uplink_standby(e->uplink), row, now);
-    else if (e->uplink != NULL)
-        uplink_restore(e->uplink, row, now);
-    return true;
+    if (e->started && edge_is_federated(e))
+        uplink_start(e->uplink, &e->start, now, out);
 }
 
 /* ---- alerts ---- */
@@ -129,16 +87,10 @@ bool forward_admits(struct edge *e, size_t new_episodes, struct out *out)
 {
     size_t bytes = new_episodes * SPOOL_ROW_FULL_BYTES;
 
-    if (!is_on(e) || spool_admits(uplink_spool(e->uplink), bytes))
+    if (!edge_is_federated(e) || spool_admits(uplink_spool(e->uplink), bytes))
         return true;
     uplink_make_room(e->uplink, out);
     return spool_admits(uplink_spool(e->uplink), bytes);
-}
-
-void forward_refused(struct edge *e, const struct alert *a, struct now now)
-{
-    if (is_on(e))
-        standby_note_refused(e, uplink_standby(e->uplink), a, now);
 }
 
 bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
@@ -146,7 +98,7 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
 {
     bool sent;
 
-    if (!is_on(e) || edge_is_alarm(e, a))
+    if (!edge_is_federated(e) || edge_is_alarm(e, a))
         return false;
     sent = is_sent_firing(e, a->fp);
     if (sent == a->firing)
@@ -161,7 +113,7 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
 
 void forward_repeated(struct edge *e, const struct alert *a, struct now now, struct out *out)
 {
-    if (is_on(e))
+    if (edge_is_federated(e))
         spool_confirm(uplink_spool(e->uplink), a->fp, now, out);
 }
 
@@ -169,7 +121,7 @@ bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *
 {
     struct spool_row row;
 
-    if (!is_on(e) || !spool_newest(uplink_spool(e->uplink), a->fp, &row) || !row.firing)
+    if (!edge_is_federated(e) || !spool_newest(uplink_spool(e->uplink), a->fp, &row) || !row.firing)
         return false;
     *ret_suppressed = row.suppressed;
     return true;
@@ -224,9 +176,9 @@ static void tell_missing(struct edge *e, struct now now, struct out *out)
 void forward_start(struct edge *e, const struct engine_start *start, struct now now,
                    struct out *out)
 {
-    if (!is_on(e))
+    if (!edge_is_federated(e))
         return;
-    start_uplink(e, start, now, out);
+    uplink_start(e->uplink, start, now, out);
     tell_missing(e, now, out);
     org_silences_start(e, now, out);
 }
@@ -236,37 +188,28 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
 void forward_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                     struct out *out)
 {
-    if (is_on(e))
+    if (edge_is_federated(e))
         uplink_stored(e->uplink, txn, result, now, out);
 }
 
 bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out)
 {
-    return !is_on(e) || uplink_put_again(e->uplink, bytes_max, out);
+    return !edge_is_federated(e) || uplink_put_again(e->uplink, bytes_max, out);
 }
 
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                        struct out *out)
 {
-    if (!is_on(e))
+    if (!edge_is_federated(e) || !uplink_delivered(e->uplink, d, now, out))
         return false;
-    if (!uplink_delivered(e->uplink, d, now, out))
-        return standby_delivered(e, uplink_standby(e->uplink), d, now, out);
     if (d->status == 200)
         org_silences_take(e, d->body, now, out);
     return true;
 }
 
-bool forward_request(struct edge *e, const struct engine_request *r, struct now now,
-                     struct out *out)
-{
-    return is_on(e) && (standby_link_request(e, r, now, out) ||
-                        standby_request(e, uplink_standby(e->uplink), r, now, out));
-}
-
 /* After a loss, or a backup: they expire in the next step. A source that repeats one of them has it
  * fire anew. */
-static bool end_overruled(struct edge *e, struct now now)
+bool forward_end_overruled(struct edge *e, struct now now)
 {
     bool any = false;
     uint64_t fp;
@@ -282,32 +225,9 @@ static bool end_overruled(struct edge *e, struct now now)
     return any;
 }
 
-int64_t forward_step(struct edge *e, struct now now, struct out *out)
+int64_t forward_run(struct edge *e, struct now now, struct out *out)
 {
-    int64_t wake;
-
-    if (!e->started || !is_on(e))
-        return TIME_NEVER;
     if (uplink_now_settled(e->uplink, now))
         close_orphans(e, now, out);
-    wake = uplink_run(e->uplink, now, out);
-    edge_alarm_uplink(e, now, out);
-    /* After the uplink: a grant that leaves in this step ends it. */
-    wake = min_i64(wake, standby_run(e, uplink_standby(e->uplink), now, out));
-    return end_overruled(e, now) ? now.mono_ms : wake;
-}
-
-void forward_metrics(const struct edge *e, struct metrics *m, struct now now)
-{
-    if (is_on(e))
-        uplink_metrics(e->uplink, m, now);
-    if (is_on(e) && e->config->federation->standby.steps_n > 0)
-        standby_metrics(uplink_standby(e->uplink), m);
-}
-
-uint64_t forward_digest(const struct edge *e)
-{
-    return e->uplink != NULL
-               ? hash_mix(uplink_digest(e->uplink), standby_digest(uplink_standby(e->uplink)))
-               : 0;
+    return uplink_run(e->uplink, now, out);
 }

@@ -1,26 +1,20 @@
-/* Between the edge and its uplink: what the edge sends it, and what it asks. The edge calls these
- * functions whether or not there is a federation; without one (edge->config->federation == NULL)
- * they do nothing and edge->uplink stays NULL.
+/* Forwards alerts to the global tier: turns their transitions into spool rows, and passes the
+ * engine's inputs on to the uplink. Without a federation, these functions do nothing unless their
+ * comment says that they require one.
  *
- * Order of calls: forward_config (first configuration), forward_restore for each row,
- * forward_start, then the rest. In a step that handles any input, forward_step comes last; its
- * return value takes part in the engine's next wake-up. All rows that are put go into the step's
- * one transaction. */
+ * Call forward_config with the first configuration, restore the uplink's rows, and then call
+ * forward_start. All rows that a step writes go into that step's transaction. */
 #pragma once
 
 #include "common/core/alerts/alerts.h"
 #include "common/core/engine/engine.h"
 
 struct edge;
-struct metrics;
 struct out;
 
-/* A new configuration is in edge->config (the first: before forward_restore). */
+/* A new configuration is in edge->config (the first: before any row is restored). */
 void forward_config(struct edge *e, struct now now, struct out *out);
-void forward_free(struct edge *e);
 
-/* A row of the store: true when its kind (≥ EDGE_ROW_NODE) is the uplink's. */
-bool forward_restore(struct edge *e, const struct row_op *row, struct now now);
 void forward_start(struct edge *e, const struct engine_start *start, struct now now,
                    struct out *out);
 
@@ -28,9 +22,6 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
  * some nodes lack. Then the POST is answered 503, its alerts are dispatched here, and the same
  * alerts are offered again when the source repeats them. */
 bool forward_admits(struct edge *e, size_t new_episodes, struct out *out);
-
-/* That was so for this alert, which fires. */
-void forward_refused(struct edge *e, const struct alert *a, struct now now);
 
 /* A transition of a forwarded alert: ALERT_NEW or ALERT_REFIRED opens an episode, ALERT_RESOLVED
  * and ALERT_TIMED_OUT close it (reasons explicit, timeout). a->forwarded is set by the edge after
@@ -57,13 +48,9 @@ bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out); /* as
 /* True when the send was the uplink's. */
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                        struct out *out);
-/* A request under /api/tocsin/v1/: true when it has been (or will be) answered. */
-bool forward_request(struct edge *e, const struct engine_request *r, struct now now,
-                     struct out *out);
 
-/* Whatever is due at the uplink, then of standby. Returns the next wake-up (mono), TIME_NEVER for
- * none. */
-int64_t forward_step(struct edge *e, struct now now, struct out *out);
-
-void forward_metrics(const struct edge *e, struct metrics *m, struct now now);
-uint64_t forward_digest(const struct edge *e);
+/* Sends what is due at the uplink, and returns the next wake-up (mono). Requires a federation. */
+int64_t forward_run(struct edge *e, struct now now, struct out *out);
+/* Makes the alerts that a global node knows to be resolved expire in the next step. Returns whether
+ * there were any. */
+bool forward_end_overruled(struct edge *e, struct now now);

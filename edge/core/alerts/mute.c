@@ -6,8 +6,6 @@
 #include "common/core/mute/silence_row.h"
 #include "edge/core/alerts/suppression.h"
 #include "edge/core/alerts/transitions.h"
-#include "edge/core/api/silences.h"
-#include "edge/core/cluster/inhibit_send.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
@@ -56,7 +54,6 @@ void edge_mute_free(struct edge *e)
         return;
     forget_stale(e->mute);
     forget_late(e->mute);
-    edge_silences_free(e);
     silence_set_free(e->mute->silences);
     inhibit_free(e->mute->inhibit);
     free(e->mute);
@@ -97,8 +94,6 @@ void edge_mute_config(struct edge *e)
         arena_reset(scratch);
     }
     arena_free(scratch);
-    edge_cluster_sources_config(e);
-    edge_suppress_config(e);
 }
 
 void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch)
@@ -109,9 +104,9 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
         return;
     if (!a->firing || a->lapsed) {
         if (drop_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch))
-            edge_cluster_source_ended(e, a->fp);
+            e->hooks->on_source_ended(e, a->fp);
     } else if (put_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch)) {
-        edge_cluster_source_begun(e, a, scratch);
+        e->hooks->on_source_begun(e, a, scratch);
     }
 }
 

@@ -4,7 +4,6 @@
 #include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "edge/core/alerts/mute.h"
-#include "edge/core/cluster/state_sync.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/uplink.h"
 
@@ -19,7 +18,7 @@ static void put(struct edge *e, const struct silence *s, struct now now, struct 
     switch (edge_mute_merge_silence(e, s, now, out, &err)) {
     case SILENCE_MERGED:
         s = silence_set_find(e->mute->silences, s->id);
-        edge_cluster_send_silence(e, s);
+        e->hooks->on_org_silence(e, s);
         OUT_LOG(out, e->options.log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
                 "silence taken from a global node", KV("id", s->id),
                 KV("created_by", s->created_by));

@@ -10,7 +10,6 @@
 #include "common/core/engine/engine.h"
 #include "edge/core/alerts/alert_log.h"
 
-struct alert;
 struct edge;
 struct metrics;
 struct out;

@@ -7,7 +7,6 @@
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
-#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
@@ -59,7 +58,7 @@ static void begin_again(struct edge *e, struct now now, struct out *out)
     groups_touch_all(e->groups);
     edge_mute_touch_all(e, now, out_arena(out));
     edge_import_put_rows(e, out);
-    edge_cluster_put_rows(e, out);
+    e->hooks->on_rows_lost(e, out);
     e->late.rows_lost = false;
 }
 

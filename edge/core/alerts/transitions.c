@@ -5,7 +5,6 @@
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
 #include "edge/core/alerts/suppression.h"
-#include "edge/core/cluster/inhibit_send.h"
 #include "edge/core/node/node.h"
 
 #include <stdlib.h>
@@ -54,25 +53,13 @@ void edge_unrefreshed_begin(struct edge *e, struct now now)
             continue;
         a->overdue = a->overdue || a->until_mono_ms <= now.mono_ms;
         if (a->overdue)
-            edge_cluster_source_ended(e, a->fp);
+            e->hooks->on_source_ended(e, a->fp);
         if (e->started) /* restored alerts already have their grace period */
             alerts_grant_grace(e->alerts, a, a->ends_wall_ms - a->updated_wall_ms, now);
         for (struct group_alert *m = a->groups; m != NULL; m = m->next)
             m->unrefreshed = m->unrefreshed || is_notified_firing(e, m);
     }
     e->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
-    monitors_give_time(&e->monitors, now);
-}
-
-void edge_unrefreshed_look(struct edge *e, struct now now, struct out *out)
-{
-    if (!e->started || now.mono_ms < e->wake_mono_ms ||
-        now.mono_ms - e->wake_mono_ms < EDGE_AWAY_MS)
-        return;
-    OUT_LOG(out, LOG_WARN, "edge",
-            "this process stood still: alerts have time to be repeated before they end",
-            KV("late_ms", now.mono_ms - e->wake_mono_ms));
-    edge_unrefreshed_begin(e, now);
 }
 
 /* The alert has been spoken of, or has timed out: groups that were silent of it are due. */
@@ -81,7 +68,7 @@ static void spoken_of(struct edge *e, struct alert *a, struct now now, struct ar
     if (a->firing && a->overdue) {
         a->overdue = false;
         if (inhibit_has(e->mute->inhibit, INHIBIT_OWN, a->fp))
-            edge_cluster_source_begun(e, a, scratch);
+            e->hooks->on_source_begun(e, a, scratch);
     }
     for (struct group_alert *m = a->groups; m != NULL; m = m->next) {
         m->unrefreshed = m->unrefreshed && !a->firing;
@@ -170,7 +157,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
         if (e->config->federation == NULL || !edge_forwards(e, alert_labels(a, out_arena(out))))
             return;
         if (!admitted) {
-            forward_refused(e, a, now);
+            e->hooks->on_spool_full(e, a, now);
             return;
         }
         durable = forward_on_alert(e, a, change == ALERT_NEW ? ALERT_NEW : ALERT_REFIRED, now, out);

@@ -33,9 +33,5 @@ const struct nflog_entry *edge_last_sent(const struct edge *e, const struct grou
 
 /* The edge is back, and its alerts are in their groups. */
 void edge_unrefreshed_begin(struct edge *e, struct now now);
-void edge_unrefreshed_look(struct edge *e, struct now now, struct out *out); /* first in a step */
 /* Takes out of a new flush what is to wait. Before muting. */
 void edge_unrefreshed_flush(struct edge *e, struct flush *f);
-
-/* A step that comes so late after the time asked for: the machine was suspended. */
-#define EDGE_AWAY_MS MS_PER_MIN

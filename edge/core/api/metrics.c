@@ -5,14 +5,15 @@
 #include "common/base/map.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/am_import.h"
-#include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/missing_peers.h"
 #include "edge/core/health/clocks.h"
+#include "edge/core/health/missing_peers.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/metrics.h"
 
 /* That have series of their own; the others share one without a name. */
 #define GROUP_KEYS_MAX 10000
@@ -213,7 +214,10 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
     snitch_metrics(&e->snitch, &e->config->watch.snitch, m);
     own_metrics(e, m);
     edge_senders_metrics(e, m, now);
-    forward_metrics(e, m, now);
+    if (edge_is_federated(e))
+        uplink_metrics(e->uplink, m, now);
+    if (edge_is_federated(e) && e->config->federation->standby.steps_n > 0)
+        standby_metrics(e->standby, m);
 }
 
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,

@@ -16,9 +16,10 @@
 #include "edge/core/api/overview.h"
 #include "edge/core/api/silences.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/missing_peers.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/ack_links.h"
+#include "edge/core/standby/api.h"
 #include "edge/core/uplink/status.h"
 
 #include <errno.h>
@@ -320,8 +321,7 @@ static void get_status(struct edge *e, const struct engine_request *r, struct no
 
     (void)now;
     edge_cluster_status(e, out_arena(out), &s);
-    if (e->uplink != NULL)
-        uplink_status(e->uplink, out_arena(out), &s);
+    uplink_status(e->uplink, out_arena(out), &s);
     if (str_eq_c(r->path, CONNECT_STATUS_PATH))
         connect_status_reply(r, &s, out);
     else
@@ -406,7 +406,7 @@ static void reply_ready(const struct edge *e, const struct engine_request *r, st
                          expected);
     if (e->stopping)
         reply_text(out, r, 503, "stopping\n");
-    else if (!edge_cluster_ready(e) && cluster_found_nobody(&e->cluster.base))
+    else if (!edge_cluster_ready(e) && edge_cluster_found_nobody(e))
         reply_text(out, r, 200, "OK, looking for peers: notifications wait\n");
     else if (!edge_cluster_ready(e))
         reply_text(out, r, 503,
@@ -458,6 +458,14 @@ static void reply_preflight(struct edge *e, const struct engine_request *r, stru
     cors_reply_preflight(r, e->options.external_url, writes, out);
 }
 
+/* Returns false if the path does not belong to standby. */
+static bool request_standby(struct edge *e, const struct engine_request *r, struct now now,
+                            struct out *out)
+{
+    return edge_is_federated(e) &&
+           (standby_link_request(e, r, now, out) || standby_request(e, e->standby, r, now, out));
+}
+
 void edge_request(struct edge *e, const struct engine_request *r, struct now now, struct out *out)
 {
     if (!e->started) {
@@ -474,7 +482,7 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
                str_starts(r->path, STR("/api/v1/incidents")) ||
                str_starts(r->path, STR(ACT_LINK_FOLDER "/"))) {
         if (!edge_overview_request(e, r, now, out) && !edge_monitors_request(e, r, out) &&
-            !forward_request(e, r, now, out))
+            !request_standby(e, r, now, out))
             out_reply_error(out, r->id, 404, "not_found");
     } else if (str_eq_c(r->path, CONNECT_STATUS_PATH)) {
         get_status(e, r, now, out);

@@ -5,12 +5,11 @@
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/cluster/duty_gossip.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/cluster/inhibit_receive.h"
 #include "edge/core/cluster/inhibit_send.h"
-#include "edge/core/cluster/missing_peers.h"
 #include "edge/core/cluster/state_sync.h"
 #include "edge/core/cluster/turns_gossip.h"
-#include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
@@ -54,10 +53,10 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
         edge_cluster_sources_gone(e, ev->peer.name, out);
         break;
     case GOSSIP_MESSAGE:
-        edge_cluster_take_message(e, ev->bytes, out);
+        gossip_parts_receive_message(e, ev->bytes, out);
         break;
     case GOSSIP_STATE:
-        edge_cluster_take_state(e, ev->bytes, out);
+        gossip_parts_receive_state(e, ev->bytes, out);
         break;
     case GOSSIP_UNDELIVERED:
         edge_cluster_undelivered(e, ev->bytes);
@@ -142,11 +141,7 @@ int64_t edge_cluster_end(struct edge *e, struct out *out)
 
     if (m->base.gossip == NULL)
         return TIME_NEVER;
-    edge_cluster_send_turns(e);
-    edge_cluster_send_duty(e);
-    wake = min_i64(edge_cluster_send_bulk(e), turns_next_ms(m->turns));
-    wake = min_i64(wake, edge_monitors_send(e));
-    wake = min_i64(wake, edge_cluster_send_sources(e, out));
+    wake = gossip_parts_send(e, out);
     take_events(e, out); /* of what the rest of the step has sent */
     edge_cluster_log_left_out(e, out);
     return min_i64(wake, cluster_end(&m->base, out));
@@ -154,8 +149,10 @@ int64_t edge_cluster_end(struct edge *e, struct out *out)
 
 /* ---- life ---- */
 
-void edge_cluster_init(struct edge *e)
+void edge_cluster_init(struct edge *e, const struct gossip_part_type *parts, size_t parts_n)
 {
+    e->cluster.parts = parts;
+    e->cluster.parts_n = parts_n;
     if (e->options.cluster.name.n > 0)
         e->cluster.turns = turns_new(e->options.peer_timeout_ms);
 }
@@ -200,9 +197,36 @@ bool edge_cluster_ready(const struct edge *e)
     return cluster_settled(&e->cluster.base);
 }
 
+bool edge_cluster_found_nobody(const struct edge *e)
+{
+    return cluster_found_nobody(&e->cluster.base);
+}
+
+size_t edge_cluster_position(const struct edge *e)
+{
+    return e->cluster.base.gossip != NULL ? gossip_position(e->cluster.base.gossip) : 0;
+}
+
 size_t edge_cluster_ours(const struct edge *e)
 {
     return e->cluster.base.gossip != NULL ? gossip_present_ours(e->cluster.base.gossip) : 1;
+}
+
+size_t edge_peers_expected(const struct edge *e)
+{
+    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
+
+    return f != NULL ? f->peers.expected : 0;
+}
+
+size_t edge_peers_missing(const struct edge *e)
+{
+    size_t expected = edge_peers_expected(e), here;
+
+    if (expected == 0) /* most steps need not count */
+        return 0;
+    here = edge_cluster_ours(e);
+    return expected > here ? expected - here : 0;
 }
 
 void edge_cluster_expect(struct edge *e, size_t ours)

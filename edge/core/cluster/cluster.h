@@ -19,6 +19,7 @@ struct api_status;
 struct arena;
 struct edge;
 struct edge_sources;
+struct gossip_part_type;
 struct metrics;
 struct out;
 struct turns;
@@ -48,7 +49,9 @@ struct said_turn {
 };
 
 struct edge_cluster {
-    struct cluster base;          /* its gossip is NULL before the start, and without a cluster */
+    struct cluster base; /* its gossip is NULL before the start, and without a cluster */
+    const struct gossip_part_type *parts;
+    size_t parts_n;
     struct turns *turns;          /* NULL without a cluster */
     struct edge_sources *sources; /* edge_sources.h; NULL without a cluster, or when not shared */
     struct {                      /* of this step: what we announce of our attempts, in order */
@@ -86,7 +89,8 @@ struct edge_cluster {
     } count;
 };
 
-void edge_cluster_init(struct edge *e); /* before the notifier is made */
+/* Call this before the notifier is created. `parts` must outlive the edge. */
+void edge_cluster_init(struct edge *e, const struct gossip_part_type *parts, size_t parts_n);
 void edge_cluster_start(struct edge *e, struct now now, struct out *out); /* with ENGINE_START */
 void edge_cluster_put_rows(struct edge *e, struct out *out);              /* every row again */
 void edge_cluster_free(struct edge *e);
@@ -100,7 +104,13 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
 
 /* Whether it is known who is there; before, nobody is notified. True without a cluster. */
 bool edge_cluster_ready(const struct edge *e);
-size_t edge_cluster_ours(const struct edge *e); /* edges present, this one included */
+/* Returns whether the search for peers has found none so far. */
+bool edge_cluster_found_nobody(const struct edge *e);
+/* Returns this edge's position among the members of the cluster, or 0 without a cluster. */
+size_t edge_cluster_position(const struct edge *e);
+size_t edge_cluster_ours(const struct edge *e);   /* edges present, this one included */
+size_t edge_peers_expected(const struct edge *e); /* 0: the file does not say */
+size_t edge_peers_missing(const struct edge *e);
 /* So many of them are waited for until it has settled; 0: any number. */
 void edge_cluster_expect(struct edge *e, size_t ours);
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret);

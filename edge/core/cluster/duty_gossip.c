@@ -4,10 +4,12 @@
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/standby.h"
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
+
+#include <errno.h>
 
 /* The message: docs/formats/gossip.md. */
 enum {
@@ -28,8 +30,7 @@ static struct edge_duty *duty_of(const struct edge *e)
 {
     const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
 
-    return e->cluster.base.gossip != NULL && f != NULL && e->uplink != NULL ? uplink_duty(e->uplink)
-                                                                            : NULL;
+    return e->cluster.base.gossip != NULL && f != NULL ? uplink_duty(e->uplink) : NULL;
 }
 
 static struct str site_of(const struct edge *e)
@@ -39,7 +40,7 @@ static struct str site_of(const struct edge *e)
 
 /* ---- what we say ---- */
 
-void edge_cluster_send_duty(struct edge *e)
+int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out UNUSED)
 {
     struct edge_cluster *m = &e->cluster;
     struct edge_duty *d = duty_of(e);
@@ -47,10 +48,10 @@ void edge_cluster_send_duty(struct edge *e)
     struct buf data CLEARED = BUF_EMPTY;
 
     if (d == NULL || !d->news || m->base.leaving)
-        return;
+        return TIME_NEVER;
     d->news = false;
-    if (!edge_duty_message(d, m->base.now.mono_ms, &w))
-        return;
+    if (!edge_duty_message(d, now.mono_ms, &w))
+        return TIME_NEVER;
     pb_put_bytes(&data, SAID_PEER, gossip_self(m->base.gossip)->name);
     pb_put_u64(&data, SAID_SEQ, ++m->said_seq);
     pb_put_bytes(&data, SAID_SITE, site_of(e));
@@ -62,6 +63,7 @@ void edge_cluster_send_duty(struct edge *e)
     (void)cluster_send_all(&m->base, STR(PART_DUTY),
                            buf_str(&data)); /* the next heartbeat says it again */
     m->duty.said++;
+    return TIME_NEVER;
 }
 
 /* ---- what we hear ---- */
@@ -136,7 +138,7 @@ static bool is_alive(const struct edge_cluster *m, struct str peer)
     return g != NULL && g->ours && !g->self && g->state == GOSSIP_ALIVE;
 }
 
-void edge_cluster_take_duty(struct edge *e, struct str data)
+int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
     struct edge_cluster *m = &e->cluster;
     struct edge_duty *d = duty_of(e);
@@ -144,25 +146,24 @@ void edge_cluster_take_duty(struct edge *e, struct str data)
     struct heard_duty h;
     struct err err;
 
-    if (read_duty(data, &h, &err) < 0) {
-        m->count.bad_parts++;
-        return;
-    }
+    if (read_duty(in->part.data, &h, &err) < 0)
+        return -EINVAL;
     if (d == NULL || !str_eq(h.site, site_of(e)) || !str_eq(h.group, e->options.group) ||
-        !is_alive(m, h.peer) || !is_newer(&m->duty, h.peer, h.seq, m->base.now.mono_ms)) {
+        !is_alive(m, h.peer) || !is_newer(&m->duty, h.peer, h.seq, in->now.mono_ms)) {
         m->duty.ignored++;
-        return;
+        return 0;
     }
     memcpy(w.edge, h.edge.p, h.edge.n);
     memcpy(w.node, h.node.p, h.node.n);
     w.left_ms = h.left_ms < MS_PER_H ? (int64_t)h.left_ms : MS_PER_H; /* more than any term */
     w.granting = h.granting != 0;
-    edge_duty_take(d, &w, m->base.now.mono_ms);
+    edge_duty_take(d, &w, in->now.mono_ms);
     if (strcmp(d->granter, w.edge) == 0) {
         memcpy(m->duty.granter, h.peer.p, h.peer.n);
         m->duty.granter_n = h.peer.n;
     }
     m->duty.heard++;
+    return 0;
 }
 
 /* ---- who is there ---- */
@@ -221,7 +222,6 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
         d->news = true; /* somebody may have joined */
     }
     listen(e, d);
-    d->others_page = standby_is_shared(e, uplink_standby(e->uplink));
     edge_duty_check_granter(d, is_alive(m, (struct str){m->duty.granter, m->duty.granter_n}),
                             m->base.now.mono_ms);
     if (d->splits > m->duty.splits_logged) {

@@ -18,8 +18,6 @@
 #include "common/core/model/labels.h"
 #include "edge/core/node/node.h"
 
-struct edge;
-
 #define SOURCES_LEASE_MS (90 * MS_PER_S)
 #define SOURCES_RENEW_MS (10 * MS_PER_S) /* between messages without changes */
 #define SOURCES_CONFIRM_MS MS_PER_S      /* after a change: a packet may have been lost */

@@ -2,6 +2,7 @@
 #include "edge/core/cluster/inhibit_receive.h"
 
 #include "edge/core/alerts/mute.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/cluster/inhibit_codec.h"
 #include "edge/core/cluster/inhibit_internal.h"
 #include "edge/core/cluster/inhibit_send.h"
@@ -312,20 +313,20 @@ static void hear(struct edge *e, struct source_origin *o, const struct sources_m
         hear_whole(e, o, m, out);
 }
 
-void edge_cluster_take_sources(struct edge *e, struct str data, struct out *out)
+int edge_cluster_take_sources(struct edge *e, const struct received_part *in, struct out *out)
 {
     struct edge_sources *s = e->cluster.sources;
     struct source_origin *o;
     struct sources_message m;
     struct arena *a;
     struct err err;
+    int r;
 
     if (s == NULL)
-        return;
+        return 0;
     a = arena_new(0);
-    if (sources_message_read(data, a, &m, &err) < 0) {
-        e->cluster.count.bad_parts++;
-    } else {
+    r = sources_message_read(in->part.data, a, &m, &err);
+    if (r >= 0) {
         o = origin_of(e, m.peer);
         if (o == NULL)
             s->count.ignored++;
@@ -333,6 +334,7 @@ void edge_cluster_take_sources(struct edge *e, struct str data, struct out *out)
             hear(e, o, &m, out);
     }
     arena_free(a);
+    return r;
 }
 
 /* ---- time, configurations ---- */

@@ -206,17 +206,16 @@ static int64_t next_word(const struct edge_sources *s)
     return has_news(s) ? min_i64(s->renew_ms, s->say_ms) : s->renew_ms;
 }
 
-int64_t edge_cluster_send_sources(struct edge *e, struct out *out)
+int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *out)
 {
     struct edge_sources *s = e->cluster.sources;
-    int64_t now = e->cluster.base.now.mono_ms;
 
     if (s == NULL || e->cluster.base.leaving)
         return TIME_NEVER;
-    if (now >= s->renew_ms && s->full)
+    if (now.mono_ms >= s->renew_ms && s->full)
         look(e);
     log_unsent(s, out);
-    if (now >= next_word(s))
+    if (now.mono_ms >= next_word(s))
         say(e);
     return min_i64(next_word(s), s->lease_ms);
 }

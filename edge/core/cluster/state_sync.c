@@ -6,12 +6,8 @@
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/am_records.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/duty_gossip.h"
-#include "edge/core/cluster/inhibit_receive.h"
-#include "edge/core/cluster/turns_gossip.h"
-#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/gossip.h"
 
 #include <errno.h>
 
@@ -73,17 +69,22 @@ static void put_bulk(struct edge_cluster *m, enum cluster_channel c, struct str 
         m->bulk[c].at_mono_ms = m->base.now.mono_ms + BULK_MS;
 }
 
-int64_t edge_cluster_send_bulk(struct edge *e)
+/* Sends the collected records when their time has come. Returns the next wake-up (mono). */
+static int64_t send_bulk(struct edge_cluster *m, enum cluster_channel c, struct now now)
 {
-    struct edge_cluster *m = &e->cluster;
-    int64_t next = TIME_NEVER;
+    if (m->bulk[c].at_mono_ms <= now.mono_ms)
+        flush_bulk(m, c);
+    return m->bulk[c].at_mono_ms;
+}
 
-    for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
-        if (m->bulk[c].at_mono_ms <= m->base.now.mono_ms)
-            flush_bulk(m, c);
-        next = min_i64(next, m->bulk[c].at_mono_ms);
-    }
-    return next;
+int64_t edge_cluster_send_bulk_silences(struct edge *e, struct now now, struct out *out UNUSED)
+{
+    return send_bulk(&e->cluster, CLUSTER_SILENCES, now);
+}
+
+int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out *out UNUSED)
+{
+    return send_bulk(&e->cluster, CLUSTER_NFLOG, now);
 }
 
 /* data: one record. */
@@ -336,15 +337,14 @@ static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_
     m->count.passed_on[c] += broadcast(m, c, scope, buf_str(&name), data);
 }
 
-/* How records come. What a whole state brings is passed on, record by record: after a partition the
+/* What a whole state brings is passed on, record by record: after a partition the
  * two that meet first may be the only ones to do so for minutes. Not by a newcomer, to whom all is
  * news. */
-enum coming { BY_MESSAGE, BY_STATE };
-
-static void take_records(struct edge *e, enum cluster_channel c, const struct part *p,
-                         enum coming coming, struct out *out)
+static void take_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
+                         struct out *out)
 {
-    bool tells_on = coming == BY_STATE && edge_cluster_ready(e);
+    const struct part *p = &in->part;
+    bool tells_on = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
     struct arena *scratch = arena_new(0), *ids = arena_new(256);
     struct str id = STR_EMPTY; /* of the only record */
@@ -372,10 +372,22 @@ static void take_records(struct edge *e, enum cluster_channel c, const struct pa
         if (t.result == IMPORT_TAKEN && tells_on)
             tell(&e->cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
     }
-    if (news > 0 && coming == BY_MESSAGE)
+    if (news > 0 && !in->in_full_state)
         pass_on(&e->cluster, c, scope, id, p->data);
     arena_free(ids);
     arena_free(scratch);
+}
+
+int edge_cluster_take_silences(struct edge *e, const struct received_part *in, struct out *out)
+{
+    take_records(e, CLUSTER_SILENCES, in, out);
+    return 0;
+}
+
+int edge_cluster_take_nflog(struct edge *e, const struct received_part *in, struct out *out)
+{
+    take_records(e, CLUSTER_NFLOG, in, out);
+    return 0;
 }
 
 /* CLUSTER_CHANNELS for one that is not known. */
@@ -395,57 +407,4 @@ void edge_cluster_undelivered(struct edge *e, struct str bytes)
 
     if (part_read(bytes, &p, &err) == 0 && channel_of(p.key) < CLUSTER_CHANNELS)
         e->cluster.count.long_failed[channel_of(p.key)]++;
-}
-
-static void take_part(struct edge *e, const struct part *p, enum coming coming, struct out *out)
-{
-    enum cluster_channel c = channel_of(p->key);
-
-    if (str_eq_c(p->key, PART_TURNS))
-        edge_cluster_take_turns(e, p->data, out);
-    else if (str_eq_c(p->key, PART_DUTY))
-        edge_cluster_take_duty(e, p->data);
-    else if (str_eq_c(p->key, PART_STANDBY))
-        edge_cluster_take_standby(e, p->data, out);
-    else if (str_eq_c(p->key, PART_SOURCES))
-        edge_cluster_take_sources(e, p->data, out);
-    else if (str_eq_c(p->key, PART_HEARTBEATS))
-        edge_monitors_take(e, p->data);
-    else if (c == CLUSTER_CHANNELS)
-        e->cluster.count.unknown_parts++;
-    else
-        take_records(e, c, p, coming, out);
-}
-
-static void bad_part(struct edge *e, const struct err *err, struct out *out)
-{
-    uint64_t n = ++e->cluster.count.bad_parts;
-
-    if ((n & (n - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "cluster", "a message of a peer cannot be read",
-                KV("err", (const char *)err->text), KV("times", n));
-}
-
-void edge_cluster_take_message(struct edge *e, struct str bytes, struct out *out)
-{
-    struct part p;
-    struct err err;
-
-    if (part_read(bytes, &p, &err) < 0)
-        bad_part(e, &err, out);
-    else
-        take_part(e, &p, BY_MESSAGE, out);
-}
-
-void edge_cluster_take_state(struct edge *e, struct str bytes, struct out *out)
-{
-    struct full_state f;
-    struct part p;
-    struct err err;
-
-    full_state_begin(&f, bytes);
-    while (full_state_next(&f, &p))
-        take_part(e, &p, BY_STATE, out);
-    if (full_state_result(&f, &err) < 0)
-        bad_part(e, &err, out);
 }

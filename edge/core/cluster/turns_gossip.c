@@ -5,7 +5,10 @@
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
+
+#include <errno.h>
 
 /* The message: docs/formats/gossip.md. */
 enum { SAID_PEER = 1, SAID_SEQ = 2, FIELD_EVENT = 3, SAID_GROUPS = 4 };
@@ -80,9 +83,8 @@ static size_t last_words(const struct edge_cluster *m, enum turn_event event, ui
     return n;
 }
 
-void edge_cluster_send_turns(struct edge *e)
+static void send_announcements(struct edge_cluster *m)
 {
-    struct edge_cluster *m = &e->cluster;
     uint64_t *groups;
 
     if (m->said.n == 0)
@@ -97,6 +99,14 @@ void edge_cluster_send_turns(struct edge *e)
     }
     m->said.n = 0;
     free(groups);
+}
+
+int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct out *out UNUSED)
+{
+    struct edge_cluster *m = &e->cluster;
+
+    send_announcements(m);
+    return turns_next_ms(m->turns);
 }
 
 /* ---- Alertmanagers before us ---- */
@@ -181,18 +191,16 @@ static uint64_t group_at(struct str groups, size_t at)
     return v;
 }
 
-void edge_cluster_take_turns(struct edge *e, struct str data, struct out *out)
+int edge_cluster_take_turns(struct edge *e, const struct received_part *in, struct out *out)
 {
     struct edge_cluster *m = &e->cluster;
     struct heard_turns h;
     struct err err;
 
-    if (read_turns(data, &h, &err) < 0 || h.groups.n % GROUP_BYTES != 0) {
-        m->count.bad_parts++;
-        return;
-    }
+    if (read_turns(in->part.data, &h, &err) < 0 || h.groups.n % GROUP_BYTES != 0)
+        return -EINVAL;
     if (h.event == 0 || h.event > TURN_EVENTS) /* of a later version */
-        return;
+        return 0;
     for (size_t at = 0; at < h.groups.n; at += GROUP_BYTES) {
         uint64_t group = group_at(h.groups, at);
 
@@ -205,6 +213,7 @@ void edge_cluster_take_turns(struct edge *e, struct str data, struct out *out)
         else
             m->waits_changed = true;
     }
+    return 0;
 }
 
 /* ---- peers ---- */

@@ -1,6 +1,7 @@
 #include "edge/core/health/alarms.h"
 
 #include "common/base/text/time_text.h"
+#include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/events.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
@@ -11,48 +12,6 @@
 #define ALARM_ENDS_MS (365 * MS_PER_DAY) /* an alarm of ours ends when we say so */
 #define ALARM_SETTLE_MS (60 * MS_PER_S)
 #define ALARM_LABELS_MAX 6
-
-enum {
-    ALARM_UPLINK_DOWN,
-    ALARM_SPOOL_FULL,
-    ALARM_STORE_FAILING,
-    ALARM_PEERS_MISSING,
-    ALARM_CLOCK,
-    ALARM_RECEIVER,
-    ALARM_WEB_CONFIG,
-    ALARM_ALERTS_REJECTED,
-    ALARM_CERTIFICATE
-};
-
-static const struct {
-    struct str alertname, severity, summary;
-    bool of_site;     /* no label node */
-    struct str about; /* the label that names its subject; empty: it has none, or several */
-} alarms[] = {
-    [ALARM_UPLINK_DOWN] = {STR_INIT("TocsinUplinkDown"), STR_INIT("critical"),
-                           STR_INIT("No global node, or not the one that pages for this site, "
-                                    "takes critical alerts from here: they are notified at this "
-                                    "site, and perhaps nobody escalates them.")},
-    [ALARM_SPOOL_FULL] = {STR_INIT("TocsinSpoolFull"), STR_INIT("critical"),
-                          STR_INIT("The spool is full: new critical alerts are notified here "
-                                   "only.")},
-    [ALARM_STORE_FAILING] = {STR_INIT("TocsinStoreFailing"), STR_INIT("critical"),
-                             STR_INIT("The store fails: alerts are notified and forwarded from "
-                                      "memory and would not survive a restart.")},
-    [ALARM_PEERS_MISSING] = {STR_INIT("TocsinPeersMissing"), STR_INIT("warning"), STR_INIT(""),
-                             true},
-    [ALARM_CLOCK] = {STR_INIT("TocsinClockWrong"), STR_INIT("warning"), STR_INIT(""), true,
-                     STR_INIT("clock")},
-    [ALARM_RECEIVER] = {STR_INIT("TocsinReceiverFailing"), STR_INIT("warning"), STR_INIT(""), false,
-                        STR_INIT("receiver")},
-    [ALARM_WEB_CONFIG] = {STR_INIT("TocsinWebConfigRejected"), STR_INIT("warning"),
-                          STR_INIT("The new --web.config.file would turn off authentication, so "
-                                   "the previous file and its users stay active. Keep at least "
-                                   "one user, or restart the edge to apply the change.")},
-    [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
-                               STR_INIT("No sender's alerts are being rejected.")},
-    [ALARM_CERTIFICATE] = {STR_INIT("TocsinCertificateExpiring"), STR_INIT(""), STR_INIT("")},
-};
 
 /* Nearest last: the last one that holds is raised. */
 static const struct band {
@@ -72,39 +31,20 @@ static struct labels alarm_labels(const struct edge *e, unsigned which, struct s
     struct label *v = ARENA_ARRAY(arena, struct label, ALARM_LABELS_MAX);
     size_t n = 0;
 
-    v[n++] = (struct label){STR("alertname"), alarms[which].alertname};
-    if (!alarms[which].of_site)
+    v[n++] = (struct label){STR("alertname"), alarm_kinds[which].alertname};
+    if (!alarm_kinds[which].of_site)
         v[n++] = (struct label){STR("node"), e->options.node};
-    v[n++] =
-        (struct label){STR("severity"), band != NULL ? band->severity : alarms[which].severity};
+    v[n++] = (struct label){STR("severity"),
+                            band != NULL ? band->severity : alarm_kinds[which].severity};
     if (f != NULL)
         v[n++] = (struct label){STR("site"), f->site};
-    if (alarms[which].about.n > 0)
-        v[n++] = (struct label){alarms[which].about, what};
+    if (alarm_kinds[which].about.n > 0)
+        v[n++] = (struct label){alarm_kinds[which].about, what};
     if (band != NULL) {
         v[n++] = (struct label){STR("what"), what};
         v[n++] = (struct label){STR("within"), band->within};
     }
     return (struct labels){.v = v, .n = labels_sort(v, n)};
-}
-
-static bool is_alarm_of(const struct edge *e, const struct federation_config *f,
-                        const struct alert *a)
-{
-    struct str alertname = alert_label(a, STR("alertname")), node = alert_label(a, STR("node"));
-
-    if (!str_eq(alert_label(a, STR("site")), f != NULL ? f->site : STR_EMPTY))
-        return false;
-    for (size_t i = 0; i < ARRAY_SIZE(alarms); i++) {
-        if (str_eq(alertname, alarms[i].alertname))
-            return str_eq(node, alarms[i].of_site ? STR_EMPTY : e->options.node);
-    }
-    return false;
-}
-
-bool edge_is_alarm(const struct edge *e, const struct alert *a)
-{
-    return is_alarm_of(e, e->config->federation, a);
 }
 
 void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
@@ -159,8 +99,8 @@ static bool is_raised(const struct alert *a)
     struct str alertname = alert_label(a, STR("alertname"));
     bool named = false;
 
-    for (size_t i = 0; i < ARRAY_SIZE(alarms) && !named; i++)
-        named = str_eq(alertname, alarms[i].alertname);
+    for (size_t i = 0; i < ALARM_KINDS && !named; i++)
+        named = str_eq(alertname, alarm_kinds[i].alertname);
     return named && edge_alarm_is_own(a);
 }
 
@@ -171,7 +111,7 @@ void edge_alarms_follow(struct edge *e, const struct federation_config *f, struc
 
     for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
-        if (is_raised(a) && !is_alarm_of(e, f, a))
+        if (is_raised(a) && !edge_is_alarm_of(e, f, a))
             edge_raise(e, labels_copy(arena, alert_labels(a, arena)),
                        STR("This edge, or its site, has another name now."), false, now, out);
     }
@@ -185,7 +125,7 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
 {
     struct arena *a = out_arena(out);
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, a);
-    struct str summary = alarms[which].summary, why = STR_EMPTY;
+    struct str summary = alarm_kinds[which].summary, why = STR_EMPTY;
 
     if (wanted == fires(e, labels))
         return;
@@ -252,7 +192,8 @@ static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_
     size_t found_n = 0;
 
     *ret_n = 0;
-    if (!alerts_with_label(e->alerts, STR("alertname"), alarms[which].alertname, &found, &found_n))
+    if (!alerts_with_label(e->alerts, STR("alertname"), alarm_kinds[which].alertname, &found,
+                           &found_n))
         return NULL;
     ret = ARENA_ARRAY(a, struct labels, found_n);
     for (size_t i = 0; i < found_n; i++) {
@@ -362,7 +303,8 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, out_arena(out));
 
     if (firing != fires(e, labels))
-        edge_raise(e, labels, summary.n > 0 ? summary : alarms[which].summary, firing, now, out);
+        edge_raise(e, labels, summary.n > 0 ? summary : alarm_kinds[which].summary, firing, now,
+                   out);
 }
 
 void edge_alarm_health(struct edge *e, struct now now, struct out *out)

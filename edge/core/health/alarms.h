@@ -31,9 +31,6 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
                       bool admitted, struct now now, struct out *out);
 bool edge_alarm_is_own(const struct alert *a); /* it fires, and no source has said so */
 
-/* Its labels are those of an alarm of this node, or of its site. */
-bool edge_is_alarm(const struct edge *e, const struct alert *a);
-
 /* Ends those that no alarm would have the labels of by this federation file (NULL: none). At the
  * start, and before such a file is taken. */
 void edge_alarms_follow(struct edge *e, const struct federation_config *f, struct now now,

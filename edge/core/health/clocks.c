@@ -23,14 +23,13 @@ static void correct(struct edge *e, int64_t by_ms)
     e->clock_corrected_ms += by_ms;
     if (llabs(e->clock_corrected_ms) < AGREE_MS) /* this machine's clock is right again */
         e->clock_corrected_ms = 0;
-    if (e->uplink != NULL)
-        uplink_clock_corrected(e->uplink, e->clock_corrected_ms);
+    uplink_clock_corrected(e->uplink, e->clock_corrected_ms);
 }
 
 /* The clocks of the global nodes, relative to our corrected time. */
 static size_t global_clocks(const struct edge *e, struct now now, struct uplink_clock *ret)
 {
-    size_t n = e->uplink != NULL ? uplink_clocks(e->uplink, now, ret) : 0;
+    size_t n = uplink_clocks(e->uplink, now, ret);
 
     for (size_t i = 0; i < n; i++)
         ret[i].ahead_ms -= e->clock_corrected_ms;
@@ -71,7 +70,7 @@ struct now edge_clock_now(struct edge *e, struct now machine)
     struct now now = machine;
 
     e->wall_offset_ms = offset_ms;
-    if (stepped && e->uplink != NULL) {
+    if (stepped) {
         struct uplink_clock v[UPLINK_GLOBALS_MAX];
 
         uplink_clock_set(e->uplink, step_ms);

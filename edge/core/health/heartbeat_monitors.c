@@ -4,6 +4,7 @@
 #include "common/core/gossip/wire/parts.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/transitions.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -162,26 +163,24 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 
 /* ---- the cluster ---- */
 
-int64_t edge_monitors_send(struct edge *e)
+int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    struct cluster *c = &e->cluster.base;
     struct buf data;
 
-    if (c->leaving)
+    if (!gossip_parts_can_send(e))
         return TIME_NEVER;
     buf_init(&data, 0);
-    if (monitors_say(&e->monitors, site_of(e), c->now, &data))
-        (void)cluster_send_all(c, STR(PART_HEARTBEATS), buf_str(&data)); /* said again soon */
+    if (monitors_say(&e->monitors, site_of(e), now, &data))
+        gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data)); /* said again soon */
     buf_clear(&data);
     return e->monitors.say_mono_ms;
 }
 
-void edge_monitors_take(struct edge *e, struct str data)
+int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
     struct err err;
 
-    if (monitors_take(&e->monitors, site_of(e), data, e->cluster.base.now, &err) < 0)
-        e->cluster.count.bad_parts++;
+    return monitors_take(&e->monitors, site_of(e), in->part.data, in->now, &err);
 }
 
 /* ---- who asks ---- */

@@ -12,6 +12,7 @@
 
 struct edge;
 struct out;
+struct received_part;
 
 /* A new configuration is in e->config, and alerts are in their groups. */
 void edge_monitors_config(struct edge *e, struct now now, struct out *out);
@@ -21,8 +22,9 @@ void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
 /* In every step, before the uplink. Returns the next wake-up (mono). */
 int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out);
 
-int64_t edge_monitors_send(struct edge *e); /* at the end of a step; the next wake-up */
-void edge_monitors_take(struct edge *e, struct str data);
-
 /* GET /api/tocsin/v1/heartbeats; false when that is not the path. */
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out);
+
+/* The functions of this module's row in the table of gossip parts. */
+int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out);
+int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out);

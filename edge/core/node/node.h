@@ -12,20 +12,20 @@
 #include "common/core/engine/engine.h"
 #include "common/core/engine/store_queue.h"
 #include "common/core/group/groups.h"
-#include "common/core/group/groups_internal.h"
 #include "common/core/model/link_rate_limit.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "common/core/notify/nflog.h"
 #include "common/core/notify/notifier.h"
-#include "common/core/notify/notifier_internal.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/events.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/missing_peers.h"
-#include "edge/core/edge.h"
+#include "edge/core/config/config.h"
+#include "edge/core/health/missing_peers.h"
+#include "edge/core/node/options.h"
 #include "edge/core/node/rows.h"
 
 struct alert_limit;
@@ -36,6 +36,7 @@ struct edge_suppress;
 struct nflog;
 struct overviews;
 struct secret_files;
+struct standby;
 struct uplink;
 
 /* What the store is behind with, or has refused: edge_late.c's own. */
@@ -79,8 +80,10 @@ struct edge {
     struct overview_alerts shown;
     struct overviews *overviews;
     struct edge_events events;
-    uint64_t configs;      /* taken so far */
-    struct uplink *uplink; /* forward.h's own; NULL without a federation */
+    uint64_t configs; /* taken so far */
+    struct uplink *uplink;
+    struct standby *standby;
+    const struct alert_hooks *hooks;
     struct edge_import import;
     struct edge_cluster cluster;
     struct edge_peers peers;
@@ -118,4 +121,9 @@ struct edge {
 static inline struct edge *edge_of(struct engine *e)
 {
     return CONTAINER_OF(e, struct edge, engine);
+}
+
+static inline bool edge_is_federated(const struct edge *e)
+{
+    return e->config != NULL && e->config->federation != NULL;
 }

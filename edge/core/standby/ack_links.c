@@ -9,7 +9,6 @@
 #include "edge/core/node/node.h"
 #include "edge/core/standby/api.h"
 #include "edge/core/standby/standby_internal.h"
-#include "edge/core/uplink/uplink.h"
 
 #define INCIDENTS "/api/v1/incidents/"
 
@@ -33,8 +32,8 @@ struct str standby_link(const struct edge *e, const struct edge_config *c,
 {
     const struct federation_config *f = c->federation;
     struct str base = f->web_url.n > 0 ? f->web_url : e->options.external_url;
-    struct str key = act_link_key(a, str_from(uplink_standby(e->uplink)->key), incident,
-                                  reader(&f->standby, to), now);
+    struct str key =
+        act_link_key(a, str_from(e->standby->key), incident, reader(&f->standby, to), now);
 
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/incidents/" STR_FMT, STR_ARG(base), STR_ARG(incident));
@@ -113,7 +112,7 @@ bool standby_link_request(struct edge *e, const struct engine_request *r, struct
     if (page != NULL && str_eq_c(r->method, "GET"))
         web_asset_reply(page, r, out);
     else if (act_link_path(path, STR(INCIDENTS)))
-        act(e, uplink_standby(e->uplink), r, path, now, out);
+        act(e, e->standby, r, path, now, out);
     else
         return false;
     return true;

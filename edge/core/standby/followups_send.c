@@ -2,7 +2,6 @@
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
-#include "edge/core/uplink/uplink.h"
 
 #define COMPONENT "standby"
 #define ANSWER_MS (30 * MS_PER_S) /* without a `timeout` of the receiver */
@@ -114,7 +113,7 @@ static void try_send(struct edge *e, struct standby_told *t, struct told_page *p
 
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out)
 {
-    struct standby *s = uplink_standby(e->uplink);
+    struct standby *s = e->standby;
     int64_t wake = TIME_NEVER;
     struct heap_node *n;
     struct attempt *a;

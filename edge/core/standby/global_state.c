@@ -264,7 +264,8 @@ static int64_t ahead_ms(const struct edge *e, struct now now)
 
     for (size_t i = 0; i < n; i++) {
         if (str_eq_c(clocks[i].name, uplink_duty(e->uplink)->granted))
-            return clocks[i].ahead_ms + clocks[i].corrected_ms - e->clock_corrected_ms;
+            return clocks[i].ahead_ms + clocks[i].corrected_ms -
+                   uplink_clock_correction_ms(e->uplink);
     }
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/gossip/wire/parts.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/deferred_alerts.h"
@@ -16,6 +17,8 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
+
+#include <errno.h>
 
 #define TELL_TIMES 2
 #define TELL_AGAIN_MS MS_PER_S
@@ -70,10 +73,10 @@ static void send_sealed(struct edge *e, const struct standby *s, struct str text
         standby_seal(s, text, seal);
     buf_add_str(&b, str_from(seal));
     buf_add_str(&b, text);
-    (void)cluster_send_all(&e->cluster.base, STR(PART_STANDBY), buf_str(&b));
+    gossip_parts_send_to_all(e, STR(PART_STANDBY), buf_str(&b));
 }
 
-int64_t edge_cluster_send_standby(struct edge *e, struct standby *s, struct now now)
+int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
 {
     struct json_writer w;
     struct buf b;
@@ -82,7 +85,7 @@ int64_t edge_cluster_send_standby(struct edge *e, struct standby *s, struct now 
     bool asks, pause = d->asks_pause;
 
     d->asks_pause = false; /* unheard it is no worse than unasked */
-    if (e->cluster.base.gossip == NULL || e->cluster.base.leaving)
+    if (!gossip_parts_can_send(e))
         return TIME_NEVER;
     note_peers(e, s);
     /* Whoever was down for a moment has missed something, and nobody else has noticed. */
@@ -108,14 +111,14 @@ int64_t edge_cluster_send_standby(struct edge *e, struct standby *s, struct now 
 /* sealed: by the site's key. Without one the edges page in turns as well, but nobody's word keeps a
  * person from being paged. */
 static void take_record(struct edge *e, struct standby *s, struct json_object *o, bool sealed,
-                        struct out *out)
+                        struct now now, struct out *out)
 {
     struct standby_incident *i;
     struct standby_record r;
     struct str title;
     bool news, ended;
 
-    if (standby_read(o, e->cluster.base.now, &r, &title, NULL) < 0) {
+    if (standby_read(o, now, &r, &title, NULL) < 0) {
         s->count.records_bad++;
         return;
     }
@@ -131,11 +134,11 @@ static void take_record(struct edge *e, struct standby *s, struct json_object *o
         if (r.steps == 0)
             return;
     }
-    news = standby_merge(e, s, &r, title, e->cluster.base.now, out);
+    news = standby_merge(e, s, &r, title, now, out);
     i = standby_find(s, str_from(r.id));
     if (i != NULL && (news || r.generation >= i->r.generation))
         news |= standby_take_notes(i, o);
-    if (i != NULL && standby_names_take(&i->covered, o, "covered", e->cluster.base.now)) {
+    if (i != NULL && standby_names_take(&i->covered, o, "covered", now)) {
         s->reviewed_high = 0;
         news = true;
     }
@@ -150,34 +153,36 @@ static void take_pause(struct standby *s, struct now now)
         s->paused_until_mono_ms = now.mono_ms + STANDBY_PAUSE_MS;
 }
 
-void edge_cluster_take_standby(struct edge *e, struct str data, struct out *out)
+int standby_gossip_receive(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct standby *s = e->uplink != NULL ? uplink_standby(e->uplink) : NULL;
-    struct str site = STR_EMPTY, group = STR_EMPTY;
+    struct standby *s = e->standby;
+    struct str data = in->part.data, site = STR_EMPTY, group = STR_EMPTY;
     struct json_object *o = NULL, *records = NULL, *held = NULL;
     size_t seal_n = data.n > STANDBY_SEAL_N && data.p[0] != '{' ? STANDBY_SEAL_N : 0;
     struct str text = str_sub(data, seal_n, data.n);
-    bool sealed = s != NULL && standby_seal_holds(s, text, str_sub(data, 0, seal_n)), asks = false;
+    bool sealed = standby_seal_holds(s, text, str_sub(data, 0, seal_n)), asks = false;
     bool pause = false;
+    int r = 0;
 
-    if (s != NULL && s->key[0] != '\0' && !sealed) {
+    if (s->key[0] != '\0' && !sealed) {
         s->count.forged++;
     } else if (json_parse_object(text, &o, NULL) < 0 ||
                JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("ask", &asks),
                         INTO("pause", &pause), INTO_ARRAY("records", &records),
                         INTO_ARRAY("held", &held)) < 0) {
-        e->cluster.count.bad_parts++;
-    } else if (s != NULL && federation(e) != NULL && str_eq(site, federation(e)->site) &&
+        r = -EINVAL;
+    } else if (federation(e) != NULL && str_eq(site, federation(e)->site) &&
                str_eq(group, e->options.group) && federation(e)->standby.steps_n > 0) {
         JSON_EACH (records, it)
-            take_record(e, s, it.o, sealed, out);
+            take_record(e, s, it.o, sealed, in->now, out);
         if (sealed)
-            standby_take_held(s, held, e->cluster.base.now);
+            standby_take_held(s, held, in->now);
         if (sealed && pause)
-            take_pause(s, e->cluster.base.now);
+            take_pause(s, in->now);
         if (asks)
             tell_all(s);
-        s->due_mono_ms = e->cluster.base.now.mono_ms;
+        s->due_mono_ms = in->now.mono_ms;
     }
     json_object_put(o);
+    return r;
 }

@@ -3,38 +3,45 @@
 #include "edge/core/standby/journal.h"
 
 #include "common/base/json/json.h"
+#include "common/base/json/json_view.h"
+#include "edge/core/standby/pages.h"
 #include "edge/core/standby/record.h"
+#include "edge/core/standby/site_key.h"
 #include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/uplink.h"
 
 #define JOURNAL_MAX 500      /* records in one request */
 #define JOURNAL_BYTES MIB(1) /* and so much text: a node takes 4 MiB, with one record more */
 
-static bool is_lacked(const struct standby_incident *i, size_t node)
+static bool lacks_record(const struct standby_incident *i, size_t node)
 {
     return standby_is_kept(i) && (i->receipts & BIT(node)) == 0;
 }
 
-bool standby_is_lacked(const struct standby *s, size_t node)
+static bool is_lacked(size_t node, void *arg)
 {
+    const struct standby *s = arg;
     const struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (is_lacked(i, node))
+        if (lacks_record(i, node))
             return true;
     }
     return false;
 }
 
-void standby_write_journal(struct standby *s, size_t node, struct now now, struct json_writer *w)
+/* Writes `"standby":[…]`, or nothing if the node has every record. */
+static void write_journal(size_t node, struct now now, struct json_writer *w, void *arg)
 {
+    struct standby *s = arg;
     struct standby_incident *i;
     size_t n = 0, begun = w->out->n;
 
-    if (!standby_is_lacked(s, node)) /* released nodes know of no such thing */
+    if (!is_lacked(node, s)) /* released nodes know of no such thing */
         return;
     json_key_array(w, "standby");
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (!is_lacked(i, node))
+        if (!lacks_record(i, node))
             continue;
         if (n++ == JOURNAL_MAX || w->out->n > begun + JOURNAL_BYTES)
             break;
@@ -44,8 +51,9 @@ void standby_write_journal(struct standby *s, size_t node, struct now now, struc
     json_close_array(w);
 }
 
-void standby_journal_done(struct standby *s, size_t node, bool ok)
+static void on_journal_done(size_t node, bool ok, void *arg)
 {
+    struct standby *s = arg;
     struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
@@ -55,12 +63,34 @@ void standby_journal_done(struct standby *s, size_t node, bool ok)
     }
 }
 
-void standby_forget_receipts(struct standby *s, unsigned nodes)
+static void on_receipts_lost(unsigned nodes, void *arg)
 {
+    struct standby *s = arg;
     struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
         i->receipts &= ~nodes;
         i->under_way &= ~nodes;
     }
+}
+
+static bool is_sending(struct now now, void *arg)
+{
+    return standby_is_sending(arg, now);
+}
+
+static void on_directives(const struct json_view *answer, struct out *out, void *arg)
+{
+    standby_take_key(arg, answer, out);
+}
+
+struct uplink_standby_hooks standby_uplink_hooks(struct standby *s)
+{
+    return (struct uplink_standby_hooks){.is_lacked = is_lacked,
+                                         .is_sending = is_sending,
+                                         .write_journal = write_journal,
+                                         .on_journal_done = on_journal_done,
+                                         .on_receipts_lost = on_receipts_lost,
+                                         .on_directives = on_directives,
+                                         .arg = s};
 }

@@ -2,12 +2,9 @@
 #pragma once
 
 #include "common/base/now.h"
+#include "edge/core/uplink/uplink.h"
 
-struct json_writer;
 struct standby;
 
-bool standby_is_lacked(const struct standby *s, size_t node); /* some record, by that one */
-/* `"standby":[…]` of such records; nothing when there are none. */
-void standby_write_journal(struct standby *s, size_t node, struct now now, struct json_writer *w);
-void standby_journal_done(struct standby *s, size_t node, bool ok); /* its fate */
-void standby_forget_receipts(struct standby *s, unsigned nodes);    /* BIT(node) each */
+/* Returns the callbacks for uplink_new. They are valid until `s` is freed. */
+struct uplink_standby_hooks standby_uplink_hooks(struct standby *s);

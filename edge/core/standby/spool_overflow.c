@@ -2,8 +2,8 @@
  * by. Noted while the edge stands by, and forgotten when they end, or when the spool has them. */
 #include "edge/core/standby/spool_overflow.h"
 
+#include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/transitions.h"
-#include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/standby_internal.h"
 

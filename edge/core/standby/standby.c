@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/cluster/cluster.h"
-#include "edge/core/cluster/missing_peers.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/spool_query.h"
@@ -329,10 +328,10 @@ static int64_t rest(struct edge *e, struct standby *s, struct now now, struct ou
     return TIME_NEVER;
 }
 
-bool standby_is_shared(const struct edge *e, const struct standby *s)
+void standby_update_duty(struct edge *e, const struct standby *s)
 {
-    return e->config->federation->standby.steps_n > 0 && s->key[0] != '\0' &&
-           edge_cluster_ours(e) > 1;
+    uplink_duty(e->uplink)->others_page =
+        e->config->federation->standby.steps_n > 0 && s->key[0] != '\0' && edge_cluster_ours(e) > 1;
 }
 
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
@@ -375,7 +374,7 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
         if (standby_is_sending(s, now))
             wake = min_i64(wake, s->ended_mono_ms + STANDBY_HAND_OVER_MS);
         wake = min_i64(wake, rest(e, s, now, out));
-        return min_i64(wake, edge_cluster_send_standby(e, s, now));
+        return min_i64(wake, standby_gossip_send(e, s, now));
     }
     wake = TIME_NEVER;
     if (s->reviewed_high != spool_high(uplink_spool(e->uplink)) ||
@@ -388,7 +387,7 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
     run_steps(e, s, now, out);
     wake = min_i64(wake, max_i64(s->acks_end_mono_ms, s->review_mono_ms));
     wake = min_i64(wake, min_i64(s->due_mono_ms, standby_run_pages(e, s, now, out)));
-    return min_i64(wake, edge_cluster_send_standby(e, s, now));
+    return min_i64(wake, standby_gossip_send(e, s, now));
 }
 
 int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct out *out)

@@ -29,7 +29,8 @@ bool standby_delivered(struct edge *e, struct standby *s, const struct engine_de
                        struct now now, struct out *out);
 /* In each step, after the uplink. Returns the next wake-up (mono). */
 int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct out *out);
-/* Other edges do the same, and heed this one's word. */
-bool standby_is_shared(const struct edge *e, const struct standby *s);
+/* Tells the paging duty whether the site's other edges may be on standby, in which case they are
+ * asked to pause before a grant. Call it in each step, after the cluster has run. */
+void standby_update_duty(struct edge *e, const struct standby *s);
 void standby_metrics(const struct standby *s, struct metrics *m);
 uint64_t standby_digest(const struct standby *s);

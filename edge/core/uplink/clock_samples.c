@@ -24,6 +24,11 @@ void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms)
     u->clock_corrected_ms = corrected_ms;
 }
 
+int64_t uplink_clock_correction_ms(const struct uplink *u)
+{
+    return u->clock_corrected_ms;
+}
+
 void uplink_clock_set(struct uplink *u, int64_t by_ms)
 {
     for (size_t i = 0; i < u->nodes_n; i++)

@@ -16,4 +16,6 @@ struct uplink_clock {
  * are the machines' own clocks: ours may be corrected by `corrected_ms` in what `now` says. */
 size_t uplink_clocks(const struct uplink *u, struct now now, struct uplink_clock *ret);
 void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms);
+/* Returns the value last passed to uplink_clock_corrected. */
+int64_t uplink_clock_correction_ms(const struct uplink *u);
 void uplink_clock_set(struct uplink *u, int64_t by_ms); /* this machine's own, forward */

@@ -1,8 +1,6 @@
 #include "edge/core/uplink/mirror_relay.h"
 
 #include "edge/core/spool/spool_query.h"
-#include "edge/core/standby/journal.h"
-#include "edge/core/standby/site_key.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink_internal.h"
@@ -33,7 +31,7 @@ static void send_journal(struct uplink *u, struct uplink_node *n, struct now now
     json_open_object(&w);
     JSON_PUT(&w, KV("v", 1), KV("stream", spool_stream(u->spool)));
     json_put_raw(&w, "mirrors", buf_str(&list));
-    standby_write_journal(u->standby, uplink_index(u, n), now, &w);
+    u->standby.write_journal(uplink_index(u, n), now, &w, u->standby.arg);
     json_close_object(&w);
     buf_clear(&list);
     uplink_send(u, n, CHANNEL_JOURNAL, "POST", STR("/federation/v1/journal"), &b, now, out);
@@ -75,7 +73,7 @@ void relay_note_boot(struct uplink *u, struct uplink_node *n)
         return;
     if (n->boot[0] != '\0')
         edge_mirrors_forget_receipts(u->mirrors, i, true);
-    standby_forget_receipts(u->standby, BIT(i));
+    u->standby.on_receipts_lost(BIT(i), u->standby.arg);
     memcpy(n->boot, d->token.boot, sizeof(n->boot));
 }
 
@@ -91,7 +89,7 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     else if (n->poll_txn == 0)
         wake = run_channel(u, n, CHANNEL_POLL, send_poll, now, out);
     if (edge_mirrors_lacking(u->mirrors, uplink_index(u, n)) ||
-        standby_is_lacked(u->standby, uplink_index(u, n)))
+        u->standby.is_lacked(uplink_index(u, n), u->standby.arg))
         wake = min_i64(wake, run_channel(u, n, CHANNEL_JOURNAL, send_journal, now, out));
     return wake;
 }
@@ -125,7 +123,7 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     }
     if (JSON_GET(o, NULL, INTO("released", &released)) == 0 && released)
         edge_duty_released(&u->duty, uplink_index(u, n), now.mono_ms);
-    standby_take_key(u->standby, o, out);
+    u->standby.on_directives(o, out, u->standby.arg);
     channel_ok(c, now);
     moved = epoch != n->poll_epoch || upto != n->poll_since;
     if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS)
@@ -167,7 +165,7 @@ static void leave_out(struct uplink *u, struct uplink_node *n, const struct engi
 
     n->journal_max = rows > 1 ? rows / 2 : 1;
     edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), rows <= 1);
-    standby_journal_done(u->standby, uplink_index(u, n), rows <= 1);
+    u->standby.on_journal_done(uplink_index(u, n), rows <= 1, u->standby.arg);
     if (rows > 1)
         return;
     left_out = ++u->count.mirrors_left_out;
@@ -203,13 +201,13 @@ void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
     }
     if (is_receipt(u, n, d, out)) {
         edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), true);
-        standby_journal_done(u->standby, uplink_index(u, n), true);
+        u->standby.on_journal_done(uplink_index(u, n), true, u->standby.arg);
         n->journal_max = min_i64(2 * (int64_t)n->journal_max, EDGE_MIRRORS_JOURNAL_MAX);
         channel_ok(c, now);
         return;
     }
     edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), false);
-    standby_journal_done(u->standby, uplink_index(u, n), false);
+    u->standby.on_journal_done(uplink_index(u, n), false, u->standby.arg);
     if (d->outcome == SEND_ANSWERED)
         channel_fail(u, c, now);
 }

@@ -4,9 +4,6 @@
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/spool/spool_restore.h"
-#include "edge/core/standby/journal.h"
-#include "edge/core/standby/pages.h"
-#include "edge/core/standby/standby.h"
 #include "edge/core/uplink/anti_entropy.h"
 #include "edge/core/uplink/batches.h"
 #include "edge/core/uplink/heartbeat.h"
@@ -20,13 +17,13 @@
 
 #define KEY_GRANTED STR("granted")
 
-struct uplink *uplink_new(void)
+struct uplink *uplink_new(struct uplink_standby_hooks standby)
 {
     struct uplink *u = xcalloc(1, sizeof(*u));
 
     u->spool = spool_new(0);
     u->mirrors = edge_mirrors_new();
-    u->standby = standby_new();
+    u->standby = standby;
     edge_duty_init(&u->duty, UPLINK_LEASE_MIN_MS);
     return u;
 }
@@ -58,11 +55,6 @@ struct spool *uplink_spool(struct uplink *u)
 struct edge_duty *uplink_duty(struct uplink *u)
 {
     return &u->duty;
-}
-
-struct standby *uplink_standby(struct uplink *u)
-{
-    return u->standby;
 }
 
 void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms, on_edge_mirror *fn,
@@ -147,7 +139,7 @@ void uplink_configure(struct uplink *u, const struct federation_config *federati
     }
     edge_duty_set_nodes(&u->duty, names, n);
     edge_mirrors_set_nodes(u->mirrors, names, n);
-    standby_forget_receipts(u->standby, ~0U); /* they may have other numbers */
+    u->standby.on_receipts_lost(~0U, u->standby.arg); /* they may have other numbers */
 }
 
 /* ---- start ---- */
@@ -615,10 +607,10 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
         bool behind;
 
         lanes_watch(u, u->nodes[i], now);
-        d->mirrors_lacking =
-            edge_mirrors_lacking(u->mirrors, i) ||
-            (d->answers && (lanes_are_lost(u->nodes[i]) || standby_is_lacked(u->standby, i) ||
-                            standby_is_sending(u->standby, now)));
+        d->mirrors_lacking = edge_mirrors_lacking(u->mirrors, i) ||
+                             (d->answers && (lanes_are_lost(u->nodes[i]) ||
+                                             u->standby.is_lacked(i, u->standby.arg) ||
+                                             u->standby.is_sending(now, u->standby.arg)));
         behind = lanes_left_behind(u, u->nodes[i], now);
         if (behind && !d->left_behind)
             OUT_LOG(out, LOG_WARN, "uplink", "global node takes no rows, duty is for another one",

@@ -12,12 +12,32 @@
 
 struct edge_duty;
 struct federation_config;
+struct json_view;
+struct json_writer;
 struct out;
 struct spool;
-struct standby;
 struct uplink;
 
-struct uplink *uplink_new(void);
+/* The uplink carries the standby records to the global nodes in its journal, and delays a grant of
+ * the paging duty until the node has them. `node` is the index of a global node in the
+ * configuration. All callbacks are required. */
+struct uplink_standby_hooks {
+    /* Returns whether the node lacks some record. */
+    bool (*is_lacked)(size_t node, void *arg);
+    /* Returns whether a page is in flight, whose outcome the nodes have yet to learn. */
+    bool (*is_sending)(struct now now, void *arg);
+    /* Adds the records that the node lacks to the JSON object of a journal request. */
+    void (*write_journal)(size_t node, struct now now, struct json_writer *w, void *arg);
+    /* The request has finished. If `ok` is false, its records have to be sent again. */
+    void (*on_journal_done)(size_t node, bool ok, void *arg);
+    /* These nodes, BIT(node) each, may have lost the records that they had confirmed. */
+    void (*on_receipts_lost)(unsigned nodes, void *arg);
+    /* A node has answered a poll for directives. The answer may contain the site key. */
+    void (*on_directives)(const struct json_view *answer, struct out *out, void *arg);
+    void *arg;
+};
+
+struct uplink *uplink_new(struct uplink_standby_hooks standby);
 void uplink_free(struct uplink *u);
 
 /* The first one comes before rows are restored, and later ones at any time. Lent until the next
@@ -54,8 +74,6 @@ void uplink_set_is_over(struct uplink *u, bool (*is_over)(uint64_t fp, void *arg
 bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp);
 struct spool *uplink_spool(struct uplink *u);    /* lent, as long as the uplink lives */
 struct edge_duty *uplink_duty(struct uplink *u); /* the same; duty.h */
-/* The same, until forward_free; standby.h. */
-struct standby *uplink_standby(struct uplink *u);
 /* Of all global nodes; those taken since. */
 void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms,
                         void (*fn)(struct str incident, struct str body, int64_t taken_mono_ms,

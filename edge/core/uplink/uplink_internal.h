@@ -10,12 +10,12 @@
 #include "edge/core/config/config.h"
 #include "edge/core/spool/spool_row.h"
 #include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/uplink.h"
 
 struct edge_mirrors;
 struct json_object;
 struct out;
 struct spool;
-struct standby;
 
 #define UPLINK_WHY_MAX 240
 #define UPLINK_WHY_MS (10 * MS_PER_MIN) /* the log has a cause again after so long */
@@ -128,7 +128,7 @@ struct uplink {
     struct spool *spool;
     struct edge_mirrors *mirrors;
     struct edge_duty duty;
-    struct standby *standby;
+    struct uplink_standby_hooks standby;
     struct rand rand;
     struct uplink_node *nodes[UPLINK_GLOBALS_MAX];
     size_t nodes_n;

@@ -19,9 +19,6 @@ struct edge_peers {
     size_t logged;           /* the last number logged */
 };
 
-size_t edge_peers_expected(const struct edge *e); /* 0: the file does not say */
-size_t edge_peers_missing(const struct edge *e);
-
 /* e->config is new. */
 void edge_peers_config(struct edge *e, struct out *out);
 /* In every step, after the cluster has run. Returns the next wake-up (mono). */

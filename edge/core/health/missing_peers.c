@@ -1,26 +1,9 @@
-#include "edge/core/cluster/missing_peers.h"
+#include "edge/core/health/missing_peers.h"
 
 #include "common/core/metrics/metrics.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
-
-size_t edge_peers_expected(const struct edge *e)
-{
-    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
-
-    return f != NULL ? f->peers.expected : 0;
-}
-
-size_t edge_peers_missing(const struct edge *e)
-{
-    size_t expected = edge_peers_expected(e), here;
-
-    if (expected == 0) /* most steps need not count */
-        return 0;
-    here = edge_cluster_ours(e);
-    return expected > here ? expected - here : 0;
-}
 
 void edge_peers_config(struct edge *e, struct out *out)
 {

@@ -1,0 +1,48 @@
+#include "edge/core/alerts/alarm_kinds.h"
+
+#include "edge/core/node/node.h"
+
+const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
+    [ALARM_UPLINK_DOWN] = {STR_INIT("TocsinUplinkDown"), STR_INIT("critical"),
+                           STR_INIT("No global node, or not the one that pages for this site, "
+                                    "takes critical alerts from here: they are notified at this "
+                                    "site, and perhaps nobody escalates them.")},
+    [ALARM_SPOOL_FULL] = {STR_INIT("TocsinSpoolFull"), STR_INIT("critical"),
+                          STR_INIT("The spool is full: new critical alerts are notified here "
+                                   "only.")},
+    [ALARM_STORE_FAILING] = {STR_INIT("TocsinStoreFailing"), STR_INIT("critical"),
+                             STR_INIT("The store fails: alerts are notified and forwarded from "
+                                      "memory and would not survive a restart.")},
+    [ALARM_PEERS_MISSING] = {STR_INIT("TocsinPeersMissing"), STR_INIT("warning"), STR_INIT(""),
+                             true},
+    [ALARM_CLOCK] = {STR_INIT("TocsinClockWrong"), STR_INIT("warning"), STR_INIT(""), true,
+                     STR_INIT("clock")},
+    [ALARM_RECEIVER] = {STR_INIT("TocsinReceiverFailing"), STR_INIT("warning"), STR_INIT(""), false,
+                        STR_INIT("receiver")},
+    [ALARM_WEB_CONFIG] = {STR_INIT("TocsinWebConfigRejected"), STR_INIT("warning"),
+                          STR_INIT("The new --web.config.file would turn off authentication, so "
+                                   "the previous file and its users stay active. Keep at least "
+                                   "one user, or restart the edge to apply the change.")},
+    [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
+                               STR_INIT("No sender's alerts are being rejected.")},
+    [ALARM_CERTIFICATE] = {STR_INIT("TocsinCertificateExpiring"), STR_INIT(""), STR_INIT("")},
+};
+
+bool edge_is_alarm_of(const struct edge *e, const struct federation_config *f,
+                      const struct alert *a)
+{
+    struct str alertname = alert_label(a, STR("alertname")), node = alert_label(a, STR("node"));
+
+    if (!str_eq(alert_label(a, STR("site")), f != NULL ? f->site : STR_EMPTY))
+        return false;
+    for (size_t i = 0; i < ALARM_KINDS; i++) {
+        if (str_eq(alertname, alarm_kinds[i].alertname))
+            return str_eq(node, alarm_kinds[i].of_site ? STR_EMPTY : e->options.node);
+    }
+    return false;
+}
+
+bool edge_is_alarm(const struct edge *e, const struct alert *a)
+{
+    return edge_is_alarm_of(e, e->config->federation, a);
+}

@@ -1,0 +1,35 @@
+/* Dispatches gossip by part. Each kind of data that edges exchange is a part with a name on the
+ * wire (docs/formats/gossip.md). To add one, add a row to the table in edge.c. */
+#pragma once
+
+#include "common/base/now.h"
+#include "common/core/gossip/wire/parts.h"
+
+struct edge;
+struct out;
+
+/* One part of a peer's message. Its bytes are valid until the receive function returns. */
+struct received_part {
+    struct part part;
+    bool in_full_state; /* It came with an exchange of the full state, not as a single message. */
+    struct now now;
+};
+
+struct gossip_part_type {
+    const char *name;
+    /* Returns a negative errno if the part is malformed, which the caller counts. */
+    int (*receive)(struct edge *e, const struct received_part *in, struct out *out);
+    /* Sends what is due at the end of a step, and returns the next wake-up (mono). It is called
+     * only in a cluster. NULL if the module sends at another point of the step. */
+    int64_t (*send)(struct edge *e, struct now now, struct out *out);
+};
+
+void gossip_parts_receive_message(struct edge *e, struct str bytes, struct out *out);
+void gossip_parts_receive_state(struct edge *e, struct str bytes, struct out *out);
+/* Calls each part's send function in table order. Returns the earliest wake-up (mono). */
+int64_t gossip_parts_send(struct edge *e, struct out *out);
+
+/* Returns false without a cluster, and while this edge is leaving it. */
+bool gossip_parts_can_send(const struct edge *e);
+/* Sends a part to all peers that are edges. Delivery is not guaranteed, so senders repeat. */
+void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data);
