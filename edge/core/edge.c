@@ -1,15 +1,20 @@
 #include "edge/core/edge.h"
 
 #include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "common/core/alerts/alert_limit.h"
+#include "common/core/api/api_v2.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/group/group_flushes.h"
 #include "common/core/integrations/secret_files.h"
-#include "common/core/template/exec.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/events.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
+#include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/alerts/suppression.h"
 #include "edge/core/alerts/transitions.h"
@@ -31,6 +36,7 @@
 #include "edge/core/health/receiver_outages.h"
 #include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/node_internal.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/gossip.h"
 #include "edge/core/standby/journal.h"
@@ -65,7 +71,7 @@ static uint64_t settings_of(const struct group *group, void *arg)
  * look whether we begin again before they do. */
 static void tell_anew(struct edge *e, struct group *group, struct now now)
 {
-    struct turns *turns = e->cluster.turns;
+    struct turns *turns = edge_cluster_turns(e);
     bool others = turns != NULL && turns_announced(turns);
 
     if (others)
@@ -89,13 +95,6 @@ static void config_ref(void *config)
     (void)edge_config_ref(config);
 }
 
-/* What goes out in this step may still lend from it. */
-static void retire(struct edge *e, struct edge_config *config)
-{
-    if (config != NULL)
-        *VEC_PUSH(&e->retired) = config;
-}
-
 static void release_retired(struct edge *e)
 {
     VEC_EACH (&e->retired, struct edge_config *, c)
@@ -105,7 +104,7 @@ static void release_retired(struct edge *e)
 
 static void config_unref(void *config, void *arg)
 {
-    retire(arg, config);
+    edge_retire_config(arg, config);
 }
 
 static const struct template_set *config_templates(void *config)
@@ -167,7 +166,7 @@ static void take_config(struct edge *e, struct edge_config *config, struct now n
     if (e->started)
         edge_alarms_follow(e, config->federation, now, out);
     e->config = config;
-    e->configs++;
+    edge_overview_config(e);
     edge_metrics_config(e);
     edge_mute_config(e);
     edge_cluster_sources_config(e);
@@ -185,7 +184,7 @@ static void take_config(struct edge *e, struct edge_config *config, struct now n
     api_v2_set_interval_zones(e->api, e->options.zones);
     if (e->started)
         tell_config(e, "reload", out);
-    retire(e, old);
+    edge_retire_config(e, old);
 }
 
 static void take_files(struct edge *e, struct secret_files *files)
@@ -205,9 +204,9 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
     else if (row->kind == EDGE_ROW_IMPORT)
         edge_import_restore(e, row->key, row->value);
     else if (row->kind == EDGE_ROW_CLUSTER)
-        e->cluster.had_others = true;
+        edge_cluster_restore(e);
     else if (row->kind == EDGE_ROW_MONITOR)
-        r = monitors_restore(&e->monitors, row->key, row->value, now, &err);
+        r = edge_monitors_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_ALERT)
         r = edge_restore_alert(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_ALERT_LOG)
@@ -233,14 +232,13 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
 static void begin_grace_period(struct edge *e, struct now now)
 {
     edge_unrefreshed_begin(e, now);
-    monitors_give_time(&e->monitors, now);
+    edge_monitors_give_time(e, now);
 }
 
 static void start(struct edge *e, const struct engine_start *s, struct now now, struct out *out)
 {
     e->start = *s;
-    e->started_wall_ms = now.wall_ms;
-    e->started_mono_ms = now.mono_ms;
+    e->started_at = now;
     edge_alert_rows_start(e);
     edge_events_started(e);
     e->sweep_nflog_mono_ms = now.mono_ms + e->options.maintenance_ms;
@@ -264,8 +262,7 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
 static void stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                    struct out *out)
 {
-    e->store_failing = result != STORE_OK;
-    edge_late_stored(e, txn, result, now);
+    store_backlog_stored(e, txn, result, now);
     deferred_stored(e->deferred, out, txn, result);
     edge_silences_stored(e, txn, result, now, out);
     if (e->started) /* what was imported is no affair of the uplink */
@@ -287,7 +284,7 @@ static void delivered(struct edge *e, const struct engine_delivery *d, struct no
 static void sweep(struct edge *e, struct now now, struct out *out)
 {
     if (now.mono_ms >= e->sweep_nflog_mono_ms) {
-        if (e->late.behind) { /* what it deletes would be no small transaction */
+        if (store_backlog_is_behind(e)) { /* what it deletes would be no small transaction */
             e->sweep_nflog_mono_ms = now.mono_ms + MS_PER_S;
         } else {
             nflog_sweep(e->nflog, now, out);
@@ -305,7 +302,7 @@ static void sweep(struct edge *e, struct now now, struct out *out)
  * would notify. The cluster wakes us when it has. */
 static int64_t notifies_from_ms(const struct edge *e)
 {
-    return edge_cluster_ready(e) ? e->started_mono_ms + e->options.start_delay_ms : TIME_NEVER;
+    return edge_cluster_ready(e) ? e->started_at.mono_ms + e->options.start_delay_ms : TIME_NEVER;
 }
 
 static void notify_due(struct edge *e, struct now now, struct out *out)
@@ -354,7 +351,7 @@ static void begin_step(struct edge *e, struct now now, struct out *out)
 {
     release_retired(e); /* the last step's output has been carried out: nobody borrows from them */
     edge_events_begin(e, now, out);
-    edge_late_begin(e, out);
+    store_backlog_begin(e, out);
     edge_cluster_begin(e, now, out);
     /* A machine that was suspended finds every alert overdue. Unless that is noticed before
      * anything is due, all of them would be taken for resolved. */
@@ -367,7 +364,7 @@ static int64_t next_ms(const struct edge *e, struct now now)
 {
     int64_t from = notifies_from_ms(e), wake = alerts_next_ms(e->alerts);
 
-    wake = min_i64(wake, e->unrefreshed_until_mono_ms);
+    wake = min_i64(wake, edge_unrefreshed_next_ms(e));
     wake = min_i64(wake, max_i64(groups_next_ms(e->groups), from));
     if (from != TIME_NEVER)
         wake = min_i64(wake, notifier_next_ms(e->notifier));
@@ -408,14 +405,14 @@ static int64_t settle(struct edge *e, struct now now, struct out *out)
     int64_t wake = e->started && !e->stopping ? next_ms(e, now) : TIME_NEVER;
 
     /* Rows that nobody waits for take the room in the store's queue that the others have left. */
-    if (e->started && !edge_late_write(e, now, out))
+    if (e->started && !store_backlog_write(e, now, out))
         wake = now.mono_ms;
     if (alerts_index_more(e->alerts))
         wake = now.mono_ms;
     /* The peers are sent last, and once, all that this step has changed. */
     wake = min_i64(wake, edge_cluster_end(e, out));
     edge_alert_rows_end_step(e, out);
-    edge_late_count(e, now, out);
+    store_backlog_count(e, now, out);
     return wake;
 }
 
@@ -465,7 +462,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
     case ENGINE_GONE:
         api_v2_gone(e->api, in.request_id);
         edge_silences_gone(e, in.request_id);
-        overviews_gone(e->overviews, in.request_id);
+        edge_overview_gone(e, in.request_id);
         deferred_gone(e->deferred, in.request_id);
         break;
     case ENGINE_STORED:
@@ -487,7 +484,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
     case ENGINE_STOP:
         e->stopping = true;
         edge_events_stopping(e);
-        overviews_stop(e->overviews, out);
+        edge_overview_stop(e, out);
         break;
     case ENGINE_TICK:
         break;
@@ -500,6 +497,27 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
 
 /* ---- life ---- */
 
+static void free_modules(struct edge *e)
+{
+    edge_metrics_free(e->metrics);
+    edge_silences_free(e->silences);
+    edge_routes_free(e->routes);
+    edge_snitch_free(e->snitch);
+    edge_monitors_free(e->monitors);
+    edge_receivers_free(e->receivers);
+    edge_clocks_free(e->clocks);
+    edge_peers_free(e->peers);
+    edge_cluster_free(e->cluster);
+    edge_import_free(e->import);
+    edge_events_free(e->events);
+    edge_suppress_free(e->suppress);
+    edge_mute_free(e->mute);
+    edge_senders_free(e->senders);
+    edge_transitions_free(e->transitions);
+    store_backlog_free(e->backlog);
+    edge_alert_rows_free(e->alert_rows);
+}
+
 static void edge_free(struct engine *engine)
 {
     struct edge *e = edge_of(engine);
@@ -508,20 +526,13 @@ static void edge_free(struct engine *engine)
     uplink_free(e->uplink);
     notifier_free(e->notifier);
     groups_free(e->groups);
-    overviews_free(e->overviews);
+    edge_overview_free(e->overview);
     api_v2_free(e->api);
     alerts_free(e->alerts);
-    edge_alert_rows_free(e);
-    buf_clear(&e->turned);
     alert_limit_free(e->limit);
     nflog_free(e->nflog);
-    edge_cluster_free(e);
-    edge_suppress_free(e);
-    edge_silences_free(e);
-    edge_mute_free(e);
     deferred_free(e->deferred);
-    edge_late_free(e);
-    monitors_clear(&e->monitors);
+    free_modules(e);
     release_retired(e);
     VEC_CLEAR(&e->retired);
     edge_config_unref(e->config);
@@ -544,6 +555,12 @@ static uint64_t edge_digest(const struct engine *engine)
 
 static const struct engine_ops edge_ops = {
     .step = edge_step, .free = edge_free, .digest = edge_digest};
+
+static int utc(struct str location, int64_t wall_ms, void *arg)
+{
+    (void)location, (void)wall_ms, (void)arg;
+    return 0;
+}
 
 static int64_t or_default(int64_t value, int64_t fallback)
 {
@@ -571,7 +588,31 @@ static struct edge_options full_options(const struct edge_options *o, struct are
     f.store_queue_bytes =
         o->store_queue_bytes > 0 ? o->store_queue_bytes : EDGE_STORE_QUEUE_BYTES_DEFAULT;
     f.groups_max = o->groups_max > 0 ? o->groups_max : EDGE_GROUPS_MAX_DEFAULT;
+    if (f.zones.offset_s == NULL)
+        f.zones.offset_s = utc;
     return f;
+}
+
+/* Creates the state of the modules that depend only on the options. */
+static void new_modules(struct edge *e)
+{
+    e->alert_rows = edge_alert_rows_new();
+    e->backlog = store_backlog_new();
+    e->transitions = edge_transitions_new();
+    e->senders = edge_senders_new();
+    e->mute = edge_mute_new(&e->options);
+    e->suppress = edge_suppress_new(edge_silence_set(e));
+    e->events = edge_events_new();
+    e->import = edge_import_new();
+    e->cluster = edge_cluster_new(&e->options, gossip_parts, ARRAY_SIZE(gossip_parts));
+    e->peers = edge_peers_new();
+    e->clocks = edge_clocks_new();
+    e->receivers = edge_receivers_new();
+    e->monitors = edge_monitors_new();
+    e->snitch = edge_snitch_new();
+    e->routes = edge_routes_new();
+    e->silences = edge_silences_new(e->options.seed);
+    e->metrics = edge_metrics_new();
 }
 
 struct engine *edge_new(const struct edge_options *options)
@@ -586,15 +627,13 @@ struct engine *edge_new(const struct edge_options *options)
     e->limit = alert_limit_new(e->options.alertname_limit, e->options.alert_names_in_metrics);
     e->alerts = alerts_new(e->options.alerts_max);
     alerts_set_limit(e->alerts, e->limit);
-    edge_alert_rows_init(e);
-    buf_init(&e->turned, 0);
     e->groups = groups_new(e->options.groups_max);
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);
     e->standby = standby_new();
     /* The uplink exists even without a federation, so that its rows survive while that is off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby));
     e->hooks = &alert_hooks;
-    edge_cluster_init(e, gossip_parts, ARRAY_SIZE(gossip_parts));
+    new_modules(e);
     groups_set_late(e->groups, edge_cluster_late_ms, e);
     notify = (struct notifier_options){.external_url = e->options.external_url,
                                        .version = e->options.version,
@@ -607,7 +646,7 @@ struct engine *edge_new(const struct edge_options *options)
                                        .config_templates = config_templates,
                                        .config_fallback = config_fallback,
                                        .config_settings = config_settings,
-                                       .turns = e->cluster.turns,
+                                       .turns = edge_cluster_turns(e),
                                        .announce = edge_cluster_announce,
                                        .ask = edge_cluster_ask,
                                        .host = e->options.host,
@@ -616,10 +655,8 @@ struct engine *edge_new(const struct edge_options *options)
                                        .arg = e};
     e->notifier = notifier_new(&notify, e->nflog);
     e->deferred = deferred_new();
-    edge_mute_init(e);
-    edge_suppress_init(e);
     e->api = api_v2_new(e->alerts, e->groups, e->options.external_url, edge_alert_status, e);
-    edge_overview_init(e);
+    e->overview = edge_overview_new(e);
     return &e->engine;
 }
 

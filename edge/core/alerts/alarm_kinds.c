@@ -1,5 +1,6 @@
 #include "edge/core/alerts/alarm_kinds.h"
 
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 
 const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
@@ -37,12 +38,12 @@ bool edge_is_alarm_of(const struct edge *e, const struct federation_config *f,
         return false;
     for (size_t i = 0; i < ALARM_KINDS; i++) {
         if (str_eq(alertname, alarm_kinds[i].alertname))
-            return str_eq(node, alarm_kinds[i].of_site ? STR_EMPTY : e->options.node);
+            return str_eq(node, alarm_kinds[i].of_site ? STR_EMPTY : edge_options(e)->node);
     }
     return false;
 }
 
 bool edge_is_alarm(const struct edge *e, const struct alert *a)
 {
-    return edge_is_alarm_of(e, e->config->federation, a);
+    return edge_is_alarm_of(e, edge_config(e)->federation, a);
 }

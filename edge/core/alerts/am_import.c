@@ -3,13 +3,21 @@
 #include "common/base/json/json.h"
 #include "common/core/gossip/snapshot_import.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/notify/nflog.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 #define BAD_LOGGED_MAX 10 /* of a file, one by one; all are counted */
+
+struct edge_import {
+    struct arena *arena;
+    struct str row[IMPORT_FILES]; /* in `arena`; empty: not taken over yet */
+    uint64_t count[IMPORT_FILES][IMPORT_RESULTS];
+};
 
 static const char *const file_names[IMPORT_FILES] = {
     [IMPORT_SILENCES] = "silences", [IMPORT_NFLOG] = "nflog"};
@@ -17,6 +25,22 @@ static const char *const result_names[IMPORT_RESULTS] = {[IMPORT_TAKEN] = "taken
                                                          [IMPORT_KNOWN] = "known",
                                                          [IMPORT_EXPIRED] = "expired",
                                                          [IMPORT_INVALID] = "invalid"};
+
+struct edge_import *edge_import_new(void)
+{
+    struct edge_import *import = xcalloc(1, sizeof(*import));
+
+    import->arena = arena_new(256);
+    return import;
+}
+
+void edge_import_free(struct edge_import *import)
+{
+    if (import == NULL)
+        return;
+    arena_free(import->arena);
+    free(import);
+}
 
 const char *edge_import_file_name(enum import_file file)
 {
@@ -30,7 +54,7 @@ struct str edge_import_result_name(enum import_result r)
 
 bool edge_import_is_done(const struct edge *e, enum import_file file)
 {
-    return e->import.row[file].n > 0;
+    return edge_import_state(e)->row[file].n > 0;
 }
 
 /* ---- records ---- */
@@ -76,7 +100,7 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
     struct buf key CLEARED = BUF_EMPTY;
 
     nflog_add_key(&key, r->group_key, r->receiver, arena_str(scratch, r->integration).p, r->index);
-    merged = nflog_merge(e->nflog, buf_str(&key), &sent, now, out);
+    merged = nflog_merge(edge_nflog(e), buf_str(&key), &sent, now, out);
     if (merged == NFLOG_FULL)
         (void)err_set(err, -ENOSPC, "the notification log is full: what it says may be told twice");
     return results[merged];
@@ -103,7 +127,7 @@ static bool take_next(struct edge *e, enum import_file file, struct import *im, 
     }
     if (step == IMPORT_END)
         return false;
-    if (++e->import.count[file][result] <= BAD_LOGGED_MAX && result == IMPORT_INVALID)
+    if (++edge_import_state(e)->count[file][result] <= BAD_LOGGED_MAX && result == IMPORT_INVALID)
         OUT_LOG(out, LOG_WARN, "import", "a record of an Alertmanager's file cannot be used",
                 KV("file", file_names[file]), KV("err", (const char *)err.text));
     return true;
@@ -113,13 +137,14 @@ static bool take_next(struct edge *e, enum import_file file, struct import *im, 
 
 static void put_row(const struct edge *e, enum import_file file, struct out *out)
 {
-    out_put(out, EDGE_ROW_IMPORT, str_from(file_names[file]), e->import.row[file]);
+    out_put(out, EDGE_ROW_IMPORT, str_from(file_names[file]), edge_import_state(e)->row[file]);
 }
 
 static void finish(struct edge *e, enum import_file file, size_t bytes, struct now now,
                    struct out *out)
 {
-    const uint64_t *count = e->import.count[file];
+    struct edge_import *import = edge_import_state(e);
+    const uint64_t *count = import->count[file];
     struct json_writer w;
     struct buf b;
 
@@ -127,7 +152,7 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
     JSON_PUT(&w, KV("at_ms", now.wall_ms), KV("bytes", (int64_t)bytes));
     for (unsigned i = 0; i < IMPORT_RESULTS; i++)
         json_put_i64(&w, result_names[i], (int64_t)count[i]);
-    e->import.row[file] = arena_str(e->arena, json_end(&w));
+    import->row[file] = arena_str(import->arena, json_end(&w));
     buf_clear(&b);
     put_row(e, file, out);
     OUT_LOG(out, count[IMPORT_INVALID] > 0 ? LOG_WARN : LOG_INFO, "import",
@@ -150,16 +175,18 @@ void edge_import(struct edge *e, const struct engine_import *in, struct now now,
 
 void edge_import_restore(struct edge *e, struct str key, struct str value)
 {
+    struct edge_import *import = edge_import_state(e);
+
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
         if (str_eq_c(key, file_names[i]) && value.n > 0)
-            e->import.row[i] = arena_str(e->arena, value);
+            import->row[i] = arena_str(import->arena, value);
     }
 }
 
 void edge_import_put_rows(struct edge *e, struct out *out)
 {
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
-        if (e->import.row[i].n > 0)
+        if (edge_import_state(e)->row[i].n > 0)
             put_row(e, (enum import_file)i, out);
     }
 }
@@ -173,6 +200,6 @@ void edge_import_metrics(const struct edge *e, struct metrics *m)
             metrics_u64(m, "tocsin_import_records_total",
                         (struct metric_label[]){{"file", str_from(file_names[i])},
                                                 {"result", str_from(result_names[k])}},
-                        2, e->import.count[i][k]);
+                        2, edge_import_state(e)->count[i][k]);
     }
 }

@@ -8,6 +8,7 @@
 
 struct arena;
 struct edge;
+struct edge_import;
 struct metrics;
 struct nflog_record;
 struct out;
@@ -15,10 +16,8 @@ struct silence;
 
 enum import_result { IMPORT_TAKEN, IMPORT_KNOWN, IMPORT_EXPIRED, IMPORT_INVALID, IMPORT_RESULTS };
 
-struct edge_import {
-    struct str row[IMPORT_FILES]; /* in the edge's arena; empty: not taken over yet */
-    uint64_t count[IMPORT_FILES][IMPORT_RESULTS];
-};
+struct edge_import *edge_import_new(void);
+void edge_import_free(struct edge_import *import);
 
 /* One record, of a file or of a peer: merged and stored. IMPORT_INVALID: *err says why. */
 enum import_result edge_import_silence(struct edge *e, const struct silence *s, struct now now,

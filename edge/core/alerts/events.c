@@ -1,13 +1,22 @@
 #include "edge/core/alerts/events.h"
 
 #include "common/base/hash.h"
-#include "common/core/gossip/gossip_state.h"
 #include "common/core/group/group_flushes.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/notify/notifier.h"
+#include "edge/core/alerts/hooks.h"
+#include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 
 #include <stdlib.h>
+
+struct edge_events { /* of the step under way */
+    bool wanted;
+    bool wants_v1, wants_v2; /* the schemas of Alertmanager 0.34 and 0.35 */
+    struct out *out;
+    struct now now;
+};
 
 /* An event is written once for each schema that an output needs. */
 struct event {
@@ -17,6 +26,16 @@ struct event {
     bool v2;
     unsigned schemas_done;
 };
+
+struct edge_events *edge_events_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_events));
+}
+
+void edge_events_free(struct edge_events *events)
+{
+    free(events);
+}
 
 /* ---- protojson ---- */
 
@@ -166,7 +185,8 @@ static void add_hash(struct json_writer *w, uint64_t hash)
 static void put_uuid(struct json_writer *w, const char *key, const struct edge *e,
                      const struct group *group)
 {
-    uint64_t run = fnv1a_64(FNV1A_64_BASIS, e->start.boot, strlen(e->start.boot));
+    uint64_t run =
+        fnv1a_64(FNV1A_64_BASIS, edge_start_info(e)->boot, strlen(edge_start_info(e)->boot));
     uint64_t a = hash_mix(run, group_serial(group)), b = hash_mix(a, run);
     char text[40];
 
@@ -264,15 +284,17 @@ static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct
  * be zeroed before the first call. `name` is the member of `data` that holds the event. */
 static bool begin(struct edge *e, struct event *ev, const char *type, const char *name)
 {
-    if (ev->schemas_done == 0 && !e->events.wants_v1)
+    struct edge_events *events = edge_events_state(e);
+
+    if (ev->schemas_done == 0 && !events->wants_v1)
         ev->schemas_done++;
-    if (ev->schemas_done > (e->events.wants_v2 ? 1 : 0))
+    if (ev->schemas_done > (events->wants_v2 ? 1 : 0))
         return false;
     ev->v2 = ev->schemas_done++ == 1;
     json_begin(&ev->w, &ev->text);
     ev->type = type;
-    put_time(&ev->w, "@timestamp", e->events.now.wall_ms);
-    put_text(&ev->w, "instance", e->options.host);
+    put_time(&ev->w, "@timestamp", events->now.wall_ms);
+    put_text(&ev->w, "instance", edge_options(e)->host);
     json_key_object(&ev->w, "data");
     json_key_object(&ev->w, name);
     return true;
@@ -280,37 +302,38 @@ static bool begin(struct edge *e, struct event *ev, const char *type, const char
 
 static void end(struct edge *e, struct event *ev)
 {
-    size_t position = e->hooks->cluster_position(e);
+    size_t position = edge_alert_hooks(e)->cluster_position(e);
 
     json_close_object(&ev->w);
     json_close_object(&ev->w);
     if (position > 0)
         json_put_u64(&ev->w, "clusterPosition", position);
-    out_add_event(e->events.out, ev->type, ev->v2, json_end(&ev->w));
+    out_add_event(edge_events_state(e)->out, ev->type, ev->v2, json_end(&ev->w));
     buf_clear(&ev->text);
 }
 
 void edge_events_begin(struct edge *e, struct now now, struct out *out)
 {
-    const struct event_recorder_config *c =
-        e->options.record_events && e->config != NULL ? e->config->am->event_recorder : NULL;
+    const struct event_recorder_config *c = edge_options(e)->record_events && edge_config(e) != NULL
+                                                ? edge_config(e)->am->event_recorder
+                                                : NULL;
 
-    e->events = (struct edge_events){.wanted = event_recorder_has_outputs(c),
-                                     .wants_v1 = event_recorder_wants(c, false),
-                                     .wants_v2 = event_recorder_wants(c, true),
-                                     .out = out,
-                                     .now = now};
+    *edge_events_state(e) = (struct edge_events){.wanted = event_recorder_has_outputs(c),
+                                                 .wants_v1 = event_recorder_wants(c, false),
+                                                 .wants_v2 = event_recorder_wants(c, true),
+                                                 .out = out,
+                                                 .now = now};
 }
 
 void edge_events_started(struct edge *e)
 {
-    struct arena *a = out_arena(e->events.out);
+    struct arena *a = out_arena(edge_events_state(e)->out);
     struct event ev = {0};
 
     while (begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
-        put_text(&ev.w, "version", e->options.version);
+        put_text(&ev.w, "version", edge_options(e)->version);
         put_text(&ev.w, "buildContext",
-                 arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(e->options.program_version)));
+                 arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(edge_options(e)->program_version)));
         end(e, &ev);
     }
 }
@@ -339,13 +362,14 @@ static void tell_grouped(struct edge *e, const struct group *group, const struct
 /* Grouped it is with each word of its source, as at Alertmanager. */
 void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change change)
 {
+    struct edge_events *events = edge_events_state(e);
     bool created = change == ALERT_NEW || (change == ALERT_QUIET && a->version == 1);
     struct notice_alert now;
     struct event ev = {0};
 
-    if (!e->events.wanted)
+    if (!events->wanted)
         return;
-    now = alert_now(a, out_arena(e->events.out));
+    now = alert_now(a, out_arena(events->out));
     while (created && begin(e, &ev, "alert_created", "alertCreated")) {
         put_alert(&ev, "alert", &now);
         end(e, &ev);
@@ -356,12 +380,12 @@ void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change 
 
 static void tell_inhibited(struct edge *e, const struct alert *a, const struct inhibit_verdict *by)
 {
-    struct arena *scratch = out_arena(e->events.out);
+    struct arena *scratch = out_arena(edge_events_state(e)->out);
     struct event ev = {0};
 
     while (begin(e, &ev, "inhibition_muted_alert", "inhibitionMutedAlert")) {
         json_key_array(&ev.w, "inhibitRules");
-        add_rule(&ev.w, &e->config->am->inhibit_rules[by->rule], scratch);
+        add_rule(&ev.w, &edge_config(e)->am->inhibit_rules[by->rule], scratch);
         json_close_array(&ev.w);
         put_muted(&ev, a, scratch);
         json_key_array(&ev.w, "inhibitingFingerprints");
@@ -373,10 +397,11 @@ static void tell_inhibited(struct edge *e, const struct alert *a, const struct i
 
 static void tell_silenced(struct edge *e, const struct alert *a)
 {
-    struct arena *scratch = out_arena(e->events.out);
+    struct edge_events *events = edge_events_state(e);
+    struct arena *scratch = out_arena(events->out);
     const struct silence *const *by;
     size_t n =
-        silence_set_match(e->mute->silences, alert_labels(a, scratch), e->events.now, scratch, &by);
+        silence_set_match(edge_silence_set(e), alert_labels(a, scratch), events->now, scratch, &by);
 
     for (size_t i = 0; i < n; i++) {
         struct event ev = {0};
@@ -393,10 +418,11 @@ static void tell_silenced(struct edge *e, const struct alert *a)
  * they are silenced, unless a time interval mutes the group. */
 void edge_events_muted(struct edge *e, const struct flush *f)
 {
-    struct arena *scratch = out_arena(e->events.out);
+    struct edge_events *events = edge_events_state(e);
+    struct arena *scratch = out_arena(events->out);
     bool *inhibited;
 
-    if (!e->events.wanted)
+    if (!events->wanted)
         return;
     inhibited = ARENA_ARRAY(scratch, bool, f->n);
     for (size_t i = 0; i < f->n; i++) {
@@ -404,7 +430,7 @@ void edge_events_muted(struct edge *e, const struct flush *f)
         struct inhibit_verdict v;
 
         inhibited[i] =
-            f->v[i].muted && inhibit_decide(e->mute->inhibit, alert_labels(a, scratch), &v);
+            f->v[i].muted && inhibit_decide(edge_inhibit(e), alert_labels(a, scratch), &v);
         if (inhibited[i])
             tell_inhibited(e, a, &v);
     }
@@ -494,13 +520,15 @@ static bool leaves(const struct flush_item *item)
 
 void edge_events_flushed(struct edge *e, const struct flush *f)
 {
-    for (size_t i = 0; e->events.wanted && i < f->n; i++) {
+    struct edge_events *events = edge_events_state(e);
+
+    for (size_t i = 0; events->wanted && i < f->n; i++) {
         const struct group_alert *m = f->v[i].group_alert;
         struct notice_alert now;
 
         if (!leaves(&f->v[i]))
             continue;
-        now = alert_now(m->alert, out_arena(e->events.out));
+        now = alert_now(m->alert, out_arena(events->out));
         tell_grouped(e, f->group, &now, "alert_resolved", "alertResolved");
     }
 }

@@ -7,20 +7,16 @@
 #pragma once
 
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine/engine.h"
-#include "common/core/mute/inhibit.h"
-#include "common/core/mute/silence.h"
-#include "common/core/notify/notifier.h"
 
 struct edge;
+struct edge_events;
+struct flush;
+struct notifier_accepted;
 struct out;
+struct silence_change;
 
-struct edge_events { /* of the step under way */
-    bool wanted;
-    bool wants_v1, wants_v2; /* the schemas of Alertmanager 0.34 and 0.35 */
-    struct out *out;
-    struct now now;
-};
+struct edge_events *edge_events_new(void);
+void edge_events_free(struct edge_events *events);
 
 void edge_events_begin(struct edge *e, struct now now, struct out *out); /* first in a step */
 void edge_events_started(struct edge *e);

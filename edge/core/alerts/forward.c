@@ -13,18 +13,18 @@
 static bool is_over(uint64_t fp, void *arg)
 {
     const struct edge *e = arg;
-    const struct alert *a = alerts_find(e->alerts, fp);
+    const struct alert *a = alerts_find(edge_alerts(e), fp);
 
     return a != NULL && !a->firing;
 }
 
 void forward_config(struct edge *e, struct now now, struct out *out)
 {
-    uplink_set_is_over(e->uplink, is_over, e);
-    uplink_configure(e->uplink, e->config->federation, e->options.node,
-                     e->config->am->global.resolve_timeout_ms, now, out);
-    if (e->started && edge_is_federated(e))
-        uplink_start(e->uplink, &e->start, now, out);
+    uplink_set_is_over(edge_uplink(e), is_over, e);
+    uplink_configure(edge_uplink(e), edge_config(e)->federation, edge_options(e)->node,
+                     edge_config(e)->am->global.resolve_timeout_ms, now, out);
+    if (edge_is_started(e) && edge_is_federated(e))
+        uplink_start(edge_uplink(e), edge_start_info(e), now, out);
 }
 
 /* ---- alerts ---- */
@@ -50,7 +50,7 @@ static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now n
 
     if (a->firing)
         return WALL_ABSENT;
-    if (!spool_newest(uplink_spool(e->uplink), a->fp, &row))
+    if (!spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
         return a->ends_wall_ms;
     lasted_ms = now.mono_ms - row.first_seen_mono_ms;
     if (a->ends_wall_ms >= now.wall_ms - lasted_ms)
@@ -73,24 +73,24 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                              .starts_wall_ms = a->starts_wall_ms,
                              .ends_wall_ms = ended_wall_ms(e, a, now)};
 
-    return spool_append(uplink_spool(e->uplink), &c, now, out);
+    return spool_append(uplink_spool(edge_uplink(e)), &c, now, out);
 }
 
 static bool is_sent_firing(const struct edge *e, uint64_t fp)
 {
     struct spool_row row;
 
-    return spool_newest(uplink_spool(e->uplink), fp, &row) && row.firing;
+    return spool_newest(uplink_spool(edge_uplink(e)), fp, &row) && row.firing;
 }
 
 bool forward_admits(struct edge *e, size_t new_episodes, struct out *out)
 {
     size_t bytes = new_episodes * SPOOL_ROW_FULL_BYTES;
 
-    if (!edge_is_federated(e) || spool_admits(uplink_spool(e->uplink), bytes))
+    if (!edge_is_federated(e) || spool_admits(uplink_spool(edge_uplink(e)), bytes))
         return true;
-    uplink_make_room(e->uplink, out);
-    return spool_admits(uplink_spool(e->uplink), bytes);
+    uplink_make_room(edge_uplink(e), out);
+    return spool_admits(uplink_spool(edge_uplink(e)), bytes);
 }
 
 bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
@@ -114,14 +114,15 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
 void forward_repeated(struct edge *e, const struct alert *a, struct now now, struct out *out)
 {
     if (edge_is_federated(e))
-        spool_confirm(uplink_spool(e->uplink), a->fp, now, out);
+        spool_confirm(uplink_spool(edge_uplink(e)), a->fp, now, out);
 }
 
 bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *ret_suppressed)
 {
     struct spool_row row;
 
-    if (!edge_is_federated(e) || !spool_newest(uplink_spool(e->uplink), a->fp, &row) || !row.firing)
+    if (!edge_is_federated(e) || !spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) ||
+        !row.firing)
         return false;
     *ret_suppressed = row.suppressed;
     return true;
@@ -144,7 +145,7 @@ struct orphans {
 static void find_orphan(const struct spool_row *row, void *arg)
 {
     struct orphans *o = arg;
-    const struct alert *a = alerts_find(o->e->alerts, row->fp);
+    const struct alert *a = alerts_find(edge_alerts(o->e), row->fp);
 
     if (a == NULL || !a->firing)
         *VEC_PUSH(o) = row->fp;
@@ -156,9 +157,9 @@ static void close_orphans(struct edge *e, struct now now, struct out *out)
 {
     struct orphans o = {.e = e};
 
-    spool_each_firing(uplink_spool(e->uplink), find_orphan, &o);
+    spool_each_firing(uplink_spool(edge_uplink(e)), find_orphan, &o);
     VEC_EACH (&o, uint64_t, fp)
-        (void)spool_close(uplink_spool(e->uplink), *fp, "timeout", now, out);
+        (void)spool_close(uplink_spool(edge_uplink(e)), *fp, "timeout", now, out);
     VEC_CLEAR(&o);
 }
 
@@ -166,8 +167,8 @@ static void close_orphans(struct edge *e, struct now now, struct out *out)
  * and not the other. */
 static void tell_missing(struct edge *e, struct now now, struct out *out)
 {
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (a->firing && a->forwarded)
             (void)forward_on_alert(e, a, ALERT_NEW, now, out);
     }
@@ -178,7 +179,7 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
 {
     if (!edge_is_federated(e))
         return;
-    uplink_start(e->uplink, start, now, out);
+    uplink_start(edge_uplink(e), start, now, out);
     tell_missing(e, now, out);
     org_silences_start(e, now, out);
 }
@@ -189,18 +190,18 @@ void forward_stored(struct edge *e, uint64_t txn, enum store_result result, stru
                     struct out *out)
 {
     if (edge_is_federated(e))
-        uplink_stored(e->uplink, txn, result, now, out);
+        uplink_stored(edge_uplink(e), txn, result, now, out);
 }
 
 bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out)
 {
-    return !edge_is_federated(e) || uplink_put_again(e->uplink, bytes_max, out);
+    return !edge_is_federated(e) || uplink_put_again(edge_uplink(e), bytes_max, out);
 }
 
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                        struct out *out)
 {
-    if (!edge_is_federated(e) || !uplink_delivered(e->uplink, d, now, out))
+    if (!edge_is_federated(e) || !uplink_delivered(edge_uplink(e), d, now, out))
         return false;
     if (d->status == 200)
         org_silences_take(e, d->body, now, out);
@@ -214,12 +215,12 @@ bool forward_end_overruled(struct edge *e, struct now now)
     bool any = false;
     uint64_t fp;
 
-    while (uplink_next_overruled(e->uplink, &fp)) {
-        struct alert *a = alerts_find(e->alerts, fp);
+    while (uplink_next_overruled(edge_uplink(e), &fp)) {
+        struct alert *a = alerts_find(edge_alerts(e), fp);
 
         if (a == NULL || !a->firing)
             continue;
-        alerts_give_up(e->alerts, a, now);
+        alerts_give_up(edge_alerts(e), a, now);
         any = true;
     }
     return any;
@@ -227,7 +228,7 @@ bool forward_end_overruled(struct edge *e, struct now now)
 
 int64_t forward_run(struct edge *e, struct now now, struct out *out)
 {
-    if (uplink_now_settled(e->uplink, now))
+    if (uplink_now_settled(edge_uplink(e), now))
         close_orphans(e, now, out);
-    return uplink_run(e->uplink, now, out);
+    return uplink_run(edge_uplink(e), now, out);
 }

@@ -1,6 +1,5 @@
 /* Forwards alerts to the global tier: turns their transitions into spool rows, and passes the
- * engine's inputs on to the uplink. Without a federation, these functions do nothing unless their
- * comment says that they require one.
+ * engine's inputs on to the uplink. Without a federation, nothing is forwarded.
  *
  * Call forward_config with the first configuration, restore the uplink's rows, and then call
  * forward_start. All rows that a step writes go into that step's transaction. */
@@ -12,7 +11,7 @@
 struct edge;
 struct out;
 
-/* A new configuration is in edge->config (the first: before any row is restored). */
+/* A new configuration is in edge_config(e) (the first: before any row is restored). */
 void forward_config(struct edge *e, struct now now, struct out *out);
 
 void forward_start(struct edge *e, const struct engine_start *start, struct now now,

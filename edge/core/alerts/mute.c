@@ -2,8 +2,13 @@
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "common/core/api/alert_status.h"
+#include "common/core/group/groups.h"
+#include "common/core/integrations/integration.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence_row.h"
+#include "common/core/notify/nflog.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/suppression.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
@@ -12,27 +17,36 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define RAND_SALT UINT64_C(0x73696c656e636573) /* not the backoff's numbers */
+enum mute_stage { MUTE_INHIBITION, MUTE_ACTIVE_TIME, MUTE_MUTE_TIME, MUTE_SILENCE, MUTE_STAGES };
 
-static int utc(struct str location, int64_t wall_ms, void *arg)
-{
-    (void)location, (void)wall_ms, (void)arg;
-    return 0;
-}
+struct edge_mute {
+    struct silence_set *silences;
+    struct inhibit *inhibit; /* of the configuration in force */
+    uint64_t silences_txn;   /* the newest transaction with a silence in it */
+    struct {
+        char **v; /* keys of rows that are to be deleted at the start */
+        size_t n, cap;
+    } stale;
+    struct {
+        struct arena *arena;
+        struct str *ids; /* those that are gone meanwhile are passed over */
+        size_t n, next;
+    } late;                           /* rows to be put again */
+    uint64_t suppressed[MUTE_STAGES]; /* alerts, per flush */
+    uint64_t verdicts; /* another number when sources of inhibition or muted groups are others */
+    uint64_t queries;  /* of silences: by an alert's labels, by id, lists */
+};
 
-void edge_mute_init(struct edge *e)
+struct edge_mute *edge_mute_new(const struct edge_options *o)
 {
     struct edge_mute *m = xcalloc(1, sizeof(*m));
 
-    m->silences = silence_set_new(
-        (struct silence_options){.silences_max = e->options.silences_max,
-                                 .silence_bytes_max = e->options.silence_bytes_max,
-                                 .retention_ms = e->options.retention_ms,
-                                 .classic_names = e->options.matchers == MATCHER_CLASSIC});
-    rand_seed(&m->rand, hash_mix(e->options.seed, RAND_SALT));
-    if (e->options.zones.offset_s == NULL)
-        e->options.zones.offset_s = utc;
-    e->mute = m;
+    m->silences =
+        silence_set_new((struct silence_options){.silences_max = o->silences_max,
+                                                 .silence_bytes_max = o->silence_bytes_max,
+                                                 .retention_ms = o->retention_ms,
+                                                 .classic_names = o->matchers == MATCHER_CLASSIC});
+    return m;
 }
 
 static void forget_stale(struct edge_mute *m)
@@ -48,15 +62,35 @@ static void forget_late(struct edge_mute *m)
     memset(&m->late, 0, sizeof(m->late));
 }
 
-void edge_mute_free(struct edge *e)
+void edge_mute_free(struct edge_mute *m)
 {
-    if (e->mute == NULL)
+    if (m == NULL)
         return;
-    forget_stale(e->mute);
-    forget_late(e->mute);
-    silence_set_free(e->mute->silences);
-    inhibit_free(e->mute->inhibit);
-    free(e->mute);
+    forget_stale(m);
+    forget_late(m);
+    silence_set_free(m->silences);
+    inhibit_free(m->inhibit);
+    free(m);
+}
+
+struct silence_set *edge_silence_set(const struct edge *e)
+{
+    return edge_mute_state(e)->silences;
+}
+
+struct inhibit *edge_inhibit(const struct edge *e)
+{
+    return edge_mute_state(e)->inhibit;
+}
+
+uint64_t edge_mute_verdicts(const struct edge *e)
+{
+    return edge_mute_state(e)->verdicts;
+}
+
+void edge_mute_count_query(struct edge *e)
+{
+    edge_mute_state(e)->queries++;
 }
 
 /* ---- inhibition ---- */
@@ -64,9 +98,11 @@ void edge_mute_free(struct edge *e)
 static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
                        struct arena *scratch)
 {
-    if (!inhibit_put(e->mute->inhibit, origin, fp, l))
+    struct edge_mute *mute = edge_mute_state(e);
+
+    if (!inhibit_put(mute->inhibit, origin, fp, l))
         return false;
-    e->mute->verdicts++;
+    mute->verdicts++;
     edge_suppress_source(e, origin, fp, l, scratch);
     return true;
 }
@@ -74,22 +110,25 @@ static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labe
 static bool drop_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
                         struct arena *scratch)
 {
+    struct edge_mute *mute = edge_mute_state(e);
+
     edge_suppress_source(e, origin, fp, l, scratch);
-    if (!inhibit_drop(e->mute->inhibit, origin, fp))
+    if (!inhibit_drop(mute->inhibit, origin, fp))
         return false;
-    e->mute->verdicts++;
+    mute->verdicts++;
     return true;
 }
 
 void edge_mute_config(struct edge *e)
 {
-    const struct am_config *am = e->config->am;
+    struct edge_mute *mute = edge_mute_state(e);
+    const struct am_config *am = edge_config(e)->am;
     struct arena *scratch = arena_new(0);
 
-    inhibit_free(e->mute->inhibit);
-    e->mute->inhibit = inhibit_new(am->inhibit_rules, am->inhibit_rules_n);
-    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    inhibit_free(mute->inhibit);
+    mute->inhibit = inhibit_new(am->inhibit_rules, am->inhibit_rules_n);
+    for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         edge_mute_alert(e, a, scratch);
         arena_reset(scratch);
     }
@@ -100,13 +139,13 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
 {
     if (!a->firing)
         edge_suppress_ended(e, a->fp);
-    if (e->config->am->inhibit_rules_n == 0)
+    if (edge_config(e)->am->inhibit_rules_n == 0)
         return;
     if (!a->firing || a->lapsed) {
         if (drop_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch))
-            e->hooks->on_source_ended(e, a->fp);
+            edge_alert_hooks(e)->on_source_ended(e, a->fp);
     } else if (put_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch)) {
-        e->hooks->on_source_begun(e, a, scratch);
+        edge_alert_hooks(e)->on_source_begun(e, a, scratch);
     }
 }
 
@@ -131,19 +170,20 @@ void edge_mute_drop_other(struct edge *e, uint64_t origin, uint64_t fp, struct l
 int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
                       struct err *err)
 {
+    struct edge_mute *mute = edge_mute_state(e);
     struct arena *scratch = arena_new(KIB(1)); /* most need no more */
     struct silence s;
     int r;
 
-    silence_set_expect(e->mute->silences, key);
+    silence_set_expect(mute->silences, key);
     r = silence_row_parse(value, scratch, &s, err);
     if (r == 0 && !str_eq(s.id, key))
         r = err_set(err, -EINVAL, "the key is not the silence's id");
     if (r == 0) {
-        enum silence_merge merged = silence_set_merge(e->mute->silences, &s, now, err);
+        enum silence_merge merged = silence_set_merge(mute->silences, &s, now, err);
 
         if (merged == SILENCE_GONE)
-            *VEC_PUSH(&e->mute->stale) = xstrndup(key.p, key.n);
+            *VEC_PUSH(&mute->stale) = xstrndup(key.p, key.n);
         else if (merged == SILENCE_FULL)
             r = err_set(err, -ENOSPC, "too many silences");
         else if (merged != SILENCE_MERGED)
@@ -155,9 +195,11 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
 
 void edge_mute_start(struct edge *e, struct out *out)
 {
-    VEC_EACH (&e->mute->stale, char *, key)
+    struct edge_mute *mute = edge_mute_state(e);
+
+    VEC_EACH (&mute->stale, char *, key)
         out_delete(out, EDGE_ROW_SILENCE, str_from(*key));
-    forget_stale(e->mute);
+    forget_stale(mute);
 }
 
 void edge_mute_put_silence(struct edge *e, const struct silence *s, struct out *out)
@@ -166,7 +208,12 @@ void edge_mute_put_silence(struct edge *e, const struct silence *s, struct out *
 
     silence_row_add(&b, s);
     out_put(out, EDGE_ROW_SILENCE, s->id, buf_str(&b));
-    e->mute->silences_txn = out_txn(out);
+    edge_mute_state(e)->silences_txn = out_txn(out);
+}
+
+uint64_t edge_mute_silences_txn(const struct edge *e)
+{
+    return edge_mute_state(e)->silences_txn;
 }
 
 void edge_mute_tell_silence(const struct silence *s, const char *change, struct str by,
@@ -181,15 +228,16 @@ void edge_mute_tell_silence(const struct silence *s, const char *change, struct 
 enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence *s, struct now now,
                                            struct out *out, struct err *err)
 {
-    const struct silence *old = silence_set_find(e->mute->silences, s->id);
+    struct edge_mute *mute = edge_mute_state(e);
+    const struct silence *old = silence_set_find(mute->silences, s->id);
     bool was_there = old != NULL,
          was_over = was_there && silence_state(old, now) == SILENCE_EXPIRED;
-    enum silence_merge merged = silence_set_merge(e->mute->silences, s, now, err);
+    enum silence_merge merged = silence_set_merge(mute->silences, s, now, err);
     bool is_over;
 
     if (merged != SILENCE_MERGED)
         return merged;
-    s = silence_set_find(e->mute->silences, s->id);
+    s = silence_set_find(mute->silences, s->id);
     is_over = silence_state(s, now) == SILENCE_EXPIRED;
     edge_mute_put_silence(e, s, out);
     if (!is_over || !was_over)
@@ -205,7 +253,7 @@ void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
-    struct edge_mute *m = e->mute;
+    struct edge_mute *m = edge_mute_state(e);
     const struct silence *const *v;
     size_t n = silence_set_query(m->silences, &all, now, scratch, &v);
 
@@ -219,7 +267,7 @@ void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
 
 bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
 {
-    struct edge_mute *m = e->mute;
+    struct edge_mute *m = edge_mute_state(e);
     uint64_t end = out_row_bytes(out) + bytes_max;
 
     while (m->late.next < m->late.n) {
@@ -235,6 +283,13 @@ bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
     return true;
 }
 
+size_t edge_mute_unwritten(const struct edge *e)
+{
+    const struct edge_mute *mute = edge_mute_state(e);
+
+    return mute->late.n - mute->late.next;
+}
+
 /* ---- time ---- */
 
 static void on_gone(const struct silence *s, void *arg)
@@ -244,12 +299,12 @@ static void on_gone(const struct silence *s, void *arg)
 
 void edge_mute_tick(struct edge *e, struct now now, struct out *out)
 {
-    silence_set_tick(e->mute->silences, now, on_gone, out);
+    silence_set_tick(edge_mute_state(e)->silences, now, on_gone, out);
 }
 
 int64_t edge_mute_next_ms(const struct edge *e, struct now now)
 {
-    int64_t wall = silence_set_next_wall_ms(e->mute->silences);
+    int64_t wall = silence_set_next_wall_ms(edge_mute_state(e)->silences);
 
     return wall == TIME_NEVER ? TIME_NEVER : now.mono_ms + max_i64(wall - now.wall_ms, 0);
 }
@@ -268,11 +323,11 @@ static void suppress(struct edge *e, struct flush *f, size_t i, enum mute_stage 
     struct arena *scratch = out_arena(out);
 
     f->v[i].muted = true;
-    f->v[i].owed = e->options.keep_muted_resolved && f->v[i].resolved &&
+    f->v[i].owed = edge_options(e)->keep_muted_resolved && f->v[i].resolved &&
                    edge_is_owed(e, group_route(f->group), alert_labels(a, scratch), scratch);
     if (!f->v[i].resolved && stage != MUTE_INHIBITION)
         edge_suppress_muted(e, a, scratch);
-    e->mute->suppressed[stage]++;
+    edge_mute_state(e)->suppressed[stage]++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SUPPRESSED,
                                          .fp = a->fp,
                                          .ver = (uint64_t)a->turned_mono_ms,
@@ -292,7 +347,8 @@ static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
 
         if (f->v[i].muted)
             continue;
-        if (inhibit_decide(e->mute->inhibit, alert_labels(f->v[i].group_alert->alert, a), &v))
+        if (inhibit_decide(edge_mute_state(e)->inhibit, alert_labels(f->v[i].group_alert->alert, a),
+                           &v))
             suppress(e, f, i, MUTE_INHIBITION,
                      arena_fmt(a, "inhibited:%016llx", (unsigned long long)v.source_fp), out);
         else
@@ -303,6 +359,7 @@ static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
 
 static size_t silence_stage(struct edge *e, struct flush *f, struct now now, struct out *out)
 {
+    struct edge_mute *mute = edge_mute_state(e);
     struct arena *a = out_arena(out);
     const struct silence *const *by;
     size_t left = 0;
@@ -310,9 +367,9 @@ static size_t silence_stage(struct edge *e, struct flush *f, struct now now, str
     for (size_t i = 0; i < f->n; i++) {
         if (f->v[i].muted)
             continue;
-        e->mute->queries++;
-        if (silence_set_match(e->mute->silences, alert_labels(f->v[i].group_alert->alert, a), now,
-                              a, &by) > 0)
+        mute->queries++;
+        if (silence_set_match(mute->silences, alert_labels(f->v[i].group_alert->alert, a), now, a,
+                              &by) > 0)
             suppress(e, f, i, MUTE_SILENCE, arena_fmt(a, "silence:" STR_FMT, STR_ARG(by[0]->id)),
                      out);
         else
@@ -328,7 +385,7 @@ static bool interval_stage(struct edge *e, struct flush *f, enum mute_stage stag
 {
     struct arena *a = out_arena(out);
     struct str_list names = {0};
-    bool muted = interval_mutes(&use, f->at.wall_ms, e->options.zones, a, &names);
+    bool muted = interval_mutes(&use, f->at.wall_ms, edge_options(e)->zones, a, &names);
 
     group_set_muted_by(f->group, names.v, muted ? names.n : 0);
     for (size_t i = 0; muted && i < f->n; i++) {
@@ -366,8 +423,8 @@ static void note_ends(struct edge *e, struct str group, const struct receiver *r
         buf_reset(&key);
         nflog_add_key(&key, group, receiver->name, receiver->v[i].integration->name,
                       receiver->v[i].index);
-        nflog_doubt(e->nflog, buf_str(&key), ended->owed, ended->owed_n);
-        nflog_waive(e->nflog, buf_str(&key), ended->waived, ended->waived_n);
+        nflog_doubt(edge_nflog(e), buf_str(&key), ended->owed, ended->owed_n);
+        nflog_waive(edge_nflog(e), buf_str(&key), ended->waived, ended->waived_n);
     }
 }
 
@@ -376,7 +433,7 @@ static void note_ends(struct edge *e, struct str group, const struct receiver *r
 static void note_muted_ends(struct edge *e, const struct flush *f)
 {
     const struct receiver *r = group_route(f->group)->receiver;
-    const struct fallback *fallback = edge_config_fallback(e->config, r);
+    const struct fallback *fallback = edge_config_fallback(edge_config(e), r);
     struct ended ended = {0};
     struct arena *a;
     size_t n = 0;
@@ -434,8 +491,8 @@ bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out
                            (struct interval_use){.mute = use->mute, .mute_n = use->mute_n}, out) &&
            silence_stage(e, f, now, out) > 0;
 
-    e->mute->verdicts += muted_digest(f->group) - muted;
-    groups_mark(e->groups, f);
+    edge_mute_state(e)->verdicts += muted_digest(f->group) - muted;
+    groups_mark(edge_groups(e), f);
     note_muted_ends(e, f);
     return left;
 }
@@ -446,20 +503,21 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
                        struct alert_status *ret)
 {
     struct edge *e = arg;
+    struct edge_mute *mute = edge_mute_state(e);
     struct labels l = alert_labels(a, arena);
     const struct silence *const *by;
     struct inhibit_verdict v;
     struct str *ids, *fps;
 
     *ret = (struct alert_status){0};
-    if (inhibit_decide(e->mute->inhibit, l, &v)) {
+    if (inhibit_decide(mute->inhibit, l, &v)) {
         fps = ARENA_NEW(arena, struct str);
         *fps = arena_fmt(arena, "%016llx", (unsigned long long)v.source_fp);
         ret->inhibited_by = fps;
         ret->inhibited_by_n = 1;
     }
-    e->mute->queries++;
-    ret->silenced_by_n = silence_set_match(e->mute->silences, l, now, arena, &by);
+    mute->queries++;
+    ret->silenced_by_n = silence_set_match(mute->silences, l, now, arena, &by);
     ids = ARENA_ARRAY(arena, struct str, ret->silenced_by_n);
     for (size_t i = 0; i < ret->silenced_by_n; i++)
         ids[i] = by[i]->id;
@@ -469,8 +527,9 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
 
 void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
 {
-    struct silence_stats s = silence_set_stats(e->mute->silences, now);
-    struct inhibit_stats ih = inhibit_stats(e->mute->inhibit);
+    const struct edge_mute *mute = edge_mute_state(e);
+    struct silence_stats s = silence_set_stats(mute->silences, now);
+    struct inhibit_stats ih = inhibit_stats(mute->inhibit);
     int64_t stored = 0;
 
     metrics_family(m, "alertmanager_notifications_suppressed_total", "counter",
@@ -479,7 +538,7 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
     for (size_t i = 0; i < MUTE_STAGES; i++)
         metrics_u64(m, "alertmanager_notifications_suppressed_total",
                     &(struct metric_label){"reason", str_from(stage_reasons[i])}, 1,
-                    e->mute->suppressed[i]);
+                    mute->suppressed[i]);
     metrics_family(m, "alertmanager_silences", "gauge", "How many silences by state.");
     for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
         metrics_u64(
@@ -492,9 +551,9 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
     metrics_gauge(m, "alertmanager_silences_matcher_index_size",
                   "Number of silences whose matchers are compiled: all of them.", stored);
     metrics_counter(m, "alertmanager_silences_queries_total",
-                    "How many silence queries were received.", e->mute->queries);
+                    "How many silence queries were received.", mute->queries);
     metrics_gauge(m, "alertmanager_inhibition_rules", "Number of configured inhibition rules.",
-                  (int64_t)e->config->am->inhibit_rules_n);
+                  (int64_t)edge_config(e)->am->inhibit_rules_n);
     metrics_gauge(m, "tocsin_silences_unkeyed",
                   "Matcher sets of silences that every alert has to be compared with.",
                   (int64_t)s.unkeyed);
@@ -512,7 +571,8 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
 
 uint64_t edge_mute_digest(const struct edge *e)
 {
-    uint64_t h = silence_set_digest(e->mute->silences);
+    const struct edge_mute *mute = edge_mute_state(e);
+    uint64_t h = silence_set_digest(mute->silences);
 
-    return e->mute->inhibit != NULL ? hash_mix(h, inhibit_digest(e->mute->inhibit)) : h;
+    return mute->inhibit != NULL ? hash_mix(h, inhibit_digest(mute->inhibit)) : h;
 }

@@ -6,54 +6,33 @@
  * question: nothing is remembered that could be stale. */
 #pragma once
 
-#include "common/core/api/alert_status.h"
-#include "common/core/engine/engine.h"
-#include "common/core/group/groups.h"
-#include "common/core/mute/inhibit.h"
 #include "common/core/mute/silence.h"
 
+struct alert;
+struct alert_status;
 struct arena;
 struct edge;
+struct edge_mute;
+struct edge_options;
+struct flush;
 struct inhibit;
 struct metrics;
 struct out;
-struct silence_listing;
 struct silence_set;
 
-enum mute_stage { MUTE_INHIBITION, MUTE_ACTIVE_TIME, MUTE_MUTE_TIME, MUTE_SILENCE, MUTE_STAGES };
+struct edge_mute *edge_mute_new(const struct edge_options *o);
+void edge_mute_free(struct edge_mute *m);
+/* After changing a silence in this set, call edge_mute_put_silence to store it. */
+struct silence_set *edge_silence_set(const struct edge *e);
+/* Valid until the next configuration. NULL before the first one. */
+struct inhibit *edge_inhibit(const struct edge *e);
+/* Returns a number that changes whenever the inhibition sources or the muted groups change. */
+uint64_t edge_mute_verdicts(const struct edge *e);
+/* Counts a lookup of silences for alertmanager_silences_queries_total. */
+void edge_mute_count_query(struct edge *e);
 
-struct edge_mute {
-    struct silence_set *silences;
-    struct inhibit *inhibit;          /* of the configuration in force */
-    struct rand rand;                 /* of silences' ids */
-    uint64_t silences_txn;            /* the newest transaction with a silence in it */
-    struct silence_listing *listings; /* edge_silences.c's: lists that are not yet at their end */
-    struct {
-        char **v; /* keys of rows that are to be deleted at the start */
-        size_t n, cap;
-    } stale;
-    struct {
-        struct arena *arena;
-        struct str *ids; /* those that are gone meanwhile are passed over */
-        size_t n, next;
-    } late; /* rows to be put again */
-    struct {
-        struct unanswered_silence {
-            uint64_t txn;
-            char *id;
-        } * v;
-        size_t n, cap;
-    } unanswered; /* edge_silences.c's: made by requests that wait for the disk */
-    uint64_t suppressed[MUTE_STAGES]; /* alerts, per flush */
-    uint64_t verdicts; /* another number when sources of inhibition or muted groups are others */
-    uint64_t queries;  /* of silences: by an alert's labels, by id, lists */
-};
-
-void edge_mute_init(struct edge *e); /* e->options are complete */
-void edge_mute_free(struct edge *e);
-
-/* Another configuration is in e->config: its rules, fed with every alert that fires. Before any
- * flush. */
+/* Another configuration is in edge_config(e): its rules, fed with every alert that fires. Before
+ * any flush. */
 void edge_mute_config(struct edge *e);
 MUST_CHECK int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
                                  struct err *err);
@@ -76,10 +55,14 @@ void edge_mute_tell_silence(const struct silence *s, const char *change, struct 
 MUST_CHECK enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence *s,
                                                       struct now now, struct out *out,
                                                       struct err *err);
+/* Returns the newest transaction that contains a silence. */
+uint64_t edge_mute_silences_txn(const struct edge *e);
 /* The store has lost rows: notes every one. */
 void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch);
 /* Writes what was noted, some bytes_max of it; false when more is left. */
 bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out);
+/* Returns the number of silences that edge_mute_write has yet to write. */
+size_t edge_mute_unwritten(const struct edge *e);
 
 /* Takes out of the flush what is muted. True when something is left to be sent. */
 bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out *out);

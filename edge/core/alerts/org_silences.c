@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/uplink.h"
@@ -17,9 +18,9 @@ static void put(struct edge *e, const struct silence *s, struct now now, struct 
 
     switch (edge_mute_merge_silence(e, s, now, out, &err)) {
     case SILENCE_MERGED:
-        s = silence_set_find(e->mute->silences, s->id);
-        e->hooks->on_org_silence(e, s);
-        OUT_LOG(out, e->options.log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
+        s = silence_set_find(edge_silence_set(e), s->id);
+        edge_alert_hooks(e)->on_org_silence(e, s);
+        OUT_LOG(out, edge_options(e)->log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
                 "silence taken from a global node", KV("id", s->id),
                 KV("created_by", s->created_by));
         break;
@@ -40,7 +41,7 @@ static void put(struct edge *e, const struct silence *s, struct now now, struct 
 static void end(struct edge *e, const struct silence *whole, struct str id, struct now now,
                 struct out *out)
 {
-    const struct silence *old = silence_set_find(e->mute->silences, id);
+    const struct silence *old = silence_set_find(edge_silence_set(e), id);
     struct silence s;
 
     if (old == NULL || silence_state(old, now) == SILENCE_EXPIRED)
@@ -69,7 +70,8 @@ static void put_set(struct edge *e, const struct silence *whole, const struct ma
         end(e, whole, str_from(id), now, out);
         return;
     }
-    if (silence_plain_at(set, e->config->federation->site, out_arena(out), &here, &any, &err) < 0)
+    if (silence_plain_at(set, edge_config(e)->federation->site, out_arena(out), &here, &any, &err) <
+        0)
         return;
     s.id = str_from(id);
     s.sets = &here;
@@ -147,5 +149,5 @@ static void on_mirror(struct str name, struct str body, int64_t taken_mono_ms, v
 
 void org_silences_start(struct edge *e, struct now now, struct out *out)
 {
-    uplink_each_mirror(e->uplink, INT64_MIN, on_mirror, &(struct start){e, now, out});
+    uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, &(struct start){e, now, out});
 }

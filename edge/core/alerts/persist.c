@@ -1,5 +1,7 @@
 #include "edge/core/alerts/persist.h"
 
+#include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/alert_log.h"
 #include "edge/core/alerts/alert_row.h"
@@ -10,6 +12,7 @@
 #include "edge/core/node/rows.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 /* At most so many alerts are written in one step, and looked at for it; and blocks removed. */
 #define ROWS_SLICE 2000
@@ -22,23 +25,53 @@
 #define STATE_BYTES 32      /* of a record, besides the texts */
 #define ANEW_BYTES_MIN MIB(1)
 
-void edge_alert_rows_init(struct edge *e)
+struct edge_alert_rows {
+    struct alert_log_block block;   /* of this step */
+    struct alert_log_reader reader; /* until the start */
+    uint64_t first, next;           /* numbers of the blocks that may be there: [first, next) */
+    uint64_t bytes, bytes_anew;     /* written since it was begun anew; of them, by that itself */
+    struct {
+        bool under_way;
+        size_t place;    /* for alerts_next */
+        uint64_t before; /* the blocks before this one are needless when it is over */
+        uint64_t gone;   /* those before this one have been removed, as of `txn` */
+        uint64_t txn;    /* to be stored before any more are */
+        uint64_t times;
+    } anew;
+    size_t late_n;     /* alerts with `late` set */
+    size_t late_place; /* where to go on looking for them */
+    struct {
+        struct gone_alert {
+            uint64_t fp;
+            bool own_row, logged;
+        } * v;
+        size_t n, cap;
+    } gone; /* alerts that are no more, of which the store is still to hear */
+};
+
+struct edge_alert_rows *edge_alert_rows_new(void)
 {
-    buf_init(&e->alert_rows.block.bytes, 0);
+    struct edge_alert_rows *rows = xcalloc(1, sizeof(*rows));
+
+    buf_init(&rows->block.bytes, 0);
+    return rows;
 }
 
-void edge_alert_rows_free(struct edge *e)
+void edge_alert_rows_free(struct edge_alert_rows *rows)
 {
-    buf_clear(&e->alert_rows.block.bytes);
-    alert_log_reader_clear(&e->alert_rows.reader);
-    VEC_CLEAR(&e->alert_rows.gone);
+    if (rows == NULL)
+        return;
+    buf_clear(&rows->block.bytes);
+    alert_log_reader_clear(&rows->reader);
+    VEC_CLEAR(&rows->gone);
+    free(rows);
 }
 
 /* ---- writing ---- */
 
 void edge_alert_rows_end_step(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
     char key[8];
 
     if (r->block.bytes.n == 0)
@@ -50,17 +83,21 @@ void edge_alert_rows_end_step(struct edge *e, struct out *out)
 
 static struct alert_log_block *block_with_room(struct edge *e, struct out *out)
 {
-    if (e->alert_rows.block.bytes.n >= BLOCK_BYTES)
+    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+
+    if (rows->block.bytes.n >= BLOCK_BYTES)
         edge_alert_rows_end_step(e, out);
-    return &e->alert_rows.block;
+    return &rows->block;
 }
 
 static void set_late(struct edge *e, struct alert *a, bool late)
 {
+    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+
     if (late && !a->late)
-        e->alert_rows.late_n++;
+        rows->late_n++;
     else if (!late && a->late)
-        e->alert_rows.late_n--;
+        rows->late_n--;
     a->late = late;
 }
 
@@ -99,7 +136,7 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
 /* Not where what has come since has taken its place. */
 static void put_gone(struct edge *e, struct gone_alert gone, struct out *out)
 {
-    const struct alert *again = alerts_find(e->alerts, gone.fp);
+    const struct alert *again = alerts_find(edge_alerts(e), gone.fp);
     char key[17];
 
     if (gone.own_row && (again == NULL || !again->own_row))
@@ -116,13 +153,13 @@ void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out)
     a->own_row = a->logged = a->text_logged = false;
     if (!edge_spares_store(e, out))
         put_gone(e, gone, out);
-    else if (gone.own_row || gone.logged)
-        *VEC_PUSH(&e->alert_rows.gone) = gone; /* at most one for each that the store has */
+    else if (gone.own_row || gone.logged) /* at most one for each that the store has */
+        *VEC_PUSH(&edge_alert_rows_state(e)->gone) = gone;
 }
 
 uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out)
 {
-    bool lost = e->late.rows_lost && a->forward_txn >= e->late.lost_txn;
+    bool lost = store_backlog_may_have_lost(e, a->forward_txn);
 
     return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_LATE : a->forward_txn;
 }
@@ -131,7 +168,7 @@ uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struc
 
 static bool write_gone(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     for (size_t n = 0; r->gone.n > 0 && n < ROWS_SLICE; n++)
         put_gone(e, r->gone.v[--r->gone.n], out);
@@ -143,13 +180,13 @@ static bool write_gone(struct edge *e, struct out *out)
 
 static bool write_late(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
     struct alert *a;
 
     for (size_t i = 0, rows = 0; r->late_n > 0 && i < LOOK_SLICE && rows < ROWS_SLICE; i++) {
         if (edge_spares_store(e, out))
             return true; /* a report will come, and room with it */
-        if (alerts_next(e->alerts, &r->late_place, &a, 1) == 0) {
+        if (alerts_next(edge_alerts(e), &r->late_place, &a, 1) == 0) {
             r->late_place = 0; /* round and round, until there are none */
         } else if (a->late) {
             edge_put_alert_row(e, a, now, out);
@@ -163,7 +200,7 @@ static bool write_late(struct edge *e, struct now now, struct out *out)
 
 static void begin_anew(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     edge_alert_rows_end_step(e, out);
     r->anew.under_way = true;
@@ -177,8 +214,8 @@ static void begin_anew(struct edge *e, struct out *out)
 /* What it took the last time counts, too: each block has the forms of its alerts once more. */
 static bool is_out_of_date(const struct edge *e)
 {
-    const struct edge_alert_rows *r = &e->alert_rows;
-    struct alerts_stats s = alerts_stats(e->alerts);
+    const struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct alerts_stats s = alerts_stats(edge_alerts(e));
 
     if (s.count == 0)
         return r->bytes > 0;
@@ -187,12 +224,12 @@ static bool is_out_of_date(const struct edge *e)
 
 static void write_anew(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
     struct alert *a = NULL;
     size_t found = 1;
 
     for (size_t i = 0; i < ROWS_SLICE && found > 0 && !edge_spares_store(e, out); i++) {
-        found = alerts_next(e->alerts, &r->anew.place, &a, 1);
+        found = alerts_next(edge_alerts(e), &r->anew.place, &a, 1);
         if (found > 0 && a->logged && !a->own_row) {
             a->text_logged = false;
             edge_put_alert_row(e, a, now, out);
@@ -210,10 +247,10 @@ static void write_anew(struct edge *e, struct now now, struct out *out)
  * which says that its alert is gone. */
 static void remove_old_blocks(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
     char key[8];
 
-    if (deferred_stored_txn(e->deferred) < r->anew.txn)
+    if (deferred_stored_txn(edge_deferred_replies(e)) < r->anew.txn)
         return;
     r->first = r->anew.gone;
     for (; r->anew.gone < r->anew.before && r->anew.gone - r->first < BLOCKS_SLICE; r->anew.gone++)
@@ -228,7 +265,7 @@ void edge_alert_rows_touch_all(struct edge *e, struct out *out)
     struct alert *v[LOOK_AT_ONCE];
     size_t n;
 
-    for (size_t place = 0; (n = alerts_next(e->alerts, &place, v, ARRAY_SIZE(v))) > 0;) {
+    for (size_t place = 0; (n = alerts_next(edge_alerts(e), &place, v, ARRAY_SIZE(v))) > 0;) {
         for (size_t i = 0; i < n; i++) {
             v[i]->text_logged = false;
             if (!v[i]->own_row)
@@ -242,7 +279,7 @@ void edge_alert_rows_touch_all(struct edge *e, struct out *out)
 
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = &e->alert_rows;
+    struct edge_alert_rows *r = edge_alert_rows_state(e);
     bool done = write_gone(e, out);
 
     done = write_late(e, now, out) && done;
@@ -257,9 +294,22 @@ bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 
 size_t edge_alert_rows_waiting(const struct edge *e)
 {
-    const struct edge_alert_rows *r = &e->alert_rows;
+    const struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     return r->late_n + r->gone.n + r->anew.under_way;
+}
+
+size_t edge_alert_rows_block_bytes(const struct edge *e)
+{
+    return edge_alert_rows_state(e)->block.bytes.n;
+}
+
+struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e)
+{
+    const struct edge_alert_rows *rows = edge_alert_rows_state(e);
+
+    return (struct edge_alert_rows_stats){
+        .late = rows->late_n, .gone = rows->gone.n, .rewrites = rows->anew.times};
 }
 
 /* ---- a start ---- */
@@ -283,14 +333,14 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
     if (row->firing) /* else it would hold up the ends that are stated from now on */
         row->in.ends_wall_ms = min_i64(row->in.ends_wall_ms, now.wall_ms + left);
     row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
-    r = alerts_restore(e->alerts, &row->in, row->firing, left, now, &a);
+    r = alerts_restore(edge_alerts(e), &row->in, row->firing, left, now, &a);
     if (r < 0)
         return err_set(err, r, "the alert cannot be taken in");
     a->repeated = row->repeated;
     a->extended = row->extended && row->firing;
     a->overdue = row->firing && left == 0;
     if (row->firing)
-        alerts_grant_grace(e->alerts, a, row->left_ms, now);
+        alerts_grant_grace(edge_alerts(e), a, row->left_ms, now);
     a->forwarded = row->forwarded && row->firing;
     edge_suppress_watch(e, a, scratch);
     edge_mute_alert(e, a, scratch);
@@ -328,7 +378,7 @@ struct restoring {
 static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
 {
     struct restoring *r = arg;
-    struct alert *a = alerts_find(r->e->alerts, fp);
+    struct alert *a = alerts_find(edge_alerts(r->e), fp);
     bool own_row = a != NULL;
     int rc;
 
@@ -337,7 +387,7 @@ static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
         return;
     }
     if (own_row)
-        alerts_remove(r->e->alerts, a);
+        alerts_remove(edge_alerts(r->e), a);
     rc = restore(r->e, fp, row, r->scratch, r->now, &a, r->err);
     arena_reset(r->scratch);
     if (rc < 0) {
@@ -352,7 +402,7 @@ static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
 int edge_restore_alert_log(struct edge *e, struct str key, struct str value, struct now now,
                            struct err *err)
 {
-    struct edge_alert_rows *rows = &e->alert_rows;
+    struct edge_alert_rows *rows = edge_alert_rows_state(e);
     struct restoring r = {.e = e, .now = now, .err = err};
     uint64_t number;
     int rc;
@@ -371,15 +421,17 @@ int edge_restore_alert_log(struct edge *e, struct str key, struct str value, str
 
 void edge_alert_rows_start(struct edge *e)
 {
-    alert_log_reader_clear(&e->alert_rows.reader);
+    alert_log_reader_clear(&edge_alert_rows_state(e)->reader);
 }
 
 void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)
 {
+    const struct edge_alert_rows *rows = edge_alert_rows_state(e);
+
     metrics_gauge(m, "tocsin_alert_log_blocks",
                   "Rows of the store that hold the alerts which are not forwarded.",
-                  (int64_t)(e->alert_rows.next - e->alert_rows.first));
+                  (int64_t)(rows->next - rows->first));
     metrics_counter(m, "tocsin_alert_log_rewrites_total",
                     "Times that these rows were written anew, without what was out of date.",
-                    e->alert_rows.anew.times);
+                    rows->anew.times);
 }

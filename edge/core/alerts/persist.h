@@ -7,39 +7,24 @@
  * alert. */
 #pragma once
 
-#include "common/core/engine/engine.h"
-#include "edge/core/alerts/alert_log.h"
+#include "common/base/now.h"
+#include "common/base/str.h"
 
+struct alert;
 struct edge;
+struct edge_alert_rows;
+struct err;
 struct metrics;
 struct out;
 
-struct edge_alert_rows {
-    struct alert_log_block block;   /* of this step */
-    struct alert_log_reader reader; /* until the start */
-    uint64_t first, next;           /* numbers of the blocks that may be there: [first, next) */
-    uint64_t bytes, bytes_anew;     /* written since it was begun anew; of them, by that itself */
-    struct {
-        bool under_way;
-        size_t place;    /* for alerts_next */
-        uint64_t before; /* the blocks before this one are needless when it is over */
-        uint64_t gone;   /* those before this one have been removed, as of `txn` */
-        uint64_t txn;    /* to be stored before any more are */
-        uint64_t times;
-    } anew;
-    size_t late_n;     /* alerts with `late` set */
-    size_t late_place; /* where to go on looking for them */
-    struct {
-        struct gone_alert {
-            uint64_t fp;
-            bool own_row, logged;
-        } * v;
-        size_t n, cap;
-    } gone; /* alerts that are no more, of which the store is still to hear */
+struct edge_alert_rows_stats {
+    size_t late;       /* alerts whose write has been postponed */
+    size_t gone;       /* alerts whose deletion has been postponed */
+    uint64_t rewrites; /* of the whole log */
 };
 
-void edge_alert_rows_init(struct edge *e);
-void edge_alert_rows_free(struct edge *e);
+struct edge_alert_rows *edge_alert_rows_new(void);
+void edge_alert_rows_free(struct edge_alert_rows *rows);
 
 /* What is known of it now; later, when nobody waits for that and the store is behind. */
 void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out);
@@ -54,6 +39,9 @@ void edge_alert_rows_touch_all(struct edge *e, struct out *out);
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out);
 void edge_alert_rows_end_step(struct edge *e, struct out *out); /* puts the step's block */
 size_t edge_alert_rows_waiting(const struct edge *e);
+/* Returns the size of the block that this step has begun and not written yet. */
+size_t edge_alert_rows_block_bytes(const struct edge *e);
+struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e);
 
 MUST_CHECK int edge_restore_alert(struct edge *e, struct str key, struct str value, struct now now,
                                   struct err *err);

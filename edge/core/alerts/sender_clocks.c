@@ -3,6 +3,8 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_timestamps.h"
+#include "common/core/alerts/sender_stats.h"
+#include "common/core/api/api_v2.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/node/node.h"
 
@@ -13,6 +15,21 @@
 /* Only new alerts show that a clock is ahead, and they may be rare. */
 #define AHEAD_KEPT_MS MS_PER_H
 #define USER_AGENT_SHOWN_BYTES 100
+
+struct edge_senders {
+    struct senders table;
+    int64_t log_mono_ms; /* limits log messages while the table is full */
+};
+
+struct edge_senders *edge_senders_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_senders));
+}
+
+void edge_senders_free(struct edge_senders *senders)
+{
+    free(senders);
+}
 
 void edge_senders_identify(const struct engine_request *r, struct api_post *post)
 {
@@ -57,6 +74,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
                          const struct alert_input *in, const struct alert *a, struct now now,
                          struct out *out)
 {
+    struct edge_senders *senders = edge_senders_state(e);
     enum finding finding = examine(in, a, now);
     bool ahead = finding == STARTS_IN_FUTURE;
     int64_t offset_ms = (ahead ? in->starts_wall_ms : in->ends_wall_ms) - now.wall_ms;
@@ -64,7 +82,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
 
     if (finding == FINE)
         return;
-    s = senders_get(&e->senders, r->from, in->generator_url, now);
+    s = senders_get(&senders->table, r->from, in->generator_url, now);
     s->expired += !ahead;
     if (ahead || finding == EXTENDED) {
         bool is_news = now.mono_ms >= s->ahead_until_mono_ms;
@@ -74,9 +92,9 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
         s->ahead_ms = ahead && !is_news ? max_i64(s->ahead_ms, offset_ms) : offset_ms;
         s->ahead_until_mono_ms = ahead ? now.mono_ms + AHEAD_KEPT_MS : a->until_mono_ms;
     }
-    if (now.mono_ms < max_i64(e->senders_log_mono_ms, s->next_log_mono_ms))
+    if (now.mono_ms < max_i64(senders->log_mono_ms, s->next_log_mono_ms))
         return;
-    e->senders_log_mono_ms = now.mono_ms + (e->senders.n == SENDERS_MAX ? MS_PER_S : 0);
+    senders->log_mono_ms = now.mono_ms + (senders->table.n == SENDERS_MAX ? MS_PER_S : 0);
     s->next_log_mono_ms = now.mono_ms + LOG_EVERY_MS;
     OUT_LOG(out, LOG_WARN, "alerts", findings[finding].message,
             KV("sender", arena_str(out_arena(out), str_from(s->host))), KV("address", r->from),
@@ -87,11 +105,12 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
 
 void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now)
 {
+    const struct edge_senders *senders = edge_senders_state(e);
     int64_t wrong_n = 0, worst_ms = 0;
 
     metrics_family(m, "tocsin_alerts_received_expired_total", "counter",
                    "Alerts that arrived already expired and did not resolve a known alert.");
-    for (const struct sender *s = e->senders.v; s < e->senders.v + e->senders.n; s++) {
+    for (const struct sender *s = senders->table.v; s < senders->table.v + senders->table.n; s++) {
         struct metric_label labels[] = {{"address", str_from(s->address)},
                                         {"sender", str_from(s->host)}};
 

@@ -7,9 +7,13 @@ struct alert;
 struct alert_input;
 struct api_post;
 struct edge;
+struct edge_senders;
 struct engine_request;
 struct metrics;
 struct out;
+
+struct edge_senders *edge_senders_new(void);
+void edge_senders_free(struct edge_senders *senders);
 
 /* Fills in what alert_read needs to know about the sender of a post. */
 void edge_senders_identify(const struct engine_request *r, struct api_post *post);

@@ -1,14 +1,19 @@
-/* A store that is behind: see edge_internal.h. */
 #include "edge/core/alerts/store_backlog.h"
 
 #include "common/base/vec.h"
+#include "common/core/engine/store_queue.h"
+#include "common/core/group/groups.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/notify/nflog.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
+
+#include <stdlib.h>
 
 /* At most so many rows of a kind in one step. */
 #define ROWS_SLICE 2000
@@ -16,55 +21,111 @@
 #define TELL_EVERY_MS MS_PER_MIN
 #define STUCK_MS (10 * MS_PER_S) /* a store that has confirmed nothing for so long is stuck */
 
+/* What the store has yet to confirm, and what it has rejected. */
+struct store_backlog {
+    struct store_queue queue; /* what the store has and has not reported */
+    int64_t moved_mono_ms;    /* when it last reported success, or had nothing to do */
+    bool failing;             /* The last transaction that it reported was not stored. */
+    bool rows_lost;      /* some were refused: every row is put again as soon as there is room */
+    uint64_t lost_txn;   /* with rows_lost: the first transaction that may have been refused */
+    bool behind, logged; /* rows wait for others to be stored; the log says so */
+    int64_t log_mono_ms; /* not before */
+    uint64_t times;      /* that it fell behind */
+};
+
+struct store_backlog *store_backlog_new(void)
+{
+    return xcalloc(1, sizeof(struct store_backlog));
+}
+
+void store_backlog_free(struct store_backlog *backlog)
+{
+    if (backlog == NULL)
+        return;
+    store_queue_clear(&backlog->queue);
+    free(backlog);
+}
+
 bool edge_spares_store(const struct edge *e, const struct out *out)
 {
-    return e->store_failing ||
-           e->late.queue.bytes + out_row_bytes(out) + e->alert_rows.block.bytes.n >
-               e->options.store_queue_bytes / 4;
+    const struct store_backlog *backlog = edge_store_backlog_state(e);
+
+    return backlog->failing ||
+           backlog->queue.bytes + out_row_bytes(out) + edge_alert_rows_block_bytes(e) >
+               edge_options(e)->store_queue_bytes / 4;
 }
 
 bool edge_store_refuses(const struct edge *e, size_t bytes, struct now now)
 {
-    return !e->store_failing && now.mono_ms - e->late.moved_mono_ms < STUCK_MS &&
-           e->late.queue.bytes + bytes > e->options.store_queue_bytes;
+    const struct store_backlog *backlog = edge_store_backlog_state(e);
+
+    return !backlog->failing && now.mono_ms - backlog->moved_mono_ms < STUCK_MS &&
+           backlog->queue.bytes + bytes > edge_options(e)->store_queue_bytes;
+}
+
+bool edge_store_is_failing(const struct edge *e)
+{
+    return edge_store_backlog_state(e)->failing;
+}
+
+bool store_backlog_is_behind(const struct edge *e)
+{
+    return edge_store_backlog_state(e)->behind;
+}
+
+bool store_backlog_has_lost_rows(const struct edge *e)
+{
+    return edge_store_backlog_state(e)->rows_lost;
+}
+
+bool store_backlog_may_have_lost(const struct edge *e, uint64_t txn)
+{
+    const struct store_backlog *backlog = edge_store_backlog_state(e);
+
+    return backlog->rows_lost && txn >= backlog->lost_txn;
 }
 
 /* ---- steps ---- */
 
-void edge_late_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now)
+void store_backlog_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now)
 {
-    store_queue_stored(&e->late.queue, txn, result);
+    struct store_backlog *backlog = edge_store_backlog_state(e);
+
+    backlog->failing = result != STORE_OK;
+    store_queue_stored(&backlog->queue, txn, result);
     if (result == STORE_OK) {
-        e->late.moved_mono_ms = now.mono_ms;
+        backlog->moved_mono_ms = now.mono_ms;
     } else if (result == STORE_FULL) {
-        if (!e->late.rows_lost || txn < e->late.lost_txn)
-            e->late.lost_txn = txn;
-        e->late.rows_lost = true;
+        if (!backlog->rows_lost || txn < backlog->lost_txn)
+            backlog->lost_txn = txn;
+        backlog->rows_lost = true;
     }
 }
 
-void edge_late_begin(struct edge *e, const struct out *out)
+void store_backlog_begin(struct edge *e, const struct out *out)
 {
-    nflog_postpone(e->nflog, e->started && edge_spares_store(e, out));
+    nflog_postpone(edge_nflog(e), edge_is_started(e) && edge_spares_store(e, out));
 }
 
 /* Which of them were refused is not known: all are put again. */
 static void begin_again(struct edge *e, struct now now, struct out *out)
 {
-    if (!e->late.rows_lost)
+    struct store_backlog *backlog = edge_store_backlog_state(e);
+
+    if (!backlog->rows_lost)
         return;
     edge_alert_rows_touch_all(e, out);
-    nflog_touch_all(e->nflog);
-    groups_touch_all(e->groups);
+    nflog_touch_all(edge_nflog(e));
+    groups_touch_all(edge_groups(e));
     edge_mute_touch_all(e, now, out_arena(out));
     edge_import_put_rows(e, out);
-    e->hooks->on_rows_lost(e, out);
-    e->late.rows_lost = false;
+    edge_alert_hooks(e)->on_rows_lost(e, out);
+    backlog->rows_lost = false;
 }
 
-bool edge_late_write(struct edge *e, struct now now, struct out *out)
+bool store_backlog_write(struct edge *e, struct now now, struct out *out)
 {
-    size_t slice = e->options.store_queue_bytes / 16;
+    size_t slice = edge_options(e)->store_queue_bytes / 16;
     bool done;
 
     if (edge_spares_store(e, out))
@@ -74,26 +135,21 @@ bool edge_late_write(struct edge *e, struct now now, struct out *out)
     if (!edge_mute_write(e, slice, out) || !forward_put_again(e, slice, out))
         return false;
     done = edge_alert_rows_write(e, now, out);
-    done = groups_write(e->groups, EDGE_ROW_GROUP, GROUP_ROWS_SLICE, now, out) && done;
-    return nflog_write(e->nflog, ROWS_SLICE, slice, out) && done;
-}
-
-static size_t silences_unwritten(const struct edge *e)
-{
-    return e->mute->late.n - e->mute->late.next;
+    done = groups_write(edge_groups(e), EDGE_ROW_GROUP, GROUP_ROWS_SLICE, now, out) && done;
+    return nflog_write(edge_nflog(e), ROWS_SLICE, slice, out) && done;
 }
 
 static size_t rows_waiting(const struct edge *e)
 {
-    return edge_alert_rows_waiting(e) + groups_unwritten(e->groups) + nflog_unwritten(e->nflog) +
-           silences_unwritten(e);
+    return edge_alert_rows_waiting(e) + groups_unwritten(edge_groups(e)) +
+           nflog_unwritten(edge_nflog(e)) + edge_mute_unwritten(e);
 }
 
 /* An overload may come and go many times a second: it is logged once a minute at most, and its end
  * when its beginning was. */
 static void tell(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_late *l = &e->late;
+    struct store_backlog *l = edge_store_backlog_state(e);
 
     if (l->behind && !l->logged && now.mono_ms >= l->log_mono_ms) {
         OUT_LOG(out, LOG_WARN, "store",
@@ -107,32 +163,34 @@ static void tell(struct edge *e, struct now now, struct out *out)
     }
 }
 
-void edge_late_count(struct edge *e, struct now now, struct out *out)
+void store_backlog_count(struct edge *e, struct now now, struct out *out)
 {
+    struct store_backlog *backlog = edge_store_backlog_state(e);
     bool behind;
 
-    if (e->late.queue.bytes == 0)
-        e->late.moved_mono_ms = now.mono_ms; /* it has had nothing to do */
+    if (backlog->queue.bytes == 0)
+        backlog->moved_mono_ms = now.mono_ms; /* it has had nothing to do */
     if (out_has_rows(out))
-        store_queue_put(&e->late.queue, out_txn(out), out_row_bytes(out));
-    behind = e->late.queue.bytes > e->options.store_queue_bytes / 4;
-    e->late.times += behind && !e->late.behind;
-    e->late.behind = behind;
+        store_queue_put(&backlog->queue, out_txn(out), out_row_bytes(out));
+    behind = backlog->queue.bytes > edge_options(e)->store_queue_bytes / 4;
+    backlog->times += behind && !backlog->behind;
+    backlog->behind = behind;
     tell(e, now, out);
 }
 
-/* ---- life ---- */
+/* ---- metrics ---- */
 
-void edge_late_metrics(const struct edge *e, struct metrics *m)
+void store_backlog_metrics(const struct edge *e, struct metrics *m)
 {
+    const struct store_backlog *backlog = edge_store_backlog_state(e);
     const struct {
         const char *kind;
         size_t n;
-    } rows[] = {{"alerts", e->alert_rows.late_n},
-                {"alerts_gone", e->alert_rows.gone.n},
-                {"groups", groups_unwritten(e->groups)},
-                {"notification_log", nflog_unwritten(e->nflog)},
-                {"silences", silences_unwritten(e)}};
+    } rows[] = {{"alerts", edge_alert_rows_stats(e).late},
+                {"alerts_gone", edge_alert_rows_stats(e).gone},
+                {"groups", groups_unwritten(edge_groups(e))},
+                {"notification_log", nflog_unwritten(edge_nflog(e))},
+                {"silences", edge_mute_unwritten(e)}};
 
     metrics_family(m, "tocsin_rows_late", "gauge",
                    "Rows that nobody waits for and that are written when the store has room.");
@@ -141,14 +199,9 @@ void edge_late_metrics(const struct edge *e, struct metrics *m)
                     1, rows[i].n);
     metrics_gauge(m, "tocsin_store_unconfirmed_bytes",
                   "Of rows given to the store and not yet reported durable.",
-                  (int64_t)e->late.queue.bytes);
+                  (int64_t)backlog->queue.bytes);
     metrics_counter(m, "tocsin_store_behind_total",
                     "Times that more than a quarter of the store's queue was taken.",
-                    e->late.times);
+                    backlog->times);
     edge_alert_rows_metrics(e, m);
-}
-
-void edge_late_free(struct edge *e)
-{
-    store_queue_clear(&e->late.queue);
 }

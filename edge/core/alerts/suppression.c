@@ -8,6 +8,8 @@
 #include "edge/core/alerts/suppression.h"
 
 #include "common/base/vec.h"
+#include "common/core/api/alert_status.h"
+#include "common/core/group/groups.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/suppression_index.h"
@@ -35,34 +37,37 @@ struct edge_suppress {
         size_t n, cap;
     } routes;
     int64_t minute; /* of the wall clock, when the routes were last asked */
+    struct suppression_counts count;
 };
 
 static void on_silence_change(const struct silence *s, void *arg)
 {
-    struct edge *e = arg;
+    struct edge_suppress *suppress = arg;
 
     for (size_t i = 0; i < s->sets_n; i++) {
-        suppress_concern(e->suppress->watched, &s->sets[i], NULL, 0);
-        suppress_concern(e->suppress->muted, &s->sets[i], NULL, 0);
+        suppress_concern(suppress->watched, &s->sets[i], NULL, 0);
+        suppress_concern(suppress->muted, &s->sets[i], NULL, 0);
     }
 }
 
-void edge_suppress_init(struct edge *e)
+struct edge_suppress *edge_suppress_new(struct silence_set *silences)
 {
-    e->suppress = xcalloc(1, sizeof(*e->suppress));
-    e->suppress->watched = suppress_new();
-    e->suppress->muted = suppress_new();
-    silence_set_watch(e->mute->silences, on_silence_change, e);
+    struct edge_suppress *s = xcalloc(1, sizeof(*s));
+
+    s->watched = suppress_new();
+    s->muted = suppress_new();
+    silence_set_watch(silences, on_silence_change, s);
+    return s;
 }
 
-void edge_suppress_free(struct edge *e)
+void edge_suppress_free(struct edge_suppress *s)
 {
-    if (e->suppress == NULL)
+    if (s == NULL)
         return;
-    suppress_free(e->suppress->watched);
-    suppress_free(e->suppress->muted);
-    VEC_CLEAR(&e->suppress->routes);
-    free(e->suppress);
+    suppress_free(s->watched);
+    suppress_free(s->muted);
+    VEC_CLEAR(&s->routes);
+    free(s);
 }
 
 static void find_timed(struct edge_suppress *s, const struct route *r)
@@ -75,19 +80,23 @@ static void find_timed(struct edge_suppress *s, const struct route *r)
 
 void edge_suppress_config(struct edge *e)
 {
-    e->suppress->routes.n = 0;
-    e->suppress->minute = -1;
-    find_timed(e->suppress, e->config->am->root);
-    suppress_concern_if(e->suppress->watched, NULL, NULL);
-    suppress_concern_if(e->suppress->muted, NULL, NULL);
+    struct edge_suppress *suppress = edge_suppress_state(e);
+
+    suppress->routes.n = 0;
+    suppress->minute = -1;
+    find_timed(suppress, edge_config(e)->am->root);
+    suppress_concern_if(suppress->watched, NULL, NULL);
+    suppress_concern_if(suppress->muted, NULL, NULL);
 }
 
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch)
 {
+    struct edge_suppress *suppress = edge_suppress_state(e);
+
     if (a->forwarded)
-        suppress_watch(e->suppress->watched, a->fp, alert_labels(a, scratch));
+        suppress_watch(suppress->watched, a->fp, alert_labels(a, scratch));
     else
-        suppress_unwatch(e->suppress->watched, a->fp);
+        suppress_unwatch(suppress->watched, a->fp);
 }
 
 /* ---- inhibition ---- */
@@ -110,7 +119,7 @@ static void on_rule(const struct inhibit_rule *rule, void *arg)
         if (value.n > 0)
             equal[n++] = (struct label){.name = rule->equal[i], .value = value};
     }
-    suppress_concern(src->e->suppress->watched, &rule->target, equal, n);
+    suppress_concern(edge_suppress_state(src->e)->watched, &rule->target, equal, n);
 }
 
 void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
@@ -118,8 +127,8 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 {
     struct source src = {.e = e, .labels = l, .scratch = scratch};
 
-    if (suppress_watched(e->suppress->watched) > 0)
-        inhibit_each_rule(e->mute->inhibit, origin, fp, on_rule, &src);
+    if (suppress_watched(edge_suppress_state(e)->watched) > 0)
+        inhibit_each_rule(edge_inhibit(e), origin, fp, on_rule, &src);
 }
 
 /* ---- time intervals ---- */
@@ -142,10 +151,10 @@ static const struct timed_route *timed(const struct edge_suppress *s, const stru
 static bool has_changed_route(uint64_t fp, void *arg)
 {
     const struct edge *e = arg;
-    const struct alert *a = alerts_find(e->alerts, fp);
+    const struct alert *a = alerts_find(edge_alerts(e), fp);
 
     for (const struct group_alert *m = a != NULL ? a->groups : NULL; m != NULL; m = m->next) {
-        const struct timed_route *t = timed(e->suppress, group_route(m->group));
+        const struct timed_route *t = timed(edge_suppress_state(e), group_route(m->group));
 
         if (t != NULL && t->changed)
             return true;
@@ -156,7 +165,7 @@ static bool has_changed_route(uint64_t fp, void *arg)
 /* Time intervals begin and end with a minute. */
 static void ask_routes(struct edge *e, struct now now)
 {
-    struct edge_suppress *s = e->suppress;
+    struct edge_suppress *s = edge_suppress_state(e);
     int64_t minute = now.wall_ms / MS_PER_MIN;
     bool any = false;
 
@@ -165,7 +174,7 @@ static void ask_routes(struct edge *e, struct now now)
     s->minute = minute;
     VEC_EACH (&s->routes, struct timed_route, t) {
         bool muted =
-            interval_mutes(&t->route->intervals, now.wall_ms, e->options.zones, NULL, NULL);
+            interval_mutes(&t->route->intervals, now.wall_ms, edge_options(e)->zones, NULL, NULL);
 
         t->changed = muted != t->muted;
         t->muted = muted;
@@ -185,8 +194,8 @@ static bool muted_everywhere(const struct edge *e, const struct alert *a, struct
     if (a->groups == NULL || !a->grouped)
         return false;
     for (const struct group_alert *m = a->groups; m != NULL; m = m->next) {
-        if (!interval_mutes(&group_route(m->group)->intervals, now.wall_ms, e->options.zones, arena,
-                            m == a->groups ? ret : NULL))
+        if (!interval_mutes(&group_route(m->group)->intervals, now.wall_ms, edge_options(e)->zones,
+                            arena, m == a->groups ? ret : NULL))
             return false;
     }
     return true;
@@ -223,7 +232,8 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
 
 static void ask(struct edge *e, uint64_t fp, struct now now, struct out *out)
 {
-    struct alert *a = alerts_find(e->alerts, fp);
+    struct edge_suppress *suppress = edge_suppress_state(e);
+    struct alert *a = alerts_find(edge_alerts(e), fp);
     struct str sent, cause;
 
     if (a == NULL || !a->firing || !forward_last_sent(e, a, &sent))
@@ -233,9 +243,9 @@ static void ask(struct edge *e, uint64_t fp, struct now now, struct out *out)
     if (str_eq(cause, sent))
         return;
     if (cause.n > 0)
-        e->count.forwarded_suppressed++;
+        suppress->count.suppressed++;
     else
-        e->count.forwarded_unsuppressed++;
+        suppress->count.unsuppressed++;
     forward_suppressed(e, a, cause, now, out);
 }
 
@@ -243,18 +253,20 @@ static void ask(struct edge *e, uint64_t fp, struct now now, struct out *out)
 
 void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    if (suppress_watched(e->suppress->muted) < MUTED_MAX)
-        suppress_watch(e->suppress->muted, a->fp, alert_labels(a, scratch));
+    struct edge_suppress *suppress = edge_suppress_state(e);
+
+    if (suppress_watched(suppress->muted) < MUTED_MAX)
+        suppress_watch(suppress->muted, a->fp, alert_labels(a, scratch));
 }
 
 void edge_suppress_ended(struct edge *e, uint64_t fp)
 {
-    suppress_unwatch(e->suppress->muted, fp);
+    suppress_unwatch(edge_suppress_state(e)->muted, fp);
 }
 
 static void tell_unmuted(struct edge *e, uint64_t fp, struct now now, struct arena *scratch)
 {
-    const struct alert *a = alerts_find(e->alerts, fp);
+    const struct alert *a = alerts_find(edge_alerts(e), fp);
     struct alert_status status;
     bool muted = false;
 
@@ -266,19 +278,20 @@ static void tell_unmuted(struct edge *e, uint64_t fp, struct now now, struct are
     for (struct group_alert *m = a->groups; m != NULL; m = m->next) {
         const struct route *r = group_route(m->group);
 
-        if (interval_mutes(&r->intervals, now.wall_ms, e->options.zones, NULL, NULL))
+        if (interval_mutes(&r->intervals, now.wall_ms, edge_options(e)->zones, NULL, NULL))
             muted = true;
         else if (m->mark == GROUP_ALERT_SUPPRESSED &&
                  !edge_is_owed(e, r, alert_labels(a, scratch), scratch))
-            group_hasten_within(e->groups, m->group, max_i64(r->group_wait_ms, UNMUTED_MS), now);
+            group_hasten_within(edge_groups(e), m->group, max_i64(r->group_wait_ms, UNMUTED_MS),
+                                now);
     }
     if (!muted)
-        suppress_unwatch(e->suppress->muted, fp);
+        suppress_unwatch(edge_suppress_state(e)->muted, fp);
 }
 
 int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_suppress *s = e->suppress;
+    struct edge_suppress *s = edge_suppress_state(e);
     uint64_t fp;
 
     ask_routes(e, now);
@@ -291,4 +304,9 @@ int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out)
     if (s->routes.n == 0 || suppress_watched(s->watched) + suppress_watched(s->muted) == 0)
         return TIME_NEVER;
     return now.mono_ms + MS_PER_MIN - now.wall_ms % MS_PER_MIN;
+}
+
+struct suppression_counts edge_suppress_counts(const struct edge *e)
+{
+    return edge_suppress_state(e)->count;
 }

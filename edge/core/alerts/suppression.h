@@ -8,10 +8,18 @@
 struct alert;
 struct arena;
 struct edge;
+struct edge_suppress;
 struct out;
+struct silence_set;
 
-void edge_suppress_init(struct edge *e); /* after edge_mute_init */
-void edge_suppress_free(struct edge *e);
+/* Transitions that were forwarded to the global tier. */
+struct suppression_counts {
+    uint64_t suppressed, unsuppressed;
+};
+
+/* Registers itself as the watcher of `silences`. */
+struct edge_suppress *edge_suppress_new(struct silence_set *silences);
+void edge_suppress_free(struct edge_suppress *s);
 void edge_suppress_config(struct edge *e);
 /* a->forwarded has changed. */
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch);
@@ -27,3 +35,5 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
                                struct now now, struct arena *arena);
 /* Sends what has changed. Returns the next wake-up (mono). */
 int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out);
+
+struct suppression_counts edge_suppress_counts(const struct edge *e);

@@ -1,7 +1,11 @@
 #include "edge/core/alerts/transitions.h"
 
+#include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/integration.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/persist.h"
 #include "edge/core/alerts/suppression.h"
@@ -9,9 +13,31 @@
 
 #include <stdlib.h>
 
+struct edge_transitions {
+    struct buf turned;                 /* scratch for tell_turned */
+    int64_t unrefreshed_until_mono_ms; /* TIME_NEVER: no alert is waited for */
+    struct transition_counts count;
+};
+
+struct edge_transitions *edge_transitions_new(void)
+{
+    struct edge_transitions *transitions = xcalloc(1, sizeof(*transitions));
+
+    buf_init(&transitions->turned, 0);
+    return transitions;
+}
+
+void edge_transitions_free(struct edge_transitions *transitions)
+{
+    if (transitions == NULL)
+        return;
+    buf_clear(&transitions->turned);
+    free(transitions);
+}
+
 bool edge_forwards(const struct edge *e, struct labels labels)
 {
-    const struct federation_config *f = e->config->federation;
+    const struct federation_config *f = edge_config(e)->federation;
 
     return f != NULL && matchers_match(&f->forward, labels);
 }
@@ -25,7 +51,7 @@ bool edge_forwards(const struct edge *e, struct labels labels)
 const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
                                          size_t integration)
 {
-    return nflog_last(e->nflog, group_key(group), group_route(group)->receiver, integration);
+    return nflog_last(edge_nflog(e), group_key(group), group_route(group)->receiver, integration);
 }
 
 /* Whether the last that everybody behind the receiver was sent of the alert is that it fires. */
@@ -47,19 +73,24 @@ static bool is_notified_firing(const struct edge *e, const struct group_alert *m
 
 void edge_unrefreshed_begin(struct edge *e, struct now now)
 {
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (!a->firing)
             continue;
         a->overdue = a->overdue || a->until_mono_ms <= now.mono_ms;
         if (a->overdue)
-            e->hooks->on_source_ended(e, a->fp);
-        if (e->started) /* restored alerts already have their grace period */
-            alerts_grant_grace(e->alerts, a, a->ends_wall_ms - a->updated_wall_ms, now);
+            edge_alert_hooks(e)->on_source_ended(e, a->fp);
+        if (edge_is_started(e)) /* restored alerts already have their grace period */
+            alerts_grant_grace(edge_alerts(e), a, a->ends_wall_ms - a->updated_wall_ms, now);
         for (struct group_alert *m = a->groups; m != NULL; m = m->next)
             m->unrefreshed = m->unrefreshed || is_notified_firing(e, m);
     }
-    e->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
+    edge_transitions_state(e)->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
+}
+
+int64_t edge_unrefreshed_next_ms(const struct edge *e)
+{
+    return edge_transitions_state(e)->unrefreshed_until_mono_ms;
 }
 
 /* The alert has been spoken of, or has timed out: groups that were silent of it are due. */
@@ -67,13 +98,13 @@ static void spoken_of(struct edge *e, struct alert *a, struct now now, struct ar
 {
     if (a->firing && a->overdue) {
         a->overdue = false;
-        if (inhibit_has(e->mute->inhibit, INHIBIT_OWN, a->fp))
-            e->hooks->on_source_begun(e, a, scratch);
+        if (inhibit_has(edge_inhibit(e), INHIBIT_OWN, a->fp))
+            edge_alert_hooks(e)->on_source_begun(e, a, scratch);
     }
     for (struct group_alert *m = a->groups; m != NULL; m = m->next) {
         m->unrefreshed = m->unrefreshed && !a->firing;
         if (m->awaited)
-            group_hasten(e->groups, m->group, 0, now);
+            group_hasten(edge_groups(e), m->group, 0, now);
         m->awaited = false;
     }
 }
@@ -82,9 +113,9 @@ static void end_wait(struct edge *e, struct now now)
 {
     struct arena *scratch = arena_new(0);
 
-    e->unrefreshed_until_mono_ms = TIME_NEVER;
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    edge_transitions_state(e)->unrefreshed_until_mono_ms = TIME_NEVER;
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (a->firing)
             spoken_of(e, a, now, scratch);
         arena_reset(scratch);
@@ -149,25 +180,27 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
 static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                     struct now now, struct out *out)
 {
+    struct edge_transitions *transitions = edge_transitions_state(e);
     bool durable;
 
     if (change == ALERT_REFRESH && a->forwarded)
         forward_repeated(e, a, now, out);
     if (a->firing && !a->forwarded) {
-        if (e->config->federation == NULL || !edge_forwards(e, alert_labels(a, out_arena(out))))
+        if (edge_config(e)->federation == NULL ||
+            !edge_forwards(e, alert_labels(a, out_arena(out))))
             return;
         if (!admitted) {
-            e->hooks->on_spool_full(e, a, now);
+            edge_alert_hooks(e)->on_spool_full(e, a, now);
             return;
         }
         durable = forward_on_alert(e, a, change == ALERT_NEW ? ALERT_NEW : ALERT_REFIRED, now, out);
         a->forwarded = true;
-        e->count.forwarded_opened++;
+        transitions->count.forwarded_opened++;
     } else if (!a->firing && a->forwarded) {
         durable = forward_on_alert(
             e, a, change == ALERT_TIMED_OUT ? ALERT_TIMED_OUT : ALERT_RESOLVED, now, out);
         a->forwarded = false;
-        e->count.forwarded_resolved++;
+        transitions->count.forwarded_resolved++;
     } else {
         return;
     }
@@ -180,7 +213,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
 /* For the history, which keeps no annotations: they would take most of its room. */
 static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
 {
-    struct buf *b = &e->turned;
+    struct buf *b = &edge_transitions_state(e)->turned;
 
     buf_reset(b);
     buf_add_str(b, STR("{\"labels\":"));
@@ -202,6 +235,8 @@ static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out)
 {
+    struct edge_transitions *transitions = edge_transitions_state(e);
+
     /* A source that repeats its alert moves the end every minute: that it does is written once, and
      * that the end goes on moving is not. One that moves it far may not be heard again in the
      * minutes that a start waits for it. */
@@ -216,19 +251,19 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     else if (first_move)
         a->repeated = true;
     else if (change == ALERT_RESOLVED)
-        e->count.alerts_resolved++;
+        transitions->count.alerts_resolved++;
     else if (change == ALERT_TIMED_OUT)
-        e->count.alerts_timed_out++;
+        transitions->count.alerts_timed_out++;
     if (change == ALERT_RESOLVED || change == ALERT_TIMED_OUT)
-        notifier_alert_ended(e->notifier, a, e->config, out);
+        notifier_alert_ended(edge_notifier(e), a, edge_config(e), out);
     else if (change == ALERT_REFIRED)
         notifier_alert_refired(a, out);
     /* First what it mutes, as a source of inhibition: its targets may be due in this very step. */
     edge_mute_alert(e, a, out_arena(out));
     spoken_of(e, a, now, out_arena(out));
-    if (groups_insert(e->groups, e->config->am->root, a, now, out_arena(out)) < 0)
+    if (groups_insert(edge_groups(e), edge_config(e)->am->root, a, now, out_arena(out)) < 0)
         OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
-                KV("groups", groups_count(e->groups)));
+                KV("groups", groups_count(edge_groups(e))));
     forward(e, a, change, admitted, now, out);
     if (news && a->forwarded == forwarded) /* else it was written beside the spool's row */
         edge_put_alert_row(e, a, now, out);
@@ -243,20 +278,20 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
     struct inhibit_verdict verdict;
     struct alert *a;
 
-    while ((a = alerts_expire(e->alerts, now)) != NULL) {
+    while ((a = alerts_expire(edge_alerts(e), now)) != NULL) {
         /* An inhibited alert gets no grace period. If it expired together with its source, it would
          * otherwise be notified for the first time after its end. */
         if (!a->firing)
             edge_alert_changed(e, a, ALERT_TIMED_OUT, true, now, out);
-        else if (inhibit_decide(e->mute->inhibit, alert_labels(a, out_arena(out)), &verdict))
-            alerts_give_up(e->alerts, a, now);
+        else if (inhibit_decide(edge_inhibit(e), alert_labels(a, out_arena(out)), &verdict))
+            alerts_give_up(edge_alerts(e), a, now);
         else
             *VEC_PUSH(&lapsed) = a;
     }
     VEC_EACH (&lapsed, struct alert *, source)
         edge_mute_alert(e, *source, out_arena(out));
     VEC_CLEAR(&lapsed);
-    if (now.mono_ms >= e->unrefreshed_until_mono_ms)
+    if (now.mono_ms >= edge_transitions_state(e)->unrefreshed_until_mono_ms)
         end_wait(e, now);
 }
 
@@ -265,7 +300,7 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
  * count for the table's bound like any other. */
 static bool is_promised(const struct edge *e, const struct alert *a)
 {
-    return a->forward_txn > deferred_stored_txn(e->deferred);
+    return a->forward_txn > deferred_stored_txn(edge_deferred_replies(e));
 }
 
 /* Sources repeat for a while that an alert has ended. To tell what is new from that, it is kept. */
@@ -273,7 +308,7 @@ static bool is_promised(const struct edge *e, const struct alert *a)
 
 void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
 {
-    struct alert *a = alerts_from(e->alerts, 0);
+    struct alert *a = alerts_from(edge_alerts(e), 0);
 
     while (a != NULL) {
         uint64_t fp = a->fp;
@@ -281,9 +316,9 @@ void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
         if (!a->firing && a->groups == NULL && !is_promised(e, a) &&
             llabs(now.wall_ms - a->updated_wall_ms) >= SILENT_MS) {
             edge_delete_alert_row(e, a, out);
-            alerts_remove(e->alerts, a);
+            alerts_remove(edge_alerts(e), a);
         }
-        a = fp == UINT64_MAX ? NULL : alerts_from(e->alerts, fp + 1);
+        a = fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), fp + 1);
     }
 }
 
@@ -325,7 +360,7 @@ static void on_drop(struct group *group, void *arg)
     struct regroup *ctx = arg;
     struct arena *arena = out_arena(ctx->out);
 
-    notifier_cancel(ctx->e->notifier, group, ctx->out);
+    notifier_cancel(edge_notifier(ctx->e), group, ctx->out);
     for (const struct group_alert *m = group_alerts(group); m != NULL; m = TAILQ_NEXT(m, link)) {
         if (m->unrefreshed)
             *VEC_PUSH(&ctx->unrefreshed) =
@@ -342,7 +377,7 @@ static void on_drop(struct group *group, void *arg)
 static void keep_unrefreshed(struct regroup *ctx)
 {
     VEC_EACH (&ctx->unrefreshed, const struct unrefreshed, u) {
-        struct group_alert *m = alerts_find(ctx->e->alerts, u->fp)->groups;
+        struct group_alert *m = alerts_find(edge_alerts(ctx->e), u->fp)->groups;
 
         for (; m != NULL; m = m->next)
             m->unrefreshed = m->unrefreshed || notified_as(m->group) == u->group;
@@ -356,7 +391,7 @@ static bool was_notified(const struct edge *e, struct str group, const struct re
     bool notified = false;
 
     for (size_t i = 0; i < receiver->n && !notified; i++) {
-        const struct nflog_entry *entry = nflog_last(e->nflog, group, receiver, i);
+        const struct nflog_entry *entry = nflog_last(edge_nflog(e), group, receiver, i);
 
         notified = entry != NULL && nflog_sent_firing(entry, alert_hash);
     }
@@ -366,7 +401,7 @@ static bool was_notified(const struct edge *e, struct str group, const struct re
 static bool owes_resolve(const struct edge *e, struct str group, const struct receiver *receiver,
                          uint64_t alert_hash)
 {
-    const struct fallback *f = edge_config_fallback(e->config, receiver);
+    const struct fallback *f = edge_config_fallback(edge_config(e), receiver);
 
     return was_notified(e, group, receiver, alert_hash) ||
            (f != NULL && was_notified(e, group, f->to, alert_hash));
@@ -395,7 +430,7 @@ static const struct route *first_route_to(const struct route *r, struct str rece
  * group with the same key again, or if no route leads to the receiver. */
 static const struct route *drain_route(const struct regroup *ctx, const struct unsent_resolve *u)
 {
-    const struct route *root = ctx->e->config->am->root;
+    const struct route *root = edge_config(ctx->e)->am->root;
     struct route_list routes =
         route_match(root, alert_labels(u->alert, ctx->scratch), ctx->scratch);
 
@@ -421,7 +456,7 @@ static void drain_unsent_resolves(struct regroup *ctx, struct now now)
 
         if (r != NULL &&
             owes_resolve(e, u->group_key, r->receiver, alert_xxh64(u->alert, ctx->scratch)) &&
-            groups_drain(e->groups, r, u->group_key, u->group_labels, u->alert, now) < 0)
+            groups_drain(edge_groups(e), r, u->group_key, u->group_labels, u->alert, now) < 0)
             OUT_LOG(ctx->out, LOG_ERROR, "group",
                     "too many groups: a resolved notification is lost",
                     KV("group_key", u->group_key));
@@ -436,14 +471,14 @@ static bool is_wanted(const struct alert *a, const struct route *r, struct label
 {
     const struct regroup *ctx = arg;
 
-    return a->firing ||
-           ((!ctx->e->started || a->was_grouped) && edge_is_owed(ctx->e, r, labels, ctx->scratch));
+    return a->firing || ((!edge_is_started(ctx->e) || a->was_grouped) &&
+                         edge_is_owed(ctx->e, r, labels, ctx->scratch));
 }
 
 static void note_grouped(struct edge *e)
 {
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1))
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1))
         a->was_grouped = a->groups != NULL;
 }
 
@@ -451,21 +486,26 @@ void edge_regroup(struct edge *e, struct now now, struct out *out)
 {
     struct arena *scratch = arena_new(0);
     struct regroup ctx = {.e = e, .scratch = scratch, .out = out};
-    const struct route *root = e->config->am->root;
+    const struct route *root = edge_config(e)->am->root;
 
     note_grouped(e);
-    groups_retarget(e->groups, root, now, on_drop, &ctx);
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
-        if (groups_regroup(e->groups, root, a, (struct group_wanted){.ask = is_wanted, .arg = &ctx},
-                           now, scratch) < 0)
+    groups_retarget(edge_groups(e), root, now, on_drop, &ctx);
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        if (groups_regroup(edge_groups(e), root, a,
+                           (struct group_wanted){.ask = is_wanted, .arg = &ctx}, now, scratch) < 0)
             OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
-                    KV("groups", groups_count(e->groups)));
-        if (e->started)
+                    KV("groups", groups_count(edge_groups(e))));
+        if (edge_is_started(e))
             forward(e, a, ALERT_REFRESH, forward_admits(e, 1, out), now, out);
         arena_reset(scratch);
     }
     drain_unsent_resolves(&ctx, now);
     keep_unrefreshed(&ctx);
     arena_free(scratch);
+}
+
+struct transition_counts edge_transition_counts(const struct edge *e)
+{
+    return edge_transitions_state(e)->count;
 }

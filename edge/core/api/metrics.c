@@ -3,61 +3,90 @@
 #include "edge/core/api/metrics.h"
 
 #include "common/base/map.h"
+#include "common/core/alerts/alert_limit.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/store_backlog.h"
+#include "edge/core/alerts/suppression.h"
+#include "edge/core/alerts/transitions.h"
+#include "edge/core/api/overview.h"
+#include "edge/core/api/routes.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/clocks.h"
+#include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/missing_peers.h"
+#include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/standby.h"
 #include "edge/core/uplink/metrics.h"
+
+#include <stdlib.h>
 
 /* That have series of their own; the others share one without a name. */
 #define GROUP_KEYS_MAX 10000
 
 #define ONE(name, value) (&(struct metric_label){(name), (value)}), 1
 
+struct edge_metrics {
+    size_t receivers, integrations; /* that some route uses */
+};
+
+struct edge_metrics *edge_metrics_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_metrics));
+}
+
+void edge_metrics_free(struct edge_metrics *metrics)
+{
+    free(metrics);
+}
+
 /* The receivers that some route names, and their integrations. */
 void edge_metrics_config(struct edge *e)
 {
-    const struct receivers *r = &e->config->am->receivers;
+    struct edge_metrics *metrics = edge_metrics_state(e);
+    const struct receivers *r = &edge_config(e)->am->receivers;
     bool *used = xcalloc(r->n + 1, sizeof(*used));
 
-    route_mark_receivers(e->config->am->root, used);
-    e->count.receivers = e->count.integrations = 0;
+    route_mark_receivers(edge_config(e)->am->root, used);
+    metrics->receivers = metrics->integrations = 0;
     for (size_t i = 0; i < r->n; i++) {
-        e->count.receivers += used[i];
-        e->count.integrations += used[i] ? r->v[i].n : 0;
+        metrics->receivers += used[i];
+        metrics->integrations += used[i] ? r->v[i].n : 0;
     }
-    if (e->options.receiver_names_in_metrics) {
-        edge_config_mark_receivers(e->config, used);
-        notifier_count_receivers(e->notifier, r, used);
+    if (edge_options(e)->receiver_names_in_metrics) {
+        edge_config_mark_receivers(edge_config(e), used);
+        notifier_count_receivers(edge_notifier(e), r, used);
     }
     free(used);
 }
 
 static void program_metrics(const struct edge *e, struct metrics *m)
 {
-    struct metric_label build[] = {{"branch", STR_EMPTY},          {"goarch", STR_EMPTY},
-                                   {"goos", STR("linux")},         {"goversion", STR_EMPTY},
-                                   {"revision", STR_EMPTY},        {"tags", STR_EMPTY},
-                                   {"version", e->options.version}};
+    const struct edge_metrics *metrics = edge_metrics_state(e);
+    struct metric_label build[] = {{"branch", STR_EMPTY},
+                                   {"goarch", STR_EMPTY},
+                                   {"goos", STR("linux")},
+                                   {"goversion", STR_EMPTY},
+                                   {"revision", STR_EMPTY},
+                                   {"tags", STR_EMPTY},
+                                   {"version", edge_options(e)->version}};
 
     metrics_family(m, "alertmanager_build_info", "gauge",
                    "The version of the Alertmanager that this stands for.");
     metrics_u64(m, "alertmanager_build_info", build, ARRAY_SIZE(build), 1);
     metrics_family(m, "tocsin_build_info", "gauge", "The version of this program.");
-    metrics_u64(m, "tocsin_build_info", ONE("version", e->options.program_version), 1);
+    metrics_u64(m, "tocsin_build_info", ONE("version", edge_options(e)->program_version), 1);
     metrics_gauge(m, "alertmanager_config_hash",
                   "Hash of the running configuration file; equal files have equal hashes.",
-                  (int64_t)e->config->am_md5);
+                  (int64_t)edge_config(e)->am_md5);
     metrics_gauge(m, "alertmanager_receivers", "Number of configured receivers.",
-                  (int64_t)e->count.receivers);
+                  (int64_t)metrics->receivers);
     metrics_gauge(m, "alertmanager_integrations", "Number of configured integrations.",
-                  (int64_t)e->count.integrations);
+                  (int64_t)metrics->integrations);
 }
 
 /* Groups of several routes may have one key. */
@@ -92,7 +121,8 @@ static void write_states_by_group(const struct edge *e, struct metrics *m, struc
     struct group_alert_states others = {0};
     size_t others_n = 0;
 
-    for (const struct group *g = groups_behind(e->groups, NULL); g != NULL; g = group_next(g)) {
+    for (const struct group *g = groups_behind(edge_groups(e), NULL); g != NULL;
+         g = group_next(g)) {
         struct str key = group_key(g);
 
         HASH_FIND(hh, all, key.p, key.n, k);
@@ -115,36 +145,39 @@ static void write_states_by_group(const struct edge *e, struct metrics *m, struc
 
 static void alert_metrics(const struct edge *e, struct metrics *m, struct arena *a)
 {
+    struct alert_post_counts posts = edge_post_counts(e);
     struct metric_label firing[] = {{"status", STR("firing")}, {"version", STR("v2")}};
     struct metric_label resolved[] = {{"status", STR("resolved")}, {"version", STR("v2")}};
 
     metrics_family(m, "alertmanager_alerts", "gauge", "How many alerts by state.");
-    if (e->options.group_keys_in_metrics)
+    if (edge_options(e)->group_keys_in_metrics)
         write_states_by_group(e, m, a);
     else
-        write_states(m, groups_alert_states(e->groups), NULL);
+        write_states(m, groups_alert_states(edge_groups(e)), NULL);
     metrics_family(m, "alertmanager_alerts_received_total", "counter",
                    "The total number of received alerts.");
-    metrics_u64(m, "alertmanager_alerts_received_total", firing, 2, e->count.received_firing);
-    metrics_u64(m, "alertmanager_alerts_received_total", resolved, 2, e->count.received_resolved);
+    metrics_u64(m, "alertmanager_alerts_received_total", firing, 2, posts.received_firing);
+    metrics_u64(m, "alertmanager_alerts_received_total", resolved, 2, posts.received_resolved);
     metrics_family(m, "alertmanager_alerts_invalid_total", "counter",
                    "The total number of received alerts that were invalid.");
-    metrics_u64(m, "alertmanager_alerts_invalid_total", ONE("version", STR("v2")),
-                e->count.invalid);
+    metrics_u64(m, "alertmanager_alerts_invalid_total", ONE("version", STR("v2")), posts.invalid);
     metrics_gauge(m, "alertmanager_alerts_per_alert_limit",
                   "Alerts of one alertname kept at most; 0: no limit.",
-                  max_i64(e->options.alertname_limit, 0));
-    alert_limit_metrics(e->limit, m);
+                  max_i64(edge_options(e)->alertname_limit, 0));
+    alert_limit_metrics(edge_alert_limit(e), m);
     metrics_gauge(m, "alertmanager_dispatcher_aggregation_groups", "Number of active groups.",
-                  (int64_t)groups_count(e->groups));
+                  (int64_t)groups_count(edge_groups(e)));
     metrics_counter(m, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
                     "Groups that were not made because there were too many.",
-                    groups_refused(e->groups));
+                    groups_refused(edge_groups(e)));
 }
 
 static void own_metrics(const struct edge *e, struct metrics *m)
 {
-    struct alerts_stats s = alerts_stats(e->alerts);
+    struct alerts_stats s = alerts_stats(edge_alerts(e));
+    struct alert_post_counts posts = edge_post_counts(e);
+    struct transition_counts transitions = edge_transition_counts(e);
+    struct suppression_counts suppression = edge_suppress_counts(e);
 
     metrics_gauge(m, "tocsin_alerts_stored", "Alerts in the table, resolved ones included.",
                   (int64_t)s.count);
@@ -157,47 +190,46 @@ static void own_metrics(const struct edge *e, struct metrics *m)
                     "Alerts refused because another one has the same fingerprint.", s.collisions);
     metrics_counter(m, "tocsin_alerts_timed_out_total",
                     "Alerts that resolved because their source fell silent.",
-                    e->count.alerts_timed_out);
+                    transitions.alerts_timed_out);
     metrics_counter(m, "tocsin_alerts_resolved_total", "Alerts that their source resolved.",
-                    e->count.alerts_resolved);
+                    transitions.alerts_resolved);
     metrics_counter(m, "tocsin_alerts_cut_total",
-                    "Received alerts whose texts were too long and were cut.", e->count.alerts_cut);
+                    "Received alerts whose texts were too long and were cut.", posts.alerts_cut);
     metrics_family(m, "tocsin_posts_refused_total", "counter", "Posts of alerts answered 503.");
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("alerts_max")),
-                e->count.posts_refused_full);
+                posts.posts_refused_full);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("spool_full")),
-                e->count.posts_refused_spool);
+                posts.posts_refused_spool);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store")),
-                e->count.posts_refused_store);
+                posts.posts_refused_store);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store_queue")),
-                e->count.posts_refused_queue);
-    edge_late_metrics(e, m);
-    overviews_metrics(e->overviews, m);
+                posts.posts_refused_queue);
+    store_backlog_metrics(e, m);
+    edge_overview_metrics(e, m);
     edge_clocks_metrics(e, m);
     metrics_counter(m, "alertmanager_nflog_maintenance_total",
                     "How many maintenances were executed for the notification log.",
-                    e->count.nflog_sweeps);
+                    edge_counts(e)->nflog_sweeps);
     metrics_gauge(m, "tocsin_notification_log_entries", "Entries of the notification log.",
-                  (int64_t)nflog_count(e->nflog));
+                  (int64_t)nflog_count(edge_nflog(e)));
     metrics_counter(m, "tocsin_notification_log_left_out_dropped_total",
                     "Alerts told as firing and then left out, beyond the bound of an entry.",
-                    nflog_left_out_dropped(e->nflog));
+                    nflog_left_out_dropped(edge_nflog(e)));
     metrics_counter(m, "tocsin_notification_log_too_large_total",
                     "Entries of the notification log that were too large to be stored.",
-                    nflog_too_large(e->nflog));
+                    nflog_too_large(edge_nflog(e)));
     metrics_counter(m, "tocsin_bad_rows_total", "Rows of the store that could not be used.",
-                    e->count.rows_bad);
-    if (e->config->federation != NULL) {
+                    edge_counts(e)->rows_bad);
+    if (edge_config(e)->federation != NULL) {
         metrics_counter(m, "tocsin_episodes_opened_total", "Episodes opened for forwarding.",
-                        e->count.forwarded_opened);
+                        transitions.forwarded_opened);
         metrics_counter(m, "tocsin_episodes_resolved_total", "Forwarded episodes that resolved.",
-                        e->count.forwarded_resolved);
+                        transitions.forwarded_resolved);
         metrics_counter(m, "tocsin_episodes_suppressed_total",
                         "Times that a forwarded alert was told to be suppressed.",
-                        e->count.forwarded_suppressed);
+                        suppression.suppressed);
         metrics_counter(m, "tocsin_episodes_unsuppressed_total",
-                        "Times that it was told to be so no longer.",
-                        e->count.forwarded_unsuppressed);
+                        "Times that it was told to be so no longer.", suppression.unsuppressed);
     }
 }
 
@@ -207,17 +239,17 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
     alert_metrics(e, m, a);
     edge_cluster_metrics(e, m, a);
     edge_peers_metrics(e, m);
-    notifier_metrics(e->notifier, m);
+    notifier_metrics(edge_notifier(e), m);
     edge_mute_metrics(e, m, now);
     edge_import_metrics(e, m);
-    monitors_metrics(&e->monitors, m);
-    snitch_metrics(&e->snitch, &e->config->watch.snitch, m);
+    edge_monitors_metrics(e, m);
+    edge_snitch_metrics(e, m);
     own_metrics(e, m);
     edge_senders_metrics(e, m, now);
     if (edge_is_federated(e))
-        uplink_metrics(e->uplink, m, now);
-    if (edge_is_federated(e) && e->config->federation->standby.steps_n > 0)
-        standby_metrics(e->standby, m);
+        uplink_metrics(edge_uplink(e), m, now);
+    if (edge_is_federated(e) && edge_config(e)->federation->standby.steps_n > 0)
+        standby_metrics(edge_standby(e), m);
 }
 
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,

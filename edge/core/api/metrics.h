@@ -4,9 +4,13 @@
 #include "common/base/now.h"
 
 struct edge;
+struct edge_metrics;
 struct engine_request;
 struct out;
 
-void edge_metrics_config(struct edge *e); /* another configuration is in e->config */
+struct edge_metrics *edge_metrics_new(void);
+void edge_metrics_free(struct edge_metrics *metrics);
+
+void edge_metrics_config(struct edge *e); /* another configuration is in edge_config(e) */
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,
                       struct out *out);

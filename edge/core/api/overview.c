@@ -2,36 +2,64 @@
 #include "edge/core/api/overview.h"
 
 #include "common/base/hash.h"
+#include "common/core/api/overview/overview_alerts.h"
+#include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
+
+struct edge_overview {
+    const struct edge *edge;
+    struct overview_alerts shown;
+    struct overviews *overviews;
+    uint64_t configs; /* loaded so far */
+};
 
 static uint64_t muted_by(void *arg, const struct inhibit **ret)
 {
-    const struct edge *e = CONTAINER_OF(arg, struct edge, shown);
+    const struct edge_overview *o = CONTAINER_OF(arg, struct edge_overview, shown);
+    const struct edge *e = o->edge;
 
-    *ret = e->mute->inhibit;
-    return hash_mix(silence_set_changes(e->mute->silences), e->configs);
+    *ret = edge_inhibit(e);
+    return hash_mix(silence_set_changes(edge_silence_set(e)), o->configs);
 }
 
 static uint64_t version(void *arg)
 {
-    const struct edge *e = CONTAINER_OF(arg, struct edge, shown);
-    uint64_t h = hash_mix(alerts_changes(e->alerts), silence_set_changes(e->mute->silences));
+    const struct edge_overview *o = CONTAINER_OF(arg, struct edge_overview, shown);
+    const struct edge *e = o->edge;
+    uint64_t h = hash_mix(alerts_changes(edge_alerts(e)), silence_set_changes(edge_silence_set(e)));
 
-    return hash_mix(h, hash_mix(e->mute->verdicts, e->configs));
+    return hash_mix(h, hash_mix(edge_mute_verdicts(e), o->configs));
 }
 
 static const struct silence *silence(void *arg, struct str id)
 {
     const struct edge *e = arg;
 
-    return silence_set_find(e->mute->silences, id);
+    return silence_set_find(edge_silence_set(e), id);
 }
 
-void edge_overview_init(struct edge *e)
+struct edge_overview *edge_overview_new(const struct edge *e)
 {
-    e->shown = (struct overview_alerts){
-        .api = e->api, .version = version, .muted_by = muted_by, .silence = silence};
-    e->overviews = overview_alerts_new(&e->shown);
+    struct edge_overview *o = xcalloc(1, sizeof(*o));
+
+    o->edge = e;
+    o->shown = (struct overview_alerts){
+        .api = edge_api_v2(e), .version = version, .muted_by = muted_by, .silence = silence};
+    o->overviews = overview_alerts_new(&o->shown);
+    return o;
+}
+
+void edge_overview_free(struct edge_overview *o)
+{
+    if (o == NULL)
+        return;
+    overviews_free(o->overviews);
+    free(o);
+}
+
+void edge_overview_config(struct edge *e)
+{
+    edge_overview_state(e)->configs++;
 }
 
 bool edge_overview_request(struct edge *e, const struct engine_request *r, struct now now,
@@ -42,8 +70,8 @@ bool edge_overview_request(struct edge *e, const struct engine_request *r, struc
     if (!completes && !str_eq_c(r->path, "/api/tocsin/v1/alerts"))
         return false;
     if (str_eq_c(r->method, "GET"))
-        overviews_request(e->overviews, r, completes, e->options.matchers, str_from(e->start.boot),
-                          now, out);
+        overviews_request(edge_overview_state(e)->overviews, r, completes,
+                          edge_options(e)->matchers, str_from(edge_start_info(e)->boot), now, out);
     else
         out_reply_error(out, r->id, 405, "method_not_allowed");
     return true;
@@ -51,5 +79,21 @@ bool edge_overview_request(struct edge *e, const struct engine_request *r, struc
 
 int64_t edge_overview_run(struct edge *e, struct now now, struct out *out)
 {
-    return overviews_run(e->overviews, str_from(e->start.boot), now, out);
+    return overviews_run(edge_overview_state(e)->overviews, str_from(edge_start_info(e)->boot), now,
+                         out);
+}
+
+void edge_overview_gone(struct edge *e, uint64_t request_id)
+{
+    overviews_gone(edge_overview_state(e)->overviews, request_id);
+}
+
+void edge_overview_stop(struct edge *e, struct out *out)
+{
+    overviews_stop(edge_overview_state(e)->overviews, out);
+}
+
+void edge_overview_metrics(const struct edge *e, struct metrics *m)
+{
+    overviews_metrics(edge_overview_state(e)->overviews, m);
 }

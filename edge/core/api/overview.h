@@ -1,15 +1,28 @@
-/* The endpoints that the web interface uses to list alerts and to complete label names and values.
- */
+/* The endpoints that the web interface uses to list alerts and to complete labels. */
 #pragma once
 
 #include "common/base/now.h"
 
 struct edge;
+struct edge_overview;
 struct engine_request;
+struct metrics;
 struct out;
 
-void edge_overview_init(struct edge *e);
+/* edge_api_v2(e) must exist already. */
+struct edge_overview *edge_overview_new(const struct edge *e);
+void edge_overview_free(struct edge_overview *o);
+/* Invalidates the cached results after the configuration has changed. */
+void edge_overview_config(struct edge *e);
 /* False when the path is another's. */
 bool edge_overview_request(struct edge *e, const struct engine_request *r, struct now now,
                            struct out *out);
 int64_t edge_overview_run(struct edge *e, struct now now, struct out *out); /* next time, mono */
+
+/* The client of this request has disconnected. */
+void edge_overview_gone(struct edge *e, uint64_t request_id);
+
+/* Answers the requests that are still waiting, because the edge is stopping. */
+void edge_overview_stop(struct edge *e, struct out *out);
+
+void edge_overview_metrics(const struct edge *e, struct metrics *m);

@@ -1,8 +1,11 @@
 #include "edge/core/api/routes.h"
 
 #include "common/base/text/time_text.h"
+#include "common/core/alerts/alert_limit.h"
 #include "common/core/alerts/alert_timestamps.h"
 #include "common/core/api/cors.h"
+#include "common/core/config/config_text.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
 #include "edge/core/alerts/events.h"
@@ -23,9 +26,25 @@
 #include "edge/core/uplink/status.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 #define NOSNIFF "X-Content-Type-Options"
 #define ORIGIN_SHOWN_BYTES 200
+
+struct edge_routes {
+    struct alert_post_counts count;
+    int64_t tell_cors_mono_ms; /* Rejected cross-origin writes are not logged before this time. */
+};
+
+struct edge_routes *edge_routes_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_routes));
+}
+
+void edge_routes_free(struct edge_routes *routes)
+{
+    free(routes);
+}
 
 static void reply_text(struct out *out, const struct engine_request *r, int status,
                        const char *text)
@@ -128,7 +147,7 @@ static struct post_count count_post(const struct edge *e, const struct api_post 
 
     for (size_t i = 0; i < post->n; i++) {
         const struct alert_input *in = &post->v[i];
-        const struct alert *a = alerts_find(e->alerts, in->fp);
+        const struct alert *a = alerts_find(edge_alerts(e), in->fp);
         bool firing = alert_read(a, in, now).left_ms > 0, forwarded = a != NULL && a->forwarded;
 
         count.unknown += a == NULL;
@@ -146,10 +165,10 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
     struct str name = labels_get(in->labels, STR("alertname"));
     uint64_t refused;
 
-    if (alert_limit_admits(e->limit, name) || alerts_find(e->alerts, in->fp) != NULL ||
-        edge_forwards(e, in->labels))
+    if (alert_limit_admits(edge_alert_limit(e), name) ||
+        alerts_find(edge_alerts(e), in->fp) != NULL || edge_forwards(e, in->labels))
         return true;
-    refused = alert_limit_refuse(e->limit, name);
+    refused = alert_limit_refuse(edge_alert_limit(e), name);
     tell_refused_alert(from, in, STR("too many of its alertname"), out);
     if ((refused & (refused - 1)) == 0) /* 1, 2, 4, 8 …: it may go on for long */
         OUT_LOG(out, LOG_WARN, "alerts", "an alert was refused: too many of its alertname",
@@ -185,7 +204,7 @@ static uint64_t apply(struct edge *e, const struct engine_request *r, const stru
 
         if (!admit_alertname(e, from, &post->v[i], out))
             continue;
-        if (alerts_put(e->alerts, &post->v[i], now, &a, &change) < 0) {
+        if (alerts_put(edge_alerts(e), &post->v[i], now, &a, &change) < 0) {
             OUT_LOG(out, LOG_ERROR, "alerts",
                     "an alert was refused: another one has the same fingerprint",
                     KV("fingerprint", post->v[i].fp));
@@ -227,30 +246,35 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
     struct engine_reply reply = post_reply(out, r, post);
 
     if (wait == EDGE_TXN_LATE ||
-        (e->store_failing && wait > deferred_stored_txn(e->deferred) && wait != out_txn(out))) {
-        e->count.posts_refused_store++; /* its verdict has come already, and was bad */
+        (edge_store_is_failing(e) && wait > deferred_stored_txn(edge_deferred_replies(e)) &&
+         wait != out_txn(out))) {
+        edge_routes_state(e)
+            ->count.posts_refused_store++; /* its verdict has come already, and was bad */
         refuse_post(r, "\"not durable: the store is failing\"", out);
         return;
     }
-    deferred_reply(e->deferred, out, wait, &reply);
+    deferred_reply(edge_deferred_replies(e), out, wait, &reply);
 }
 
 /* 1, 2, 4, 8 …: it may go on for long. */
 static void count_cut(struct edge *e, size_t cut, struct out *out)
 {
-    uint64_t before = e->count.alerts_cut;
+    struct edge_routes *routes = edge_routes_state(e);
+    uint64_t before = routes->count.alerts_cut;
 
-    e->count.alerts_cut += cut;
-    if ((before ^ e->count.alerts_cut) > before)
+    routes->count.alerts_cut += cut;
+    if ((before ^ routes->count.alerts_cut) > before)
         OUT_LOG(out, LOG_WARN, "alerts", "texts of alerts were too long, and were cut",
-                KV("alerts", e->count.alerts_cut));
+                KV("alerts", routes->count.alerts_cut));
 }
 
 static void post_alerts(struct edge *e, const struct engine_request *r, struct now now,
                         struct out *out)
 {
-    struct api_post_rules rules = {.resolve_timeout_ms = e->config->am->global.resolve_timeout_ms,
-                                   .classic_names = e->options.matchers == MATCHER_CLASSIC};
+    struct edge_routes *routes = edge_routes_state(e);
+    struct api_post_rules rules = {.resolve_timeout_ms =
+                                       edge_config(e)->am->global.resolve_timeout_ms,
+                                   .classic_names = edge_options(e)->matchers == MATCHER_CLASSIC};
     struct api_post post;
     struct api_error error;
     struct post_count count;
@@ -262,25 +286,25 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
         api_reply_error(out, r, &error);
         return;
     }
-    e->count.received_firing += post.received_firing;
-    e->count.received_resolved += post.received_resolved;
-    e->count.invalid += post.invalid;
+    routes->count.received_firing += post.received_firing;
+    routes->count.received_resolved += post.received_resolved;
+    routes->count.invalid += post.invalid;
     if (post.refused.status != 0 || post.errors.n > 0)
         tell_refused(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
     count_cut(e, post.cut, out);
-    alerts_expect(e->alerts, post.v, post.n);
+    alerts_expect(edge_alerts(e), post.v, post.n);
     edge_senders_identify(r, &post);
     /* A post without room is refused before anything of it is taken in, so that the source sends
      * all of it again. */
     count = count_post(e, &post, now);
-    if (!alerts_has_room(e->alerts, count.unknown)) {
-        e->count.posts_refused_full++;
+    if (!alerts_has_room(edge_alerts(e), count.unknown)) {
+        routes->count.posts_refused_full++;
         refuse_post(r, "\"too many alerts\"", out);
         return;
     }
     if (count.episodes + count.ended > 0 &&
         edge_store_refuses(e, FORWARDED_BYTES(r->body.n), now)) {
-        e->count.posts_refused_queue++;
+        routes->count.posts_refused_queue++;
         refuse_post(r, "\"not taken in: the store is behind\"", out);
         return;
     }
@@ -289,7 +313,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     admitted = count.episodes == 0 || forward_admits(e, count.episodes, out);
     wait = apply(e, r, &post, admitted, now, out);
     if (!admitted) {
-        e->count.posts_refused_spool++;
+        routes->count.posts_refused_spool++;
         refuse_post(r, "\"notified here, but not forwarded: the spool is full\"", out);
     } else {
         answer_post(e, r, wait, &post, out);
@@ -301,27 +325,27 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
 static void get_alerts(struct edge *e, const struct engine_request *r, struct now now,
                        struct out *out)
 {
-    api_v2_get_alerts(e->api, r, e->options.matchers, now, out);
+    api_v2_get_alerts(edge_api_v2(e), r, edge_options(e)->matchers, now, out);
 }
 
 static void get_groups(struct edge *e, const struct engine_request *r, struct now now,
                        struct out *out)
 {
-    api_v2_get_groups(e->api, r, e->options.matchers, now, out);
+    api_v2_get_groups(edge_api_v2(e), r, edge_options(e)->matchers, now, out);
 }
 
 static void get_status(struct edge *e, const struct engine_request *r, struct now now,
                        struct out *out)
 {
-    struct api_status s = {.version = e->options.version,
+    struct api_status s = {.version = edge_options(e)->version,
                            .peers_expected = edge_peers_expected(e),
                            .peers_missing = edge_peers_missing(e),
-                           .config = config_text(e->config->am, out_arena(out)),
-                           .started_wall_ms = e->started_wall_ms};
+                           .config = config_text(edge_config(e)->am, out_arena(out)),
+                           .started_wall_ms = edge_started_at(e).wall_ms};
 
     (void)now;
     edge_cluster_status(e, out_arena(out), &s);
-    uplink_status(e->uplink, out_arena(out), &s);
+    uplink_status(edge_uplink(e), out_arena(out), &s);
     if (str_eq_c(r->path, CONNECT_STATUS_PATH))
         connect_status_reply(r, &s, out);
     else
@@ -332,7 +356,7 @@ static void get_receivers(struct edge *e, const struct engine_request *r, struct
                           struct out *out)
 {
     (void)now;
-    api_v2_get_receivers(r, &e->config->am->receivers, e->options.matchers, out);
+    api_v2_get_receivers(r, &edge_config(e)->am->receivers, edge_options(e)->matchers, out);
 }
 
 /* Paths below /api/v2; the silences' have a file of their own. */
@@ -368,7 +392,7 @@ static void request_v2(struct edge *e, const struct engine_request *r, struct no
             v2_routes[i].get(e, r, now, out);
         return;
     }
-    if (!edge_silences_request(e, r, path, e->options.matchers, now, out))
+    if (!edge_silences_request(e, r, path, edge_options(e)->matchers, now, out))
         api_reply_not_found(out, r);
 }
 
@@ -404,7 +428,7 @@ static void reply_ready(const struct edge *e, const struct engine_request *r, st
     if (missing > 0)
         here = arena_fmt(out_arena(out), "%zu of %zu expected edges are here", expected - missing,
                          expected);
-    if (e->stopping)
+    if (edge_is_stopping(e))
         reply_text(out, r, 503, "stopping\n");
     else if (!edge_cluster_ready(e) && edge_cluster_found_nobody(e))
         reply_text(out, r, 200, "OK, looking for peers: notifications wait\n");
@@ -446,29 +470,30 @@ static void request_page(struct edge *e, const struct engine_request *r, struct 
 static void reply_preflight(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {
-    bool writes = e->options.cors_allow_writes || r->origin_allowed;
+    struct edge_routes *routes = edge_routes_state(e);
+    bool writes = edge_options(e)->cors_allow_writes || r->origin_allowed;
 
-    if (cors_refuses(r->cors_method, r->origin, r->host, e->options.external_url, writes) &&
-        now.mono_ms >= e->tell_cors_mono_ms) {
-        e->tell_cors_mono_ms = now.mono_ms + MS_PER_H;
+    if (cors_refuses(r->cors_method, r->origin, r->host, edge_options(e)->external_url, writes) &&
+        now.mono_ms >= routes->tell_cors_mono_ms) {
+        routes->tell_cors_mono_ms = now.mono_ms + MS_PER_H;
         OUT_LOG(out, LOG_WARN, "web",
                 "a page of another site may not change anything; --web.cors.allow-writes lets it",
                 KV("origin", str_sub(r->origin, 0, ORIGIN_SHOWN_BYTES)));
     }
-    cors_reply_preflight(r, e->options.external_url, writes, out);
+    cors_reply_preflight(r, edge_options(e)->external_url, writes, out);
 }
 
 /* Returns false if the path does not belong to standby. */
 static bool request_standby(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {
-    return edge_is_federated(e) &&
-           (standby_link_request(e, r, now, out) || standby_request(e, e->standby, r, now, out));
+    return edge_is_federated(e) && (standby_link_request(e, r, now, out) ||
+                                    standby_request(e, edge_standby(e), r, now, out));
 }
 
 void edge_request(struct edge *e, const struct engine_request *r, struct now now, struct out *out)
 {
-    if (!e->started) {
+    if (!edge_is_started(e)) {
         if (str_eq_c(r->path, "/-/healthy"))
             reply_text(out, r, 200, "OK");
         else
@@ -491,4 +516,9 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
     } else {
         request_page(e, r, now, out);
     }
+}
+
+struct alert_post_counts edge_post_counts(const struct edge *e)
+{
+    return edge_routes_state(e)->count;
 }

@@ -5,6 +5,7 @@
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/core/api/api_silences.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/model/matcher_disjoint.h"
 #include "edge/core/alerts/events.h"
 #include "edge/core/alerts/mute.h"
@@ -17,6 +18,22 @@
 
 /* What a change may take of the store's queue: the silence, and one that it replaces. */
 #define SILENCE_ROW_BYTES(body_bytes) (2 * (body_bytes) + KIB(16))
+#define RAND_SALT UINT64_C(0x73696c656e636573) /* not the backoff's numbers */
+
+/* A new silence whose request is waiting for the store. */
+struct unanswered_silence {
+    uint64_t txn;
+    char *id;
+};
+
+struct edge_silences {
+    struct rand rand;                 /* for the ids of silences */
+    struct silence_listing *listings; /* responses that are still being streamed, by request */
+    struct {
+        struct unanswered_silence *v;
+        size_t n, cap;
+    } unanswered;
+};
 
 /* The answer to something that has changed silences, or finds them changed by somebody whose own
  * answer may still be waiting. */
@@ -24,16 +41,17 @@ static void reply_when_stored(struct edge *e, const struct engine_request *r, st
                               struct out *out)
 {
     struct engine_reply reply = api_make_reply(out_arena(out), r, 200, json);
-    uint64_t wait = e->mute->silences_txn;
-    bool due =
-        wait > deferred_stored_txn(e->deferred); /* in store_failing: has been, and was bad */
-    bool lost = e->late.rows_lost || e->mute->late.n > 0; /* put again, but not all of them yet */
+    uint64_t wait = edge_mute_silences_txn(e);
+    bool due = wait > deferred_stored_txn(
+                          edge_deferred_replies(e)); /* in store_failing: has been, and was bad */
+    bool lost = store_backlog_has_lost_rows(e) ||
+                edge_mute_unwritten(e) > 0; /* put again, but not all of them yet */
 
-    if (wait != out_txn(out) && (lost || (e->store_failing && due))) {
+    if (wait != out_txn(out) && (lost || (edge_store_is_failing(e) && due))) {
         edge_reply_busy(out, r, "\"not durable: the store is failing\"");
         return;
     }
-    deferred_reply(e->deferred, out, wait, &reply);
+    deferred_reply(edge_deferred_replies(e), out, wait, &reply);
 }
 
 /* ---- lists ---- */
@@ -56,14 +74,14 @@ static struct silence_listing *listing_find(const struct edge *e, uint64_t reque
 {
     struct silence_listing *l;
 
-    HASH_FIND(hh, e->mute->listings, &request_id, sizeof(request_id), l);
+    HASH_FIND(hh, edge_silences_state(e)->listings, &request_id, sizeof(request_id), l);
     return l;
 }
 
-static void listing_drop(struct edge *e, struct silence_listing *l)
+static void listing_drop(struct edge_silences *silences, struct silence_listing *l)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks l before it is freed */
-    HASH_DELETE(hh, e->mute->listings, l);
+    HASH_DELETE(hh, silences->listings, l);
     listing_free(l);
 }
 
@@ -72,7 +90,7 @@ static bool write_slice(struct edge *e, struct silence_listing *l, bool *comma, 
                         struct buf *b)
 {
     while (l->next < l->n && b->n < API_SLICE_BYTES) {
-        const struct silence *s = silence_set_find(e->mute->silences, l->ids[l->next++]);
+        const struct silence *s = silence_set_find(edge_silence_set(e), l->ids[l->next++]);
         struct json_writer w = {.out = b};
 
         if (s == NULL)
@@ -118,7 +136,7 @@ static void begin_list(struct edge *e, const struct engine_request *r,
     if (done)
         listing_free(l);
     else
-        HASH_ADD(hh, e->mute->listings, request_id, sizeof(l->request_id), l);
+        HASH_ADD(hh, edge_silences_state(e)->listings, request_id, sizeof(l->request_id), l);
 }
 
 void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, struct out *out)
@@ -136,7 +154,7 @@ void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, str
     reply.body = buf_take(&b, out_arena(out));
     out_reply(out, &reply);
     if (!reply.more)
-        listing_drop(e, l);
+        listing_drop(edge_silences_state(e), l);
 }
 
 void edge_silences_gone(struct edge *e, uint64_t request_id)
@@ -144,18 +162,7 @@ void edge_silences_gone(struct edge *e, uint64_t request_id)
     struct silence_listing *l = listing_find(e, request_id);
 
     if (l != NULL)
-        listing_drop(e, l);
-}
-
-void edge_silences_free(struct edge *e)
-{
-    struct silence_listing *l, *next;
-
-    HASH_ITER (hh, e->mute->listings, l, next)
-        listing_drop(e, l);
-    VEC_EACH (&e->mute->unanswered, struct unanswered_silence, u)
-        free(u->id);
-    VEC_CLEAR(&e->mute->unanswered);
+        listing_drop(edge_silences_state(e), l);
 }
 
 static void get_silences(struct edge *e, const struct engine_request *r, enum matcher_mode mode,
@@ -168,7 +175,7 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
     struct err err;
     size_t n;
 
-    if (HASH_COUNT(e->mute->listings) >= API_LISTINGS_MAX) {
+    if (HASH_COUNT(edge_silences_state(e)->listings) >= API_LISTINGS_MAX) {
         edge_reply_busy(out, r, "\"too many lists at the same time\"");
         return;
     }
@@ -176,9 +183,9 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
         api_reply_string(out, r, 400, arena_str(a, str_from(err.text)));
         return;
     }
-    e->mute->queries++;
+    edge_mute_count_query(e);
     n = silence_set_query(
-        e->mute->silences,
+        edge_silence_set(e),
         &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, now, a, &v);
     begin_list(e, r, v, n, now, out);
     matchers_clear(&filter);
@@ -187,11 +194,11 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
 static void get_silence(struct edge *e, const struct engine_request *r, struct str id,
                         struct now now, struct out *out)
 {
-    const struct silence *s = silence_set_find(e->mute->silences, id);
+    const struct silence *s = silence_set_find(edge_silence_set(e), id);
     struct buf b = BUF_EMPTY;
     struct json_writer w = {.out = &b};
 
-    e->mute->queries++;
+    edge_mute_count_query(e);
     if (s == NULL) {
         api_reply_empty(out, r, 404);
         return;
@@ -204,7 +211,7 @@ static void get_silence(struct edge *e, const struct engine_request *r, struct s
 
 static enum log_level log_level_of(const struct edge *e)
 {
-    return e->options.log_silences ? LOG_INFO : LOG_DEBUG;
+    return edge_options(e)->log_silences ? LOG_INFO : LOG_DEBUG;
 }
 
 static void log_change(const struct edge *e, const struct silence_change *c, struct out *out)
@@ -229,7 +236,7 @@ static void silence_changed(struct edge *e, const struct silence *s, const char 
 
 static void await_store(struct edge *e, struct str id, const struct out *out)
 {
-    *VEC_PUSH(&e->mute->unanswered) =
+    *VEC_PUSH(&edge_silences_state(e)->unanswered) =
         (struct unanswered_silence){.txn = out_txn(out), .id = xstrndup(id.p, id.n)};
 }
 
@@ -239,7 +246,7 @@ static void withdraw(struct edge *e, struct str id, struct now now, struct out *
 {
     const struct silence *s;
 
-    if (silence_set_expire(e->mute->silences, id, now, &s) < 0 || s == NULL)
+    if (silence_set_expire(edge_silence_set(e), id, now, &s) < 0 || s == NULL)
         return;
     silence_changed(e, s, "expired", STR_EMPTY, out);
     OUT_LOG(out, LOG_WARN, "silence", "silence expired: it could not be stored", KV("id", id));
@@ -248,18 +255,19 @@ static void withdraw(struct edge *e, struct str id, struct now now, struct out *
 void edge_silences_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                           struct out *out)
 {
+    struct edge_silences *silences = edge_silences_state(e);
     size_t waiting = 0;
 
-    VEC_EACH (&e->mute->unanswered, struct unanswered_silence, u) {
+    VEC_EACH (&silences->unanswered, struct unanswered_silence, u) {
         if (u->txn > txn) {
-            e->mute->unanswered.v[waiting++] = *u;
+            silences->unanswered.v[waiting++] = *u;
             continue;
         }
         if (result != STORE_OK)
             withdraw(e, str_from(u->id), now, out);
         free(u->id);
     }
-    e->mute->unanswered.n = waiting;
+    silences->unanswered.n = waiting;
 }
 
 static void post_silence(struct edge *e, const struct engine_request *r, struct now now,
@@ -285,11 +293,12 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
         api_reply_string(out, r, 400, str_from(objection));
         return;
     }
-    if (e->store_failing || edge_store_refuses(e, SILENCE_ROW_BYTES(r->body.n), now)) {
+    if (edge_store_is_failing(e) || edge_store_refuses(e, SILENCE_ROW_BYTES(r->body.n), now)) {
         edge_reply_busy(out, r, "\"not done: the store is failing or behind\"");
         return;
     }
-    rc = silence_set_put(e->mute->silences, &s, now, &e->mute->rand, &change, &err);
+    rc =
+        silence_set_put(edge_silence_set(e), &s, now, &edge_silences_state(e)->rand, &change, &err);
     if (rc < 0) {
         api_reply_string(out, r, api_silence_refusal_status(rc), arena_str(a, str_from(err.text)));
         return;
@@ -318,7 +327,7 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
         edge_reply_busy(out, r, "\"not done: the store is behind\"");
         return;
     }
-    if (silence_set_expire(e->mute->silences, id, now, &s) < 0) {
+    if (silence_set_expire(edge_silence_set(e), id, now, &s) < 0) {
         api_reply_empty(out, r, 404);
         return;
     }
@@ -371,4 +380,28 @@ bool edge_silences_request(struct edge *e, const struct engine_request *r, struc
         return false;
     one_silence(e, r, str_sub(path, one.n, path.n), now, out);
     return true;
+}
+
+/* ---- life ---- */
+
+struct edge_silences *edge_silences_new(uint64_t seed)
+{
+    struct edge_silences *silences = xcalloc(1, sizeof(*silences));
+
+    rand_seed(&silences->rand, hash_mix(seed, RAND_SALT));
+    return silences;
+}
+
+void edge_silences_free(struct edge_silences *silences)
+{
+    struct silence_listing *l, *next;
+
+    if (silences == NULL)
+        return;
+    HASH_ITER (hh, silences->listings, l, next)
+        listing_drop(silences, l);
+    VEC_EACH (&silences->unanswered, struct unanswered_silence, u)
+        free(u->id);
+    VEC_CLEAR(&silences->unanswered);
+    free(silences);
 }

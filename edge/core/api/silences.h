@@ -5,7 +5,11 @@
 #include "common/core/model/matcher.h"
 
 struct edge;
+struct edge_silences;
 struct out;
+
+struct edge_silences *edge_silences_new(uint64_t seed);
+void edge_silences_free(struct edge_silences *silences);
 
 /* False when the path (behind /api/v2) is neither. */
 bool edge_silences_request(struct edge *e, const struct engine_request *r, struct str path,
@@ -16,4 +20,3 @@ void edge_silences_gone(struct edge *e, uint64_t request_id);
 /* The fate of a transaction: silences that were refused with it are ended. */
 void edge_silences_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                           struct out *out);
-void edge_silences_free(struct edge *e);

@@ -1,9 +1,12 @@
 #include "edge/core/cluster/cluster.h"
 
+#include "common/base/vec.h"
 #include "common/core/api/cluster_status.h"
 #include "common/core/gossip/gossip_state.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/duty_gossip.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/cluster/inhibit_receive.h"
@@ -25,9 +28,11 @@ static bool is_about_peers(enum gossip_event_kind kind)
  * only after seconds: it must know that it has to wait for them. */
 static void set_had_others(struct edge *e, bool had, struct out *out)
 {
-    if (had == e->cluster.had_others || e->options.cluster.peers_n > 0)
+    struct edge_cluster *cluster = edge_cluster_state(e);
+
+    if (had == cluster->had_others || edge_options(e)->cluster.peers_n > 0)
         return;
-    e->cluster.had_others = had;
+    cluster->had_others = had;
     edge_cluster_put_rows(e, out);
 }
 
@@ -35,15 +40,20 @@ void edge_cluster_put_rows(struct edge *e, struct out *out)
 {
     static const struct str key = STR_INIT("others");
 
-    if (e->cluster.had_others)
+    if (edge_cluster_state(e)->had_others)
         out_put_soon(out, EDGE_ROW_CLUSTER, key, STR("{}"));
     else
         out_delete(out, EDGE_ROW_CLUSTER, key);
 }
 
+void edge_cluster_restore(struct edge *e)
+{
+    edge_cluster_state(e)->had_others = true;
+}
+
 static void on_event(struct edge *e, const struct gossip_event *ev, struct out *out)
 {
-    e->cluster.peers_changed |= is_about_peers(ev->kind);
+    edge_cluster_state(e)->peers_changed |= is_about_peers(ev->kind);
     switch (ev->kind) {
     case GOSSIP_JOINED:
         set_had_others(e, true, out);
@@ -75,7 +85,7 @@ static void take_events(struct edge *e, struct out *out)
 {
     struct gossip_event ev;
 
-    while (cluster_next_event(&e->cluster.base, &ev, out))
+    while (cluster_next_event(&edge_cluster_state(e)->base, &ev, out))
         on_event(e, &ev, out);
 }
 
@@ -83,23 +93,26 @@ static void take_events(struct edge *e, struct out *out)
 
 void edge_cluster_begin(struct edge *e, struct now now, struct out *out)
 {
-    cluster_begin(&e->cluster.base, now, out);
+    cluster_begin(&edge_cluster_state(e)->base, now, out);
 }
 
 void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, struct out *out)
 {
-    if (e->cluster.base.gossip == NULL)
+    struct edge_cluster *cluster = edge_cluster_state(e);
+
+    if (cluster->base.gossip == NULL)
         return;
     edge_cluster_run_sources(e, out); /* a lease that has ended is not renewed by what was queued */
-    cluster_input(&e->cluster.base, in);
+    cluster_input(&cluster->base, in);
     take_events(e, out);
 }
 
 static void tell_settled(struct edge *e, struct out *out)
 {
-    const struct gossip *g = e->cluster.base.gossip;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct gossip *g = cluster->base.gossip;
 
-    if (!cluster_has_settled(&e->cluster.base))
+    if (!cluster_has_settled(&cluster->base))
         return;
     set_had_others(e, gossip_present(g) > 1, out);
     OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled, notifications go out",
@@ -110,9 +123,9 @@ static void tell_settled(struct edge *e, struct out *out)
  * no longer than that, and nor do we for one that is out of reach. */
 static bool may_leave(struct edge *e, struct now now)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
 
-    if (!e->stopping || notifier_sending(e->notifier) > 0)
+    if (!edge_is_stopping(e) || notifier_sending(edge_notifier(e)) > 0)
         return false;
     if (m->leave_mono_ms == 0)
         m->leave_mono_ms = now.mono_ms + TURNS_SPREAD_MS;
@@ -122,11 +135,13 @@ static bool may_leave(struct edge *e, struct now now)
 
 void edge_cluster_run(struct edge *e, struct now now, struct out *out)
 {
-    if (e->cluster.base.gossip == NULL)
+    struct edge_cluster *cluster = edge_cluster_state(e);
+
+    if (cluster->base.gossip == NULL)
         return;
-    cluster_run(&e->cluster.base);
+    cluster_run(&cluster->base);
     if (may_leave(e, now))
-        cluster_leave(&e->cluster.base);
+        cluster_leave(&cluster->base);
     take_events(e, out);
     tell_settled(e, out);
     edge_cluster_run_duty(e, out); /* before peers_changed is dealt with */
@@ -136,7 +151,7 @@ void edge_cluster_run(struct edge *e, struct now now, struct out *out)
 
 int64_t edge_cluster_end(struct edge *e, struct out *out)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     int64_t wake;
 
     if (m->base.gossip == NULL)
@@ -149,72 +164,88 @@ int64_t edge_cluster_end(struct edge *e, struct out *out)
 
 /* ---- life ---- */
 
-void edge_cluster_init(struct edge *e, const struct gossip_part_type *parts, size_t parts_n)
+struct edge_cluster *edge_cluster_new(const struct edge_options *o,
+                                      const struct gossip_part_type *parts, size_t parts_n)
 {
-    e->cluster.parts = parts;
-    e->cluster.parts_n = parts_n;
-    if (e->options.cluster.name.n > 0)
-        e->cluster.turns = turns_new(e->options.peer_timeout_ms);
+    struct edge_cluster *m = xcalloc(1, sizeof(*m));
+
+    m->parts = parts;
+    m->parts_n = parts_n;
+    if (o->cluster.name.n > 0)
+        m->turns = turns_new(o->peer_timeout_ms);
+    return m;
 }
 
 void edge_cluster_start(struct edge *e, struct now now, struct out *out)
 {
-    struct cluster_options o = e->options.cluster;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct cluster_options o = edge_options(e)->cluster;
 
     o.expected = edge_peers_expected(e);
-    o.had_others = e->cluster.had_others;
-    o.seed = e->options.seed;
+    o.had_others = cluster->had_others;
+    o.seed = edge_options(e)->seed;
     o.timing.hold_ms = TURNS_HOLD_MS;
     o.local_state = edge_cluster_add_state;
     o.arg = e;
-    if (o.name.n == 0 || !cluster_start(&e->cluster.base, &o, now, out))
+    if (o.name.n == 0 || !cluster_start(&cluster->base, &o, now, out))
         return;
-    e->cluster.peers_changed = true; /* we are there */
-    e->cluster.said_seq = (uint64_t)max_i64(now.wall_ms, 0)
-                          << 20; /* above those of an earlier run */
+    cluster->peers_changed = true;                               /* we are there */
+    cluster->said_seq = (uint64_t)max_i64(now.wall_ms, 0) << 20; /* above those of an earlier run */
     for (unsigned i = 0; i < CLUSTER_CHANNELS; i++) {
-        buf_init(&e->cluster.bulk[i].data, GOSSIP_MESSAGE_MAX);
-        e->cluster.bulk[i].at_mono_ms = TIME_NEVER;
+        buf_init(&cluster->bulk[i].data, GOSSIP_MESSAGE_MAX);
+        cluster->bulk[i].at_mono_ms = TIME_NEVER;
     }
-    nflog_watch(e->nflog, edge_cluster_send_entry, e);
+    nflog_watch(edge_nflog(e), edge_cluster_send_entry, e);
     edge_cluster_sources_start(e);
 }
 
-void edge_cluster_free(struct edge *e)
+void edge_cluster_free(struct edge_cluster *m)
 {
+    if (m == NULL)
+        return;
     for (unsigned i = 0; i < CLUSTER_CHANNELS; i++)
-        buf_clear(&e->cluster.bulk[i].data);
-    VEC_CLEAR(&e->cluster.said);
-    edge_cluster_sources_free(e);
-    cluster_clear(&e->cluster.base);
-    turns_free(e->cluster.turns);
+        buf_clear(&m->bulk[i].data);
+    VEC_CLEAR(&m->said);
+    edge_cluster_sources_free(m->sources);
+    cluster_clear(&m->base);
+    turns_free(m->turns);
+    free(m);
 }
 
 /* ---- questions ---- */
 
 bool edge_cluster_ready(const struct edge *e)
 {
-    return cluster_settled(&e->cluster.base);
+    return cluster_settled(&edge_cluster_state(e)->base);
+}
+
+struct turns *edge_cluster_turns(const struct edge *e)
+{
+    return edge_cluster_state(e)->turns;
 }
 
 bool edge_cluster_found_nobody(const struct edge *e)
 {
-    return cluster_found_nobody(&e->cluster.base);
+    return cluster_found_nobody(&edge_cluster_state(e)->base);
 }
 
 size_t edge_cluster_position(const struct edge *e)
 {
-    return e->cluster.base.gossip != NULL ? gossip_position(e->cluster.base.gossip) : 0;
+    const struct edge_cluster *cluster = edge_cluster_state(e);
+
+    return cluster->base.gossip != NULL ? gossip_position(cluster->base.gossip) : 0;
 }
 
 size_t edge_cluster_ours(const struct edge *e)
 {
-    return e->cluster.base.gossip != NULL ? gossip_present_ours(e->cluster.base.gossip) : 1;
+    const struct edge_cluster *cluster = edge_cluster_state(e);
+
+    return cluster->base.gossip != NULL ? gossip_present_ours(cluster->base.gossip) : 1;
 }
 
 size_t edge_peers_expected(const struct edge *e)
 {
-    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
+    const struct federation_config *f = edge_config(e) != NULL ? edge_config(e)->federation : NULL;
 
     return f != NULL ? f->peers.expected : 0;
 }
@@ -231,13 +262,15 @@ size_t edge_peers_missing(const struct edge *e)
 
 void edge_cluster_expect(struct edge *e, size_t ours)
 {
-    if (e->cluster.base.discovery != NULL)
-        discovery_expect(e->cluster.base.discovery, ours);
+    struct edge_cluster *cluster = edge_cluster_state(e);
+
+    if (cluster->base.discovery != NULL)
+        discovery_expect(cluster->base.discovery, ours);
 }
 
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret)
 {
-    cluster_status(&e->cluster.base, a, ret);
+    cluster_status(&edge_cluster_state(e)->base, a, ret);
 }
 
 static const struct str channels[CLUSTER_CHANNELS] = {
@@ -290,11 +323,13 @@ static void channel_metrics(const struct edge_cluster *cluster, struct metrics *
 
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a)
 {
-    cluster_metrics(&e->cluster.base, m, a);
-    if (e->cluster.base.gossip == NULL)
+    const struct edge_cluster *cluster = edge_cluster_state(e);
+
+    cluster_metrics(&cluster->base, m, a);
+    if (cluster->base.gossip == NULL)
         return;
-    channel_metrics(&e->cluster, m);
-    edge_cluster_turns_metrics(&e->cluster, m);
-    edge_cluster_sources_metrics(&e->cluster, m);
+    channel_metrics(cluster, m);
+    edge_cluster_turns_metrics(cluster, m);
+    edge_cluster_sources_metrics(cluster, m);
     edge_cluster_duty_metrics(e, m);
 }

@@ -8,92 +8,27 @@
  * paging duty. Parts of other channels are ignored. */
 #pragma once
 
-#include "common/core/engine/cluster_driver.h"
-#include "common/core/model/cert_identity.h"
-#include "common/core/mute/silence.h"
-#include "common/core/notify/nflog.h"
-#include "common/core/notify/peer_turns.h"
-#include "edge/core/alerts/am_import.h"
+#include "common/base/now.h"
 
 struct api_status;
 struct arena;
 struct edge;
-struct edge_sources;
+struct edge_cluster;
+struct edge_options;
+struct engine_cluster_input;
 struct gossip_part_type;
 struct metrics;
 struct out;
 struct turns;
 
-enum cluster_channel { CLUSTER_SILENCES, CLUSTER_NFLOG, CLUSTER_CHANNELS };
-
-#define DUTY_SPEAKERS_MAX 64 /* edges whose last word about duty is remembered */
-
-struct duty_speaker { /* id 0: none */
-    uint64_t id, seq;
-    int64_t at_mono_ms;
-};
-
-struct edge_cluster_duty {
-    struct duty_speaker speakers[DUTY_SPEAKERS_MAX];
-    char granter[255]; /* the peer that grants in our place */
-    size_t granter_n;
-    bool listens;
-    char logged[IDENTITY_NAME_MAX + 1]; /* the log's last word on who grants */
-    uint64_t said, heard, ignored, splits_logged;
-};
-
-struct said_turn {
-    uint64_t group;
-    size_t order;
-    enum turn_event event;
-};
-
-struct edge_cluster {
-    struct cluster base; /* its gossip is NULL before the start, and without a cluster */
-    const struct gossip_part_type *parts;
-    size_t parts_n;
-    struct turns *turns;          /* NULL without a cluster */
-    struct edge_sources *sources; /* edge_sources.h; NULL without a cluster, or when not shared */
-    struct {                      /* of this step: what we announce of our attempts, in order */
-        struct said_turn *v;
-        size_t n, cap;
-    } said;
-    uint64_t said_seq;     /* of turns and of duty */
-    int64_t asked_mono_ms; /* when Alertmanagers were last asked what they have sent; 0: never */
-    struct edge_cluster_duty duty;
-    /* We leave by then, whatever the others have not heard; 0: something is still being sent. */
-    int64_t leave_mono_ms;
-    bool peers_changed; /* turns do not know yet */
-    bool waits_changed; /* whoever waits for others does not know yet */
-    bool had_others;    /* as its row has it; of one without configured peers */
-    struct { /* records that go out in one long message, for the packets' queue is long enough */
-        struct buf data;
-        size_t n;
-        int64_t at_mono_ms; /* when; TIME_NEVER: there are none */
-    } bulk[CLUSTER_CHANNELS];
-    uint64_t left_out[CLUSTER_CHANNELS]; /* of full states in this step: records without room */
-    struct {
-        uint64_t records[CLUSTER_CHANNELS][IMPORT_RESULTS]; /* of peers */
-        uint64_t sent[CLUSTER_CHANNELS];                    /* changes of our own */
-        uint64_t unsent[CLUSTER_CHANNELS];                  /* those that found no room */
-        uint64_t in_bulk[CLUSTER_CHANNELS];                 /* of sent */
-        uint64_t passed_on[CLUSTER_CHANNELS];               /* messages */
-        uint64_t long_sent[CLUSTER_CHANNELS],
-            long_dropped[CLUSTER_CHANNELS];     /* too long for packets */
-        uint64_t long_failed[CLUSTER_CHANNELS]; /* each for one peer that was not reached */
-        uint64_t left_out[CLUSTER_CHANNELS];    /* records without room in a full state */
-        uint64_t states_cut;                    /* steps that had any */
-        uint64_t bad_parts, unknown_parts;
-        uint64_t turns_said[TURN_EVENTS], turns_heard[TURN_EVENTS]; /* announcements */
-        uint64_t asked;                                             /* Alertmanagers, each */
-    } count;
-};
-
-/* Call this before the notifier is created. `parts` must outlive the edge. */
-void edge_cluster_init(struct edge *e, const struct gossip_part_type *parts, size_t parts_n);
+/* `parts` must outlive the cluster. */
+struct edge_cluster *edge_cluster_new(const struct edge_options *o,
+                                      const struct gossip_part_type *parts, size_t parts_n);
+void edge_cluster_free(struct edge_cluster *m);
 void edge_cluster_start(struct edge *e, struct now now, struct out *out); /* with ENGINE_START */
 void edge_cluster_put_rows(struct edge *e, struct out *out);              /* every row again */
-void edge_cluster_free(struct edge *e);
+/* Restores the row of kind EDGE_ROW_CLUSTER, whose presence is all that it records. */
+void edge_cluster_restore(struct edge *e);
 
 /* At the beginning of every step, with what is due; and at its end, when what the step has to say
  * goes out. All of them do nothing without a cluster. */
@@ -104,14 +39,16 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
 
 /* Whether it is known who is there; before, nobody is notified. True without a cluster. */
 bool edge_cluster_ready(const struct edge *e);
+/* Returns the table that decides which peer notifies each group, or NULL without a cluster. */
+struct turns *edge_cluster_turns(const struct edge *e);
 /* Returns whether the search for peers has found none so far. */
 bool edge_cluster_found_nobody(const struct edge *e);
 /* Returns this edge's position among the members of the cluster, or 0 without a cluster. */
 size_t edge_cluster_position(const struct edge *e);
-size_t edge_cluster_ours(const struct edge *e);   /* edges present, this one included */
-size_t edge_peers_expected(const struct edge *e); /* 0: the file does not say */
-size_t edge_peers_missing(const struct edge *e);
+size_t edge_cluster_ours(const struct edge *e); /* edges present, this one included */
 /* So many of them are waited for until it has settled; 0: any number. */
 void edge_cluster_expect(struct edge *e, size_t ours);
+size_t edge_peers_expected(const struct edge *e); /* 0 if the federation file does not say */
+size_t edge_peers_missing(const struct edge *e);
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret);
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a);

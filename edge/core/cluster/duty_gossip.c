@@ -4,6 +4,7 @@
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/paging_duty.h"
@@ -28,21 +29,22 @@ enum {
 /* NULL: there is no duty to speak of. */
 static struct edge_duty *duty_of(const struct edge *e)
 {
-    const struct federation_config *f = e->config != NULL ? e->config->federation : NULL;
+    const struct federation_config *f = edge_config(e) != NULL ? edge_config(e)->federation : NULL;
 
-    return e->cluster.base.gossip != NULL && f != NULL ? uplink_duty(e->uplink) : NULL;
+    return edge_cluster_state(e)->base.gossip != NULL && f != NULL ? uplink_duty(edge_uplink(e))
+                                                                   : NULL;
 }
 
 static struct str site_of(const struct edge *e)
 {
-    return e->config->federation->site;
+    return edge_config(e)->federation->site;
 }
 
 /* ---- what we say ---- */
 
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct edge_duty *d = duty_of(e);
     struct edge_duty_message w;
     struct buf data CLEARED = BUF_EMPTY;
@@ -55,7 +57,7 @@ int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out U
     pb_put_bytes(&data, SAID_PEER, gossip_self(m->base.gossip)->name);
     pb_put_u64(&data, SAID_SEQ, ++m->said_seq);
     pb_put_bytes(&data, SAID_SITE, site_of(e));
-    pb_put_bytes(&data, SAID_GROUP, e->options.group);
+    pb_put_bytes(&data, SAID_GROUP, edge_options(e)->group);
     pb_put_bytes(&data, SAID_EDGE, str_from(w.edge));
     pb_put_bytes(&data, SAID_NODE, str_from(w.node));
     pb_put_u64(&data, SAID_LEFT, (uint64_t)w.left_ms);
@@ -140,7 +142,7 @@ static bool is_alive(const struct edge_cluster *m, struct str peer)
 
 int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct edge_duty *d = duty_of(e);
     struct edge_duty_message w = {0};
     struct heard_duty h;
@@ -148,7 +150,7 @@ int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struc
 
     if (read_duty(in->part.data, &h, &err) < 0)
         return -EINVAL;
-    if (d == NULL || !str_eq(h.site, site_of(e)) || !str_eq(h.group, e->options.group) ||
+    if (d == NULL || !str_eq(h.site, site_of(e)) || !str_eq(h.group, edge_options(e)->group) ||
         !is_alive(m, h.peer) || !is_newer(&m->duty, h.peer, h.seq, in->now.mono_ms)) {
         m->duty.ignored++;
         return 0;
@@ -186,7 +188,7 @@ static int64_t turn_ms(const struct edge_cluster *m)
  * not for long, for there may be nobody. */
 static void listen(struct edge *e, struct edge_duty *d)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
 
     if (edge_cluster_ready(e)) {
         m->duty.listens = false;
@@ -199,8 +201,9 @@ static void listen(struct edge *e, struct edge_duty *d)
 
 static void tell_granter(struct edge *e, const struct edge_duty *d, struct out *out)
 {
-    struct edge_cluster_duty *m = &e->cluster.duty;
-    const char *granter = edge_duty_granter(d, e->cluster.base.now.mono_ms);
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster_duty *m = &cluster->duty;
+    const char *granter = edge_duty_granter(d, cluster->base.now.mono_ms);
 
     if (granter[0] == '\0' || strcmp(granter, m->logged) == 0)
         return;
@@ -212,7 +215,7 @@ static void tell_granter(struct edge *e, const struct edge_duty *d, struct out *
 
 void edge_cluster_run_duty(struct edge *e, struct out *out)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct edge_duty *d = duty_of(e);
 
     if (d == NULL)
@@ -235,7 +238,7 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
 
 void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct edge_cluster_duty *s = &e->cluster.duty;
+    const struct edge_cluster_duty *s = &edge_cluster_state(e)->duty;
     const char *name = "tocsin_gossip_duty_total";
 
     metrics_family(m, name, "counter",

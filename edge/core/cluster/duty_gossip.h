@@ -2,7 +2,6 @@
 #pragma once
 
 #include "common/base/now.h"
-#include "common/base/str.h"
 
 struct edge;
 struct metrics;

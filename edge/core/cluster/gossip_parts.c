@@ -1,10 +1,11 @@
 #include "edge/core/cluster/gossip_parts.h"
 
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/node/node.h"
 
 static void receive(struct edge *e, const struct part *p, bool in_full_state, struct out *out)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct received_part in = {.part = *p, .in_full_state = in_full_state, .now = m->base.now};
 
     for (size_t i = 0; i < m->parts_n; i++) {
@@ -19,7 +20,7 @@ static void receive(struct edge *e, const struct part *p, bool in_full_state, st
 
 static void bad_part(struct edge *e, const struct err *err, struct out *out)
 {
-    uint64_t n = ++e->cluster.count.bad_parts;
+    uint64_t n = ++edge_cluster_state(e)->count.bad_parts;
 
     if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster", "a message of a peer cannot be read",
@@ -52,7 +53,7 @@ void gossip_parts_receive_state(struct edge *e, struct str bytes, struct out *ou
 
 int64_t gossip_parts_send(struct edge *e, struct out *out)
 {
-    const struct edge_cluster *m = &e->cluster;
+    const struct edge_cluster *m = edge_cluster_state(e);
     int64_t wake = TIME_NEVER;
 
     for (size_t i = 0; i < m->parts_n; i++) {
@@ -64,12 +65,12 @@ int64_t gossip_parts_send(struct edge *e, struct out *out)
 
 bool gossip_parts_can_send(const struct edge *e)
 {
-    const struct cluster *c = &e->cluster.base;
+    const struct cluster *c = &edge_cluster_state(e)->base;
 
     return c->gossip != NULL && !c->leaving;
 }
 
 void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data)
 {
-    (void)cluster_send_all(&e->cluster.base, name, data);
+    (void)cluster_send_all(&edge_cluster_state(e)->base, name, data);
 }

@@ -15,7 +15,6 @@
 #pragma once
 
 #include "common/base/map.h"
-#include "common/core/model/labels.h"
 #include "edge/core/node/node.h"
 
 #define SOURCES_LEASE_MS (90 * MS_PER_S)
@@ -96,5 +95,5 @@ struct edge_sources {
 /* Whether inhibition has rules: without them nothing is sent, asked or held. */
 static inline bool edge_sources_matter(const struct edge *e)
 {
-    return e->config != NULL && e->config->am->inhibit_rules_n > 0;
+    return edge_config(e) != NULL && edge_config(e)->am->inhibit_rules_n > 0;
 }

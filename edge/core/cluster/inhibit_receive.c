@@ -2,6 +2,7 @@
 #include "edge/core/cluster/inhibit_receive.h"
 
 #include "edge/core/alerts/mute.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/cluster/inhibit_codec.h"
 #include "edge/core/cluster/inhibit_internal.h"
@@ -54,13 +55,13 @@ static void held_forget(struct edge_sources *s, struct source_origin *o, struct 
 static void held_drop(struct edge *e, struct source_origin *o, struct held_source *h)
 {
     edge_mute_drop_other(e, o->id, h->fp, h->labels);
-    held_forget(e->cluster.sources, o, h);
+    held_forget(edge_cluster_state(e)->sources, o, h);
 }
 
 /* False: there is no room. */
 static bool held_put(struct edge *e, struct source_origin *o, struct labels l, uint64_t seq)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     uint64_t fp = labels_fingerprint(l);
     struct held_source *h = held_find(o, fp);
 
@@ -100,7 +101,7 @@ static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropp
 {
     size_t n = drop_all(e, o);
 
-    e->cluster.sources->count.dropped[why] += n;
+    edge_cluster_state(e)->sources->count.dropped[why] += n;
     if (n > 0)
         OUT_LOG(out, LOG_WARN, "cluster",
                 "sources of inhibition end with the member that told them",
@@ -111,10 +112,11 @@ static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropp
 /* Its sources find no room: none of them counts, rather than some that nobody could name. */
 static void refuse(struct edge *e, struct source_origin *o, size_t n, struct out *out)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
 
     s->count.refused += n + drop_all(e, o);
-    o->ask_ms = e->cluster.base.now.mono_ms + SOURCES_REFUSE_MS;
+    o->ask_ms = cluster->base.now.mono_ms + SOURCES_REFUSE_MS;
     OUT_LOG(out, LOG_ERROR, "cluster",
             "too many sources of inhibition: those of a member are not taken",
             KV("peer", str_from(o->name)), KV("held_of_others", (uint64_t)s->held_n));
@@ -133,8 +135,9 @@ static struct source_origin *origin_find(const struct edge_sources *s, struct st
 /* NULL for whoever is not there, or is none of ours. */
 static struct source_origin *origin_of(struct edge *e, struct str name)
 {
-    struct edge_sources *s = e->cluster.sources;
-    const struct gossip_peer *m = gossip_find(e->cluster.base.gossip, name);
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
+    const struct gossip_peer *m = gossip_find(cluster->base.gossip, name);
     struct source_origin *o = origin_find(s, name);
 
     if (m == NULL || m->self || !m->ours ||
@@ -145,7 +148,7 @@ static struct source_origin *origin_of(struct edge *e, struct str name)
     o = xcalloc(1, sizeof(*o));
     o->name = xstrndup(name.p, name.n);
     o->id = ++s->last_id;
-    o->ask_ms = o->answer_ms = e->cluster.base.now.mono_ms;
+    o->ask_ms = o->answer_ms = cluster->base.now.mono_ms;
     HASH_ADD_KEYPTR(hh, s->origins, o->name, name.n, o);
     return o;
 }
@@ -159,10 +162,11 @@ static void origin_free(struct edge_sources *s, struct source_origin *o)
 
 static void ask(struct edge *e, struct source_origin *o)
 {
-    struct edge_sources *s = e->cluster.sources;
-    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
+    int64_t now = cluster->base.now.mono_ms;
     struct sources_message m = {
-        .peer = gossip_self(e->cluster.base.gossip)->name, .kind = SOURCES_ASK, .ended = STR_EMPTY};
+        .peer = gossip_self(cluster->base.gossip)->name, .kind = SOURCES_ASK, .ended = STR_EMPTY};
     struct buf data CLEARED = BUF_EMPTY;
 
     if (now < o->ask_ms || !edge_sources_matter(e))
@@ -176,24 +180,25 @@ static void ask(struct edge *e, struct source_origin *o)
 
 void edge_cluster_sources_joined(struct edge *e, struct str peer)
 {
-    struct source_origin *o = e->cluster.sources != NULL ? origin_of(e, peer) : NULL;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct source_origin *o = cluster->sources != NULL ? origin_of(e, peer) : NULL;
 
     if (o == NULL || !edge_sources_matter(e))
         return;
     ask(e, o);
-    e->cluster.sources->renew_ms =
-        e->cluster.base.now.mono_ms; /* it may hold what we sent in another life */
+    cluster->sources->renew_ms =
+        cluster->base.now.mono_ms; /* it may hold what we sent in another life */
 }
 
 void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 {
-    struct source_origin *o =
-        e->cluster.sources != NULL ? origin_find(e->cluster.sources, peer) : NULL;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct source_origin *o = cluster->sources != NULL ? origin_find(cluster->sources, peer) : NULL;
 
     if (o == NULL)
         return;
     drop_for(e, o, SOURCES_GONE, out);
-    origin_free(e->cluster.sources, o);
+    origin_free(cluster->sources, o);
 }
 
 /* ---- what is heard ---- */
@@ -201,11 +206,12 @@ void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 /* True when we hold what it has. Then the lease begins anew. */
 static bool agrees(struct edge *e, struct source_origin *o, const struct sources_message *m)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
 
     if (m->count != HASH_CNT(hh, o->held) || m->digest != o->digest)
         return false;
-    o->until_ms = e->cluster.base.now.mono_ms + SOURCES_LEASE_MS;
+    o->until_ms = cluster->base.now.mono_ms + SOURCES_LEASE_MS;
     s->lease_ms = min_i64(s->lease_ms, o->until_ms);
     return true;
 }
@@ -229,7 +235,7 @@ static void take_ended(struct edge *e, struct source_origin *o, const struct sou
 
         if (h == NULL || h->seq >= m->seq)
             continue; /* it has begun again since */
-        e->cluster.sources->count.ended_in++;
+        edge_cluster_state(e)->sources->count.ended_in++;
         held_drop(e, o, h);
     }
 }
@@ -246,7 +252,7 @@ static void hear_word(struct edge *e, struct source_origin *o, const struct sour
     }
     take_ended(e, o, m);
     if (m->seq <= o->seq) {
-        e->cluster.sources->count.ignored++;
+        edge_cluster_state(e)->sources->count.ignored++;
         return;
     }
     o->seq = m->seq;
@@ -265,7 +271,7 @@ static bool is_late(const struct source_origin *o, const struct sources_message 
 static void hear_whole(struct edge *e, struct source_origin *o, const struct sources_message *m,
                        struct out *out)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct held_source *h, *next;
 
     if (o->question == 0 || m->question != o->question || is_late(o, m)) {
@@ -292,9 +298,10 @@ static void hear_whole(struct edge *e, struct source_origin *o, const struct sou
 
 static void hear_question(struct edge *e, struct source_origin *o, const struct sources_message *m)
 {
-    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    int64_t now = cluster->base.now.mono_ms;
 
-    if (now < o->answer_ms || (!edge_sources_matter(e) && e->cluster.sources->sent == NULL))
+    if (now < o->answer_ms || (!edge_sources_matter(e) && cluster->sources->sent == NULL))
         return;
     o->answer_ms = now + SOURCES_ANSWER_MS;
     edge_sources_answer(e, str_from(o->name), m->question);
@@ -315,7 +322,7 @@ static void hear(struct edge *e, struct source_origin *o, const struct sources_m
 
 int edge_cluster_take_sources(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct source_origin *o;
     struct sources_message m;
     struct arena *a;
@@ -341,8 +348,9 @@ int edge_cluster_take_sources(struct edge *e, const struct received_part *in, st
 
 void edge_cluster_run_sources(struct edge *e, struct out *out)
 {
-    struct edge_sources *s = e->cluster.sources;
-    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
+    int64_t now = cluster->base.now.mono_ms;
 
     if (s == NULL || now < s->lease_ms)
         return;
@@ -357,7 +365,7 @@ void edge_cluster_run_sources(struct edge *e, struct out *out)
 
 void edge_others_config(struct edge *e)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
 
     for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
         if (!edge_sources_matter(e))

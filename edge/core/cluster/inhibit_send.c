@@ -1,7 +1,11 @@
 #include "edge/core/cluster/inhibit_send.h"
 
+#include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/inhibit_codec.h"
 #include "edge/core/cluster/inhibit_internal.h"
 #include "edge/core/cluster/inhibit_receive.h"
@@ -56,7 +60,7 @@ static void end(struct edge_sources *s, struct sent_source *t)
 
 void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
 
     if (s == NULL || a->overdue || is_sent(s, a->fp))
         return;
@@ -65,7 +69,7 @@ void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct are
 
 void edge_cluster_source_ended(struct edge *e, uint64_t fp)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct sent_source *t;
 
     if (s == NULL)
@@ -83,13 +87,13 @@ struct looking {
 static bool on_source(uint64_t origin, uint64_t fp, void *arg)
 {
     struct looking *l = arg;
-    struct edge_sources *s = l->e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(l->e)->sources;
     const struct alert *a;
     enum begin r;
 
     if (origin != INHIBIT_OWN || is_sent(s, fp))
         return true;
-    a = alerts_find(l->e->alerts, fp);
+    a = alerts_find(edge_alerts(l->e), fp);
     r = a != NULL && !a->overdue ? begin(s, fp, alert_labels(a, l->scratch)) : BEGIN_OK;
     arena_reset(l->scratch);
     return r != BEGIN_NO_ROOM;
@@ -98,17 +102,17 @@ static bool on_source(uint64_t origin, uint64_t fp, void *arg)
 /* What we send is to be what inhibition knows, the oldest first if not all find room. */
 static void look(struct edge *e)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct looking l = {.e = e, .scratch = arena_new(0)};
     struct sent_source *t, *next;
     bool was_full = s->full;
 
     HASH_ITER (hh, s->sent, t, next) {
-        if (!inhibit_has(e->mute->inhibit, INHIBIT_OWN, t->fp))
+        if (!inhibit_has(edge_inhibit(e), INHIBIT_OWN, t->fp))
             end(s, t);
     }
     s->full = false;
-    inhibit_each(e->mute->inhibit, on_source, &l);
+    inhibit_each(edge_inhibit(e), on_source, &l);
     s->count.unsent += s->full && !was_full; /* one at least */
     arena_free(l.scratch);
 }
@@ -117,9 +121,10 @@ static void look(struct edge *e)
 
 static struct sources_message head(const struct edge *e, enum sources_kind kind)
 {
-    const struct edge_sources *s = e->cluster.sources;
+    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_sources *s = cluster->sources;
 
-    return (struct sources_message){.peer = gossip_self(e->cluster.base.gossip)->name,
+    return (struct sources_message){.peer = gossip_self(cluster->base.gossip)->name,
                                     .kind = kind,
                                     .boot = s->boot,
                                     .seq = s->seq,
@@ -130,13 +135,13 @@ static struct sources_message head(const struct edge *e, enum sources_kind kind)
 
 static void add_labels(struct edge *e, struct buf *b, uint64_t fp, struct arena *scratch)
 {
-    sources_message_add_begun(b, alert_labels(alerts_find(e->alerts, fp), scratch));
+    sources_message_add_begun(b, alert_labels(alerts_find(edge_alerts(e), fp), scratch));
     arena_reset(scratch);
 }
 
 static void add_begun(struct edge *e, struct buf *b)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct arena *scratch = arena_new(0);
 
     VEC_EACH (&s->begun, uint64_t, fp) {
@@ -159,8 +164,9 @@ static bool has_news(const struct edge_sources *s)
 
 static void plan(struct edge *e, bool news)
 {
-    struct edge_sources *s = e->cluster.sources;
-    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
+    int64_t now = cluster->base.now.mono_ms;
 
     if (news)
         s->say_ms = now + SOURCES_PACE_MS;
@@ -175,7 +181,8 @@ static void plan(struct edge *e, bool news)
 /* What has changed, if anything. */
 static void say(struct edge *e)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
     struct sources_message m = head(e, SOURCES_DIFF);
     struct buf ended CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
 
@@ -185,7 +192,7 @@ static void say(struct edge *e)
     m.ended = buf_str(&ended);
     sources_message_add(&data, &m);
     add_begun(e, &data);
-    (void)cluster_send_all(&e->cluster.base, STR(PART_SOURCES), buf_str(&data));
+    (void)cluster_send_all(&cluster->base, STR(PART_SOURCES), buf_str(&data));
     s->count.ended_out += s->ended.n;
     plan(e, has_news(s));
     s->begun.n = s->ended.n = 0;
@@ -208,9 +215,10 @@ static int64_t next_word(const struct edge_sources *s)
 
 int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_sources *s = cluster->sources;
 
-    if (s == NULL || e->cluster.base.leaving)
+    if (s == NULL || cluster->base.leaving)
         return TIME_NEVER;
     if (now.mono_ms >= s->renew_ms && s->full)
         look(e);
@@ -224,12 +232,13 @@ int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *ou
 
 void edge_sources_send(struct edge *e, struct str peer, struct str data)
 {
-    (void)cluster_send(&e->cluster.base, peer, STR(PART_SOURCES), data); /* it will ask again */
+    (void)cluster_send(&edge_cluster_state(e)->base, peer, STR(PART_SOURCES),
+                       data); /* it will ask again */
 }
 
 void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 {
-    struct edge_sources *s = e->cluster.sources;
+    struct edge_sources *s = edge_cluster_state(e)->sources;
     struct arena *scratch = arena_new(0);
     struct sources_message m;
     struct buf data CLEARED = BUF_EMPTY;
@@ -250,24 +259,28 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 
 void edge_cluster_sources_config(struct edge *e)
 {
-    if (e->cluster.sources == NULL)
+    struct edge_cluster *cluster = edge_cluster_state(e);
+
+    if (cluster->sources == NULL)
         return;
     edge_others_config(e);
     look(e);
     if (edge_sources_matter(e))
-        e->cluster.sources->renew_ms = e->cluster.base.now.mono_ms;
+        cluster->sources->renew_ms = cluster->base.now.mono_ms;
 }
 
 void edge_cluster_sources_start(struct edge *e)
 {
-    int64_t now = e->cluster.base.now.mono_ms;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    int64_t now = cluster->base.now.mono_ms;
     struct edge_sources *s;
 
-    if (e->options.inhibit_alone)
+    if (edge_options(e)->inhibit_alone)
         return;
     s = xcalloc(1, sizeof(*s));
     s->boot =
-        hash_mix(hash_mix(e->options.seed, BOOT_SALT), (uint64_t)e->cluster.base.now.wall_ms) | 1;
+        hash_mix(hash_mix(edge_options(e)->seed, BOOT_SALT), (uint64_t)cluster->base.now.wall_ms) |
+        1;
     s->questions = s->boot;
     s->last_id = INHIBIT_OWN;
     s->held_bytes_max = SOURCES_HELD_BYTES_MAX;
@@ -278,14 +291,13 @@ void edge_cluster_sources_start(struct edge *e)
     s->renew_ms = edge_sources_matter(e) ? now : TIME_NEVER;
     s->quiet_ms = now + SOURCES_LEASE_MS;
     buf_init(&s->buf, 0);
-    e->cluster.sources = s;
-    if (e->mute->inhibit != NULL)
+    cluster->sources = s;
+    if (edge_inhibit(e) != NULL)
         look(e);
 }
 
-void edge_cluster_sources_free(struct edge *e)
+void edge_cluster_sources_free(struct edge_sources *s)
 {
-    struct edge_sources *s = e->cluster.sources;
     struct sent_source *t, *next;
 
     if (s == NULL)

@@ -8,11 +8,12 @@ struct alert;
 struct arena;
 struct edge;
 struct edge_cluster;
+struct edge_sources;
 struct metrics;
 struct out;
 
 void edge_cluster_sources_start(struct edge *e);
-void edge_cluster_sources_free(struct edge *e);
+void edge_cluster_sources_free(struct edge_sources *s);
 /* The rules are others, and inhibition has been fed with our own alerts. */
 void edge_cluster_sources_config(struct edge *e);
 /* An alert of ours has become a source of some rule, or is none any more. */

@@ -1,11 +1,15 @@
 #include "edge/core/cluster/state_sync.h"
 
+#include "common/base/vec.h"
 #include "common/core/gossip/snapshot_import.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/mute/silence.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/am_records.h"
+#include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
 
@@ -79,12 +83,12 @@ static int64_t send_bulk(struct edge_cluster *m, enum cluster_channel c, struct 
 
 int64_t edge_cluster_send_bulk_silences(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    return send_bulk(&e->cluster, CLUSTER_SILENCES, now);
+    return send_bulk(edge_cluster_state(e), CLUSTER_SILENCES, now);
 }
 
 int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    return send_bulk(&e->cluster, CLUSTER_NFLOG, now);
+    return send_bulk(edge_cluster_state(e), CLUSTER_NFLOG, now);
 }
 
 /* data: one record. */
@@ -112,24 +116,26 @@ static enum gossip_scope scope_of(const struct silence *s)
 
 void edge_cluster_send_silence(struct edge *e, const struct silence *s)
 {
+    struct edge_cluster *cluster = edge_cluster_state(e);
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (e->cluster.base.gossip == NULL)
+    if (cluster->base.gossip == NULL)
         return;
     edge_record_add_silence(&b, s);
-    tell(&e->cluster, CLUSTER_SILENCES, scope_of(s), s->id, buf_str(&b));
+    tell(cluster, CLUSTER_SILENCES, scope_of(s), s->id, buf_str(&b));
 }
 
 void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, void *arg)
 {
     struct edge *e = arg;
+    struct edge_cluster *cluster = edge_cluster_state(e);
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (e->cluster.base.gossip == NULL)
+    if (cluster->base.gossip == NULL)
         return;
     edge_record_add_entry(&b, key, entry);
     if (b.n > 0)
-        tell(&e->cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
+        tell(cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
 }
 
 /* ---- the whole state ---- */
@@ -161,7 +167,7 @@ static void add_silences(struct edge *e, struct run *r, bool ours)
                                                        BIT(SILENCE_EXPIRED)};
     struct arena *a = arena_new(0);
     const struct silence *const *v;
-    size_t n = silence_set_query(e->mute->silences, &all, e->cluster.base.now, a, &v);
+    size_t n = silence_set_query(edge_silence_set(e), &all, edge_cluster_state(e)->base.now, a, &v);
 
     for (size_t i = 0; i < n; i++) {
         if (!ours && !edge_record_for_all(v[i]))
@@ -211,9 +217,9 @@ static void add_live_entries(struct run *r, const struct live_entries *live)
 /* When they do not all fit, the latest count: those are what a peer can have missed. */
 static void add_entries(struct edge *e, struct run *r)
 {
-    struct live_entries live = {.now_mono_ms = e->cluster.base.now.mono_ms};
+    struct live_entries live = {.now_mono_ms = edge_cluster_state(e)->base.now.mono_ms};
 
-    nflog_each(e->nflog, list_live_entry, &live);
+    nflog_each(edge_nflog(e), list_live_entry, &live);
     add_live_entries(r, &live);
     if (r->left_out > 0) {
         qsort(live.v, live.n, sizeof(*live.v), latest_first);
@@ -228,6 +234,7 @@ static void add_entries(struct edge *e, struct run *r)
 void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void *arg)
 {
     struct edge *e = arg;
+    struct edge_cluster *cluster = edge_cluster_state(e);
 
     for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
         struct run r = {.room = b->max - b->n};
@@ -240,8 +247,8 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
         else
             add_entries(e, &r);
         full_state_add(b, channel_keys[c], buf_str(&r.data));
-        e->cluster.left_out[c] += r.left_out;
-        e->cluster.count.left_out[c] += r.left_out;
+        cluster->left_out[c] += r.left_out;
+        cluster->count.left_out[c] += r.left_out;
         buf_clear(&r.record);
         buf_clear(&r.data);
     }
@@ -249,17 +256,18 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
 
 void edge_cluster_log_left_out(struct edge *e, struct out *out)
 {
-    uint64_t *v = e->cluster.left_out, n;
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    uint64_t *v = cluster->left_out, n;
 
     if (v[CLUSTER_SILENCES] + v[CLUSTER_NFLOG] == 0)
         return;
-    n = ++e->cluster.count.states_cut;
+    n = ++cluster->count.states_cut;
     if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it is so with every exchange */
         OUT_LOG(out, LOG_WARN, "cluster",
                 "all that is known here is too long for an exchange: a part was left out",
                 KV("silences", v[CLUSTER_SILENCES]), KV("notifications", v[CLUSTER_NFLOG]),
                 KV("times", n));
-    memset(e->cluster.left_out, 0, sizeof(e->cluster.left_out));
+    memset(cluster->left_out, 0, sizeof(cluster->left_out));
 }
 
 /* ---- what peers send ---- */
@@ -281,7 +289,7 @@ static void take_silence(struct edge *e, struct import *im, struct arena *scratc
     t->step = import_silence(im, scratch, &s, &t->err);
     if (t->step != IMPORT_RECORD)
         return;
-    t->result = edge_import_silence(e, &s, e->cluster.base.now, out, &t->err);
+    t->result = edge_import_silence(e, &s, edge_cluster_state(e)->base.now, out, &t->err);
     t->id = s.id;
     t->scope = scope_of(&s);
 }
@@ -289,6 +297,7 @@ static void take_silence(struct edge *e, struct import *im, struct arena *scratc
 static void take_entry(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
                        struct out *out)
 {
+    struct edge_cluster *cluster = edge_cluster_state(e);
     struct nflog_record r;
     struct buf key = BUF_EMPTY;
     bool just_now;
@@ -296,18 +305,18 @@ static void take_entry(struct edge *e, struct import *im, struct arena *scratch,
     t->step = import_nflog(im, scratch, &r, &t->err);
     if (t->step != IMPORT_RECORD)
         return;
-    just_now = turns_spoken_of(e->cluster.turns, turns_group(r.group_key, r.receiver),
-                               e->cluster.base.now);
-    t->result = edge_import_entry(e, &r, just_now, e->cluster.base.now, scratch, out, &t->err);
+    just_now =
+        turns_spoken_of(cluster->turns, turns_group(r.group_key, r.receiver), cluster->base.now);
+    t->result = edge_import_entry(e, &r, just_now, cluster->base.now, scratch, out, &t->err);
     nflog_add_key(&key, r.group_key, r.receiver, arena_str(scratch, r.integration).p, r.index);
     t->id = buf_take(&key, scratch);
     if (t->result == IMPORT_TAKEN)
-        notifier_sent_by_peer(e->notifier, r.group_key, r.receiver, e->cluster.base.now, out);
+        notifier_sent_by_peer(edge_notifier(e), r.group_key, r.receiver, cluster->base.now, out);
 }
 
 static void log_bad(struct edge *e, enum cluster_channel c, const struct err *err, struct out *out)
 {
-    uint64_t n = e->cluster.count.records[c][IMPORT_INVALID];
+    uint64_t n = edge_cluster_state(e)->count.records[c][IMPORT_INVALID];
 
     if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come with every exchange */
         OUT_LOG(out, LOG_WARN, "cluster", "a record of a peer cannot be used",
@@ -343,6 +352,7 @@ static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_
 static void take_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
                          struct out *out)
 {
+    struct edge_cluster *cluster = edge_cluster_state(e);
     const struct part *p = &in->part;
     bool tells_on = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
@@ -366,14 +376,14 @@ static void take_records(struct edge *e, enum cluster_channel c, const struct re
         news += t.result == IMPORT_TAKEN;
         if (t.scope == GOSSIP_TO_OURS)
             scope = t.scope;
-        e->cluster.count.records[c][t.result]++;
+        cluster->count.records[c][t.result]++;
         if (t.result == IMPORT_INVALID)
             log_bad(e, c, &t.err, out);
         if (t.result == IMPORT_TAKEN && tells_on)
-            tell(&e->cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
+            tell(cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
     }
     if (news > 0 && !in->in_full_state)
-        pass_on(&e->cluster, c, scope, id, p->data);
+        pass_on(cluster, c, scope, id, p->data);
     arena_free(ids);
     arena_free(scratch);
 }
@@ -406,5 +416,5 @@ void edge_cluster_undelivered(struct edge *e, struct str bytes)
     struct err err;
 
     if (part_read(bytes, &p, &err) == 0 && channel_of(p.key) < CLUSTER_CHANNELS)
-        e->cluster.count.long_failed[channel_of(p.key)]++;
+        edge_cluster_state(e)->count.long_failed[channel_of(p.key)]++;
 }

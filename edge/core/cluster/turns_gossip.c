@@ -1,10 +1,13 @@
 #include "edge/core/cluster/turns_gossip.h"
 
 #include "common/base/hash.h"
+#include "common/base/vec.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
+#include "common/core/notify/notifier.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"
 
@@ -30,10 +33,11 @@ static const struct str event_texts[TURN_EVENTS] = {[TURN_BEGUN] = STR_INIT("beg
 void edge_cluster_announce(uint64_t turn_group, enum turn_event event, void *arg)
 {
     struct edge *e = arg;
-    struct said_turn said = {.group = turn_group, .order = e->cluster.said.n, .event = event};
+    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct said_turn said = {.group = turn_group, .order = cluster->said.n, .event = event};
 
-    if (e->cluster.base.gossip != NULL)
-        *VEC_PUSH(&e->cluster.said) = said;
+    if (cluster->base.gossip != NULL)
+        *VEC_PUSH(&cluster->said) = said;
 }
 
 static void add_groups(struct buf *b, const uint64_t *v, size_t n)
@@ -103,7 +107,7 @@ static void send_announcements(struct edge_cluster *m)
 
 int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct out *out UNUSED)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
 
     send_announcements(m);
     return turns_next_ms(m->turns);
@@ -114,10 +118,10 @@ int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct ou
 void edge_cluster_ask(void *arg)
 {
     struct edge *e = arg;
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct now now = m->base.now;
     const struct gossip_peer **v;
-    int64_t again_ms = ASK_AGAIN_MS + (int64_t)nflog_count(e->nflog) / ASK_ENTRIES_PER_MS;
+    int64_t again_ms = ASK_AGAIN_MS + (int64_t)nflog_count(edge_nflog(e)) / ASK_ENTRIES_PER_MS;
     struct arena *a;
     size_t n, asked = 0;
 
@@ -136,10 +140,11 @@ void edge_cluster_ask(void *arg)
 int64_t edge_cluster_late_ms(const struct group *group, struct now now, void *arg)
 {
     const struct edge *e = arg;
+    const struct edge_cluster *cluster = edge_cluster_state(e);
     const struct route *r = group_route(group);
     int64_t sent_mono_ms = INT64_MIN, since;
 
-    if (e->cluster.turns == NULL || !turns_behind(e->cluster.turns))
+    if (cluster->turns == NULL || !turns_behind(cluster->turns))
         return 0;
     for (size_t i = 0; i < r->receiver->n; i++) {
         const struct nflog_entry *entry = edge_last_sent(e, group, i);
@@ -193,7 +198,7 @@ static uint64_t group_at(struct str groups, size_t at)
 
 int edge_cluster_take_turns(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
     struct heard_turns h;
     struct err err;
 
@@ -209,7 +214,7 @@ int edge_cluster_take_turns(struct edge *e, const struct received_part *in, stru
             continue;
         m->count.turns_heard[h.event - 1]++;
         if (edge_cluster_ready(e))
-            notifier_turn_event(e->notifier, group, m->base.now, out);
+            notifier_turn_event(edge_notifier(e), group, m->base.now, out);
         else
             m->waits_changed = true;
     }
@@ -257,13 +262,13 @@ static bool update(struct edge_cluster *m)
 
 void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_cluster *m = &e->cluster;
+    struct edge_cluster *m = edge_cluster_state(e);
 
     m->waits_changed |= update(m);
     if (!m->waits_changed || !edge_cluster_ready(e)) /* after a standstill we know too little */
         return;
     m->waits_changed = false;
-    notifier_turns_changed(e->notifier, now, out);
+    notifier_turns_changed(edge_notifier(e), now, out);
 }
 
 void edge_cluster_turns_metrics(const struct edge_cluster *cluster, struct metrics *m)

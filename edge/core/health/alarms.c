@@ -27,13 +27,13 @@ static const struct band {
 static struct labels alarm_labels(const struct edge *e, unsigned which, struct str what,
                                   const struct band *band, struct arena *arena)
 {
-    const struct federation_config *f = e->config->federation;
+    const struct federation_config *f = edge_config(e)->federation;
     struct label *v = ARENA_ARRAY(arena, struct label, ALARM_LABELS_MAX);
     size_t n = 0;
 
     v[n++] = (struct label){STR("alertname"), alarm_kinds[which].alertname};
     if (!alarm_kinds[which].of_site)
-        v[n++] = (struct label){STR("node"), e->options.node};
+        v[n++] = (struct label){STR("node"), edge_options(e)->node};
     v[n++] = (struct label){STR("severity"),
                             band != NULL ? band->severity : alarm_kinds[which].severity};
     if (f != NULL)
@@ -61,7 +61,7 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
     enum alert_change change;
     struct alert *a;
 
-    if (alerts_put(e->alerts, &in, now, &a, &change) < 0) {
+    if (alerts_put(edge_alerts(e), &in, now, &a, &change) < 0) {
         OUT_LOG(out, LOG_ERROR, "alarm", "no room for an alarm", KV("alarm", summary));
         return;
     }
@@ -83,7 +83,7 @@ static void edge_raise(struct edge *e, struct labels labels, struct str summary,
 
 static bool fires(const struct edge *e, struct labels labels)
 {
-    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
     return a != NULL && a->firing;
 }
@@ -109,8 +109,8 @@ void edge_alarms_follow(struct edge *e, const struct federation_config *f, struc
 {
     struct arena *arena = out_arena(out);
 
-    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (is_raised(a) && !edge_is_alarm_of(e, f, a))
             edge_raise(e, labels_copy(arena, alert_labels(a, arena)),
                        STR("This edge, or its site, has another name now."), false, now, out);
@@ -129,11 +129,11 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
 
     if (wanted == fires(e, labels))
         return;
-    if (!wanted && spool_pending(uplink_spool(e->uplink)) > 0 &&
-        now.mono_ms - e->started_mono_ms <= ALARM_SETTLE_MS)
+    if (!wanted && spool_pending(uplink_spool(edge_uplink(e))) > 0 &&
+        now.mono_ms - edge_started_at(e).mono_ms <= ALARM_SETTLE_MS)
         return;
     if (which == ALARM_UPLINK_DOWN && wanted)
-        why = uplink_why(e->uplink, a);
+        why = uplink_why(edge_uplink(e), a);
     if (why.n > 0)
         summary = arena_fmt(a, STR_FMT " Cause: " STR_FMT, STR_ARG(summary), STR_ARG(why));
     edge_raise(e, labels, summary, wanted, now, out);
@@ -141,11 +141,11 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
 
 void edge_alarm_uplink(struct edge *e, struct now now, struct out *out)
 {
-    bool down = uplink_is_down(e->uplink, now);
+    bool down = uplink_is_down(edge_uplink(e), now);
 
-    if (down || uplink_is_heard(e->uplink)) /* it ends only when some global node answers */
+    if (down || uplink_is_heard(edge_uplink(e))) /* it ends only when some global node answers */
         set_uplink(e, ALARM_UPLINK_DOWN, down, now, out);
-    set_uplink(e, ALARM_SPOOL_FULL, uplink_spool_full(e->uplink), now, out);
+    set_uplink(e, ALARM_SPOOL_FULL, uplink_spool_full(edge_uplink(e)), now, out);
 }
 
 /* ---- the cluster's ---- */
@@ -163,7 +163,7 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
         summary = arena_fmt(out_arena(out),
                             "%zu of the %zu edges expected at this site are not in this one's "
                             "cluster: fewer stand in for each other.",
-                            missing, e->config->federation->peers.expected);
+                            missing, edge_config(e)->federation->peers.expected);
     edge_raise(e, labels, summary, wanted, now, out);
 }
 
@@ -174,7 +174,7 @@ void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, stru
 {
     struct arena *arena = out_arena(out);
     struct labels labels = alarm_labels(e, ALARM_CLOCK, clock, NULL, arena);
-    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
     struct str told = a != NULL && a->firing
                           ? labels_get(alert_annotations(a, arena), STR("summary"))
                           : STR_EMPTY;
@@ -192,12 +192,12 @@ static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_
     size_t found_n = 0;
 
     *ret_n = 0;
-    if (!alerts_with_label(e->alerts, STR("alertname"), alarm_kinds[which].alertname, &found,
+    if (!alerts_with_label(edge_alerts(e), STR("alertname"), alarm_kinds[which].alertname, &found,
                            &found_n))
         return NULL;
     ret = ARENA_ARRAY(a, struct labels, found_n);
     for (size_t i = 0; i < found_n; i++) {
-        const struct alert *alarm = alerts_find(e->alerts, found[i]);
+        const struct alert *alarm = alerts_find(edge_alerts(e), found[i]);
 
         if (alarm != NULL && is_raised(alarm) && edge_is_alarm(e, alarm))
             ret[(*ret_n)++] = labels_copy(a, alert_labels(alarm, a));
@@ -257,7 +257,7 @@ void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct n
 static struct str certificate_summary(const struct edge *e, struct str what, int64_t ends_wall_ms,
                                       struct arena *a)
 {
-    const struct federation_config *f = e->config->federation;
+    const struct federation_config *f = edge_config(e)->federation;
     struct str at = time_rfc3339_ms(a, ends_wall_ms), file = STR_EMPTY;
 
     if (f != NULL)
@@ -269,7 +269,7 @@ static struct str certificate_summary(const struct edge *e, struct str what, int
                      " ends at " STR_FMT " " STR_FMT " UTC. Renew it: %s no global node can be "
                      "reached.",
                      STR_ARG(what), STR_ARG(file), STR_ARG(f != NULL ? f->site : STR_EMPTY),
-                     STR_ARG(e->options.node), STR_ARG(str_sub(at, 0, 10)),
+                     STR_ARG(edge_options(e)->node), STR_ARG(str_sub(at, 0, 10)),
                      STR_ARG(str_sub(at, 11, 16)),
                      str_eq_c(what, "crl") ? "a week later" : "from then on");
 }
@@ -309,14 +309,14 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
 
 void edge_alarm_health(struct edge *e, struct now now, struct out *out)
 {
-    struct str rejected = str_from(e->health.alerts_rejected);
+    struct str rejected = str_from(edge_health(e)->alerts_rejected);
 
-    if (!e->started)
+    if (!edge_is_started(e))
         return;
-    set_certificate(e, STR("certificate"), e->health.cert_ends_wall_ms, now, out);
-    set_certificate(e, STR("ca"), e->health.ca_ends_wall_ms, now, out);
-    set_certificate(e, STR("crl"), e->health.crl_ends_wall_ms, now, out);
-    set_health(e, ALARM_STORE_FAILING, e->health.store_failing, STR_EMPTY, now, out);
-    set_health(e, ALARM_WEB_CONFIG, e->health.authentication_removed, STR_EMPTY, now, out);
+    set_certificate(e, STR("certificate"), edge_health(e)->cert_ends_wall_ms, now, out);
+    set_certificate(e, STR("ca"), edge_health(e)->ca_ends_wall_ms, now, out);
+    set_certificate(e, STR("crl"), edge_health(e)->crl_ends_wall_ms, now, out);
+    set_health(e, ALARM_STORE_FAILING, edge_health(e)->store_failing, STR_EMPTY, now, out);
+    set_health(e, ALARM_WEB_CONFIG, edge_health(e)->authentication_removed, STR_EMPTY, now, out);
     set_health(e, ALARM_ALERTS_REJECTED, rejected.n > 0, rejected, now, out);
 }

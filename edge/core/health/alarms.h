@@ -44,7 +44,7 @@ void edge_alarm_uplink(struct edge *e, struct now now, struct out *out);
 void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, struct now now,
                       struct out *out);
 
-/* e->health is new. Does nothing before the start. */
+/* edge_health(e) is new. Does nothing before the start. */
 void edge_alarm_health(struct edge *e, struct now now, struct out *out);
 
 /* That clock is wrong: the summary says how. */

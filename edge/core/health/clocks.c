@@ -6,6 +6,7 @@
 #include "edge/core/health/clocks.h"
 
 #include "common/core/metrics/metrics.h"
+#include "edge/core/config/config.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/clock_samples.h"
@@ -17,22 +18,40 @@
 #define SETTLE_MS (15 * MS_PER_MIN) /* after a start: alarms stand until the clocks are known */
 #define AGREE_MS MS_PER_MIN         /* clocks that differ by less than this agree */
 
+struct edge_clocks {
+    int64_t compare_mono_ms; /* when the clocks are compared next */
+    int64_t corrected_ms;    /* added to this machine's wall time in every step */
+    int64_t wall_offset_ms;  /* this machine's wall time minus its mono time, in the last step */
+};
+
+struct edge_clocks *edge_clocks_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_clocks));
+}
+
+void edge_clocks_free(struct edge_clocks *clocks)
+{
+    free(clocks);
+}
+
 /* Adds by_ms to the correction. */
 static void correct(struct edge *e, int64_t by_ms)
 {
-    e->clock_corrected_ms += by_ms;
-    if (llabs(e->clock_corrected_ms) < AGREE_MS) /* this machine's clock is right again */
-        e->clock_corrected_ms = 0;
-    uplink_clock_corrected(e->uplink, e->clock_corrected_ms);
+    struct edge_clocks *clocks = edge_clocks_state(e);
+
+    clocks->corrected_ms += by_ms;
+    if (llabs(clocks->corrected_ms) < AGREE_MS) /* this machine's clock is right again */
+        clocks->corrected_ms = 0;
+    uplink_clock_corrected(edge_uplink(e), clocks->corrected_ms);
 }
 
 /* The clocks of the global nodes, relative to our corrected time. */
 static size_t global_clocks(const struct edge *e, struct now now, struct uplink_clock *ret)
 {
-    size_t n = uplink_clocks(e->uplink, now, ret);
+    size_t n = uplink_clocks(edge_uplink(e), now, ret);
 
     for (size_t i = 0; i < n; i++)
-        ret[i].ahead_ms -= e->clock_corrected_ms;
+        ret[i].ahead_ms -= edge_clocks_state(e)->corrected_ms;
     return n;
 }
 
@@ -64,24 +83,26 @@ static int64_t time_ahead_ms(const struct uplink_clock *v, size_t n)
 
 struct now edge_clock_now(struct edge *e, struct now machine)
 {
-    int64_t offset_ms = machine.wall_ms - machine.mono_ms, step_ms = offset_ms - e->wall_offset_ms;
-    int64_t before_ms = e->clock_corrected_ms;
-    bool stepped = e->started && llabs(step_ms) > AGREE_MS;
+    struct edge_clocks *clocks = edge_clocks_state(e);
+    int64_t offset_ms = machine.wall_ms - machine.mono_ms,
+            step_ms = offset_ms - clocks->wall_offset_ms;
+    int64_t before_ms = clocks->corrected_ms;
+    bool stepped = edge_is_started(e) && llabs(step_ms) > AGREE_MS;
     struct now now = machine;
 
-    e->wall_offset_ms = offset_ms;
+    clocks->wall_offset_ms = offset_ms;
     if (stepped) {
         struct uplink_clock v[UPLINK_GLOBALS_MAX];
 
-        uplink_clock_set(e->uplink, step_ms);
+        uplink_clock_set(edge_uplink(e), step_ms);
         if (before_ms != 0) /* our time did not come from this machine, so it does not jump */
             correct(e, -step_ms);
         correct(e, time_ahead_ms(v, global_clocks(e, machine, v)));
-        e->clocks_mono_ms = machine.mono_ms; /* update the alarms in this step */
+        clocks->compare_mono_ms = machine.mono_ms; /* update the alarms in this step */
     }
-    now.wall_ms += e->clock_corrected_ms;
-    if (stepped && step_ms + e->clock_corrected_ms - before_ms > AGREE_MS)
-        alerts_clock_forward(e->alerts, now);
+    now.wall_ms += clocks->corrected_ms;
+    if (stepped && step_ms + clocks->corrected_ms - before_ms > AGREE_MS)
+        alerts_clock_forward(edge_alerts(e), now);
     return now;
 }
 
@@ -98,6 +119,7 @@ static struct str summary(struct arena *a, struct str whose, int64_t ahead_ms)
 
 static void compare(struct edge *e, struct now now, struct out *out)
 {
+    struct edge_clocks *clocks = edge_clocks_state(e);
     struct arena *a = out_arena(out);
     struct uplink_clock v[UPLINK_GLOBALS_MAX];
     struct str wrong[UPLINK_GLOBALS_MAX + 1];
@@ -106,13 +128,13 @@ static void compare(struct edge *e, struct now now, struct out *out)
 
     correct(e, ahead); /* applies from the next step on */
     if (ahead > 0)
-        alerts_clock_forward(e->alerts,
+        alerts_clock_forward(edge_alerts(e),
                              (struct now){.mono_ms = now.mono_ms, .wall_ms = now.wall_ms + ahead});
-    if (e->clock_corrected_ms != 0) {
-        struct str us = arena_fmt(a, "this edge, " STR_FMT ",", STR_ARG(e->options.node));
+    if (clocks->corrected_ms != 0) {
+        struct str us = arena_fmt(a, "this edge, " STR_FMT ",", STR_ARG(edge_options(e)->node));
 
-        wrong[wrong_n++] = e->options.node;
-        edge_alarm_clock(e, e->options.node, summary(a, us, -e->clock_corrected_ms), now, out);
+        wrong[wrong_n++] = edge_options(e)->node;
+        edge_alarm_clock(e, edge_options(e)->node, summary(a, us, -clocks->corrected_ms), now, out);
     }
     for (size_t i = 0; i < n; i++) {
         if (llabs(v[i].ahead_ms - ahead) < AGREE_MS)
@@ -120,32 +142,33 @@ static void compare(struct edge *e, struct now now, struct out *out)
         wrong[wrong_n++] = v[i].name;
         edge_alarm_clock(e, v[i].name, summary(a, v[i].name, v[i].ahead_ms - ahead), now, out);
     }
-    if (now.mono_ms - e->started_mono_ms > SETTLE_MS)
+    if (now.mono_ms - edge_started_at(e).mono_ms > SETTLE_MS)
         edge_alarm_clocks_right(e, wrong, wrong_n, now, out);
 }
 
 int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out)
 {
-    bool first = now.mono_ms - e->started_mono_ms < SETTLE_MS / 3;
-    int64_t settled = e->started_mono_ms + SETTLE_MS + 1;
+    struct edge_clocks *clocks = edge_clocks_state(e);
+    bool first = now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS / 3;
+    int64_t settled = edge_started_at(e).mono_ms + SETTLE_MS + 1;
 
-    if (e->config->federation == NULL) {
+    if (edge_config(e)->federation == NULL) {
         /* nobody to compare with: once, to end the alarms that a restart has brought back */
         if (now.mono_ms < settled)
             return settled;
-        if (e->clocks_mono_ms >= settled + COMPARE_MS)
+        if (clocks->compare_mono_ms >= settled + COMPARE_MS)
             return TIME_NEVER;
     }
-    if (now.mono_ms >= e->clocks_mono_ms) {
+    if (now.mono_ms >= clocks->compare_mono_ms) {
         compare(e, now, out);
-        e->clocks_mono_ms = now.mono_ms + (first ? COMPARE_FIRST_MS : COMPARE_MS);
+        clocks->compare_mono_ms = now.mono_ms + (first ? COMPARE_FIRST_MS : COMPARE_MS);
     }
-    return e->clocks_mono_ms;
+    return clocks->compare_mono_ms;
 }
 
 void edge_clocks_metrics(const struct edge *e, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
                   "By how much most clocks are ahead of this machine's, which does not count then.",
-                  e->clock_corrected_ms / MS_PER_S);
+                  edge_clocks_state(e)->corrected_ms / MS_PER_S);
 }

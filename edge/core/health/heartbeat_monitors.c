@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/gossip/wire/parts.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/gossip_parts.h"
@@ -9,11 +10,30 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
+#include <stdlib.h>
+
 #define OWN_LABELS 4
+
+struct edge_monitors {
+    struct monitors all;
+};
+
+struct edge_monitors *edge_monitors_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_monitors));
+}
+
+void edge_monitors_free(struct edge_monitors *monitors)
+{
+    if (monitors == NULL)
+        return;
+    monitors_clear(&monitors->all);
+    free(monitors);
+}
 
 static struct str site_of(const struct edge *e)
 {
-    return e->config->federation != NULL ? e->config->federation->site : STR_EMPTY;
+    return edge_config(e)->federation != NULL ? edge_config(e)->federation->site : STR_EMPTY;
 }
 
 /* ---- the alert ---- */
@@ -50,7 +70,7 @@ static struct str summary(const struct monitor_rule *r, struct arena *a)
 
 static bool is_firing(const struct edge *e, struct labels labels)
 {
-    const struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
     return a != NULL && a->firing;
 }
@@ -60,8 +80,8 @@ static bool is_expected(const struct edge *e, struct labels labels, struct arena
 {
     bool found = false;
 
-    for (size_t i = 0; i < e->config->watch.heartbeats.n && !found; i++)
-        found = labels_eq(labels, labels_of(e, &e->config->watch.heartbeats.v[i], a));
+    for (size_t i = 0; i < edge_config(e)->watch.heartbeats.n && !found; i++)
+        found = labels_eq(labels, labels_of(e, &edge_config(e)->watch.heartbeats.v[i], a));
     return found;
 }
 
@@ -70,8 +90,8 @@ static void end_strange(struct edge *e, struct now now, struct out *out)
 {
     struct arena *arena = out_arena(out);
 
-    for (const struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         struct labels labels;
 
         if (!str_eq_c(alert_label(a, STR("alertname")), MONITOR_ALERTNAME) || !edge_alarm_is_own(a))
@@ -85,9 +105,11 @@ static void end_strange(struct edge *e, struct now now, struct out *out)
 
 static void follow(struct edge *e, struct now now, struct out *out)
 {
+    struct edge_monitors *monitors = edge_monitors_state(e);
+
     end_strange(e, now, out);
-    for (size_t i = 0; i < e->monitors.n; i++) {
-        struct monitor *m = &e->monitors.v[i];
+    for (size_t i = 0; i < monitors->all.n; i++) {
+        struct monitor *m = &monitors->all.v[i];
 
         m->raised = m->rule != NULL && is_firing(e, labels_of(e, m->rule, out_arena(out)));
     }
@@ -97,24 +119,37 @@ static void follow(struct edge *e, struct now now, struct out *out)
 
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
-    monitors_config(&e->monitors, &e->config->watch.heartbeats, now);
-    if (e->started)
+    monitors_config(&edge_monitors_state(e)->all, &edge_config(e)->watch.heartbeats, now);
+    if (edge_is_started(e))
         follow(e, now, out);
+}
+
+int edge_monitors_restore(struct edge *e, struct str key, struct str value, struct now now,
+                          struct err *err)
+{
+    return monitors_restore(&edge_monitors_state(e)->all, key, value, now, err);
 }
 
 void edge_monitors_start(struct edge *e, struct now now, struct out *out)
 {
     follow(e, now, out);
-    e->monitors.run_mono_ms = now.mono_ms;
+    edge_monitors_state(e)->all.run_mono_ms = now.mono_ms;
+}
+
+void edge_monitors_give_time(struct edge *e, struct now now)
+{
+    monitors_give_time(&edge_monitors_state(e)->all, now);
 }
 
 void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
 {
-    for (size_t i = 0; i < e->monitors.n; i++) {
-        struct monitor *m = &e->monitors.v[i];
+    struct edge_monitors *monitors = edge_monitors_state(e);
+
+    for (size_t i = 0; i < monitors->all.n; i++) {
+        struct monitor *m = &monitors->all.v[i];
 
         if (m->rule != NULL && matchers_match(&m->rule->matchers, labels))
-            monitors_heard(&e->monitors, m, now);
+            monitors_heard(&monitors->all, m, now);
     }
 }
 
@@ -122,7 +157,7 @@ void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
 static void offer_again(struct edge *e, const struct monitor *m, struct now now, struct out *out)
 {
     struct labels labels = labels_of(e, m->rule, out_arena(out));
-    struct alert *a = alerts_find(e->alerts, labels_fingerprint(labels));
+    struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
     if (a != NULL && a->firing && !a->forwarded && edge_forwards(e, labels) &&
         forward_admits(e, 1, out))
@@ -133,16 +168,17 @@ static void offer_again(struct edge *e, const struct monitor *m, struct now now,
 static bool is_lost(const struct edge *e, const struct monitor *m, struct arena *a)
 {
     return m->missing &&
-           alerts_find(e->alerts, labels_fingerprint(labels_of(e, m->rule, a))) == NULL;
+           alerts_find(edge_alerts(e), labels_fingerprint(labels_of(e, m->rule, a))) == NULL;
 }
 
 int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 {
+    struct edge_monitors *monitors = edge_monitors_state(e);
     struct arena *a = out_arena(out);
-    int64_t wake = monitors_run(&e->monitors, now);
+    int64_t wake = monitors_run(&monitors->all, now);
 
-    for (size_t i = 0; i < e->monitors.n; i++) {
-        struct monitor *m = &e->monitors.v[i];
+    for (size_t i = 0; i < monitors->all.n; i++) {
+        struct monitor *m = &monitors->all.v[i];
 
         if (m->missing == m->raised) {
             if (m->raised)
@@ -157,7 +193,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
             wake = min_i64(wake, now.mono_ms + 10 * MS_PER_S);
         }
     }
-    monitors_put_rows(&e->monitors, EDGE_ROW_MONITOR, out);
+    monitors_put_rows(&monitors->all, EDGE_ROW_MONITOR, out);
     return wake;
 }
 
@@ -165,22 +201,23 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSED)
 {
+    struct edge_monitors *monitors = edge_monitors_state(e);
     struct buf data;
 
     if (!gossip_parts_can_send(e))
         return TIME_NEVER;
     buf_init(&data, 0);
-    if (monitors_say(&e->monitors, site_of(e), now, &data))
+    if (monitors_say(&monitors->all, site_of(e), now, &data))
         gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data)); /* said again soon */
     buf_clear(&data);
-    return e->monitors.say_mono_ms;
+    return monitors->all.say_mono_ms;
 }
 
 int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
     struct err err;
 
-    return monitors_take(&e->monitors, site_of(e), in->part.data, in->now, &err);
+    return monitors_take(&edge_monitors_state(e)->all, site_of(e), in->part.data, in->now, &err);
 }
 
 /* ---- who asks ---- */
@@ -198,8 +235,13 @@ bool edge_monitors_request(struct edge *e, const struct engine_request *r, struc
     }
     json_begin(&w, &b);
     json_key(&w, "heartbeats");
-    monitors_add_json(&e->monitors, &w);
+    monitors_add_json(&edge_monitors_state(e)->all, &w);
     out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
     buf_clear(&b);
     return true;
+}
+
+void edge_monitors_metrics(const struct edge *e, struct metrics *m)
+{
+    monitors_metrics(&edge_monitors_state(e)->all, m);
 }

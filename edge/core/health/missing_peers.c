@@ -5,12 +5,34 @@
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 
+#include <stdlib.h>
+
+#define PEERS_HOLD_MS (30 * MS_PER_S)   /* a number is logged once it has stayed so long */
+#define PEERS_ALARM_MS (2 * MS_PER_MIN) /* missing for so long: the alarm */
+
+struct edge_peers {
+    size_t missing;          /* as of the last step */
+    int64_t changed_mono_ms; /* since when that number holds */
+    int64_t since_mono_ms;   /* since when it is not 0 */
+    size_t logged;           /* the last number logged */
+};
+
+struct edge_peers *edge_peers_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_peers));
+}
+
+void edge_peers_free(struct edge_peers *peers)
+{
+    free(peers);
+}
+
 void edge_peers_config(struct edge *e, struct out *out)
 {
     size_t expected = edge_peers_expected(e);
 
     edge_cluster_expect(e, expected);
-    if (expected > 1 && e->options.cluster.name.n == 0)
+    if (expected > 1 && edge_options(e)->cluster.name.n == 0)
         OUT_LOG(out, LOG_WARN, "cluster",
                 "peers are expected, but this edge is in no cluster: see --cluster.listen-address",
                 KV("expected", expected));
@@ -18,7 +40,7 @@ void edge_peers_config(struct edge *e, struct out *out)
 
 static void tell(struct edge *e, struct out *out)
 {
-    struct edge_peers *p = &e->peers;
+    struct edge_peers *p = edge_peers_state(e);
     size_t expected = edge_peers_expected(e);
 
     p->logged = p->missing;
@@ -32,12 +54,12 @@ static void tell(struct edge *e, struct out *out)
 
 int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_peers *p = &e->peers;
+    struct edge_peers *p = edge_peers_state(e);
     size_t missing = edge_peers_missing(e);
     bool changed = missing != p->missing, renew, due;
     int64_t wake = TIME_NEVER;
 
-    if (e->config->federation == NULL)
+    if (edge_config(e)->federation == NULL)
         return TIME_NEVER;
     if (changed && p->missing == 0)
         p->since_mono_ms = now.mono_ms;

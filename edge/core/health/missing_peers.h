@@ -6,20 +6,14 @@
 #include "common/core/engine/engine.h"
 
 struct edge;
+struct edge_peers;
 struct metrics;
 struct out;
 
-#define PEERS_HOLD_MS (30 * MS_PER_S)   /* a number is logged once it has stayed so long */
-#define PEERS_ALARM_MS (2 * MS_PER_MIN) /* missing for so long: the alarm */
+struct edge_peers *edge_peers_new(void);
+void edge_peers_free(struct edge_peers *peers);
 
-struct edge_peers {
-    size_t missing;          /* as of the last step */
-    int64_t changed_mono_ms; /* since when that number holds */
-    int64_t since_mono_ms;   /* since when it is not 0 */
-    size_t logged;           /* the last number logged */
-};
-
-/* e->config is new. */
+/* edge_config(e) is new. */
 void edge_peers_config(struct edge *e, struct out *out);
 /* In every step, after the cluster has run. Returns the next wake-up (mono). */
 int64_t edge_peers_run(struct edge *e, struct now now, struct out *out);

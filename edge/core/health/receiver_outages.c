@@ -2,15 +2,32 @@
  * it, nor of the receiver's fault. An alarm is no way around it: it goes where the routes lead. */
 #include "edge/core/health/receiver_outages.h"
 
+#include "common/core/integrations/integration.h"
 #include "common/core/notify/receiver_outages.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
+
+#include <stdlib.h>
 
 #define LOOK_MS MS_PER_MIN
 #define LASTING_MS (5 * MS_PER_MIN)
 #define SETTLE_MS (15 * MS_PER_MIN) /* after a start an alarm stands until something is known */
 #define KNOWN_MS MS_PER_DAY         /* when nothing is sent there any more */
 #define ALARMS_MAX 20
+
+struct edge_receivers {
+    int64_t check_mono_ms; /* when outages are checked next; TIME_NEVER if none is known */
+};
+
+struct edge_receivers *edge_receivers_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_receivers));
+}
+
+void edge_receivers_free(struct edge_receivers *receivers)
+{
+    free(receivers);
+}
 
 /* "team/webhook[0]": a reload may have taken it away. */
 static bool is_configured(const struct edge *e, struct str entry)
@@ -21,7 +38,8 @@ static bool is_configured(const struct edge *e, struct str entry)
 
     while (slash > 0 && entry.p[slash - 1] != '/')
         slash--;
-    r = slash > 0 ? receivers_find(&e->config->am->receivers, str_sub(entry, 0, slash - 1)) : NULL;
+    r = slash > 0 ? receivers_find(&edge_config(e)->am->receivers, str_sub(entry, 0, slash - 1))
+                  : NULL;
     for (size_t i = 0; r != NULL && i < r->n; i++) {
         (void)snprintf(name, sizeof(name), "%s[%zu]", r->v[i].integration->name, r->v[i].index);
         if (str_eq_c(str_sub(entry, slash, entry.n), name))
@@ -32,10 +50,10 @@ static bool is_configured(const struct edge *e, struct str entry)
 
 static bool fails(const struct edge *e, struct str entry, struct now now)
 {
-    const struct outage *o = outages_find(notifier_outages(e->notifier), entry);
+    const struct outage *o = outages_find(notifier_outages(edge_notifier(e)), entry);
 
     if (o == NULL) /* it accepts what it is sent, or has been sent nothing since the start */
-        return now.mono_ms - e->started_mono_ms < SETTLE_MS;
+        return now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS;
     return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < KNOWN_MS;
 }
 
@@ -64,14 +82,16 @@ static void look(struct edge *e, const struct outages *all, struct now now, stru
 
 int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out)
 {
-    const struct outages *all = notifier_outages(e->notifier);
-    bool settled = now.mono_ms - e->started_mono_ms >= SETTLE_MS;
+    struct edge_receivers *receivers = edge_receivers_state(e);
+    const struct outages *all = notifier_outages(edge_notifier(e));
+    bool settled = now.mono_ms - edge_started_at(e).mono_ms >= SETTLE_MS;
 
-    if (e->receivers_mono_ms == TIME_NEVER && all->all != NULL)
-        e->receivers_mono_ms = now.mono_ms + LOOK_MS;
-    if (now.mono_ms >= e->receivers_mono_ms) {
+    if (receivers->check_mono_ms == TIME_NEVER && all->all != NULL)
+        receivers->check_mono_ms = now.mono_ms + LOOK_MS;
+    if (now.mono_ms >= receivers->check_mono_ms) {
         look(e, all, now, out);
-        e->receivers_mono_ms = all->all != NULL || !settled ? now.mono_ms + LOOK_MS : TIME_NEVER;
+        receivers->check_mono_ms =
+            all->all != NULL || !settled ? now.mono_ms + LOOK_MS : TIME_NEVER;
     }
-    return e->receivers_mono_ms;
+    return receivers->check_mono_ms;
 }

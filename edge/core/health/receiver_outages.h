@@ -4,7 +4,11 @@
 #include "common/base/now.h"
 
 struct edge;
+struct edge_receivers;
 struct out;
+
+struct edge_receivers *edge_receivers_new(void);
+void edge_receivers_free(struct edge_receivers *receivers);
 
 /* Raises alarms of receivers that accept nothing; the next look (mono). */
 int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out);

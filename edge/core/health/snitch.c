@@ -1,33 +1,58 @@
 #include "edge/core/health/snitch.h"
 
+#include "common/core/notify/notifier.h"
+#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/status.h"
 
+#include <stdlib.h>
+
+struct edge_snitch {
+    struct snitch base;
+};
+
+struct edge_snitch *edge_snitch_new(void)
+{
+    return xcalloc(1, sizeof(struct edge_snitch));
+}
+
+void edge_snitch_free(struct edge_snitch *snitch)
+{
+    free(snitch);
+}
+
 static const char *what_is_wrong(const struct edge *e, struct now now)
 {
-    if (e->stopping)
+    if (edge_is_stopping(e))
         return "stopping";
-    if (e->store_failing || e->health.store_failing)
+    if (edge_store_is_failing(e) || edge_health(e)->store_failing)
         return "the store fails";
-    if (notifier_reaches_nobody(e->notifier))
+    if (notifier_reaches_nobody(edge_notifier(e)))
         return "no receiver accepts anything";
-    if (e->config->federation != NULL && uplink_is_down(e->uplink, now))
+    if (edge_config(e)->federation != NULL && uplink_is_down(edge_uplink(e), now))
         return "no global node takes critical alerts";
     return NULL;
 }
 
 int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out)
 {
-    const struct snitch_config *c = &e->config->watch.snitch;
+    struct edge_snitch *snitch = edge_snitch_state(e);
+    const struct snitch_config *c = &edge_config(e)->watch.snitch;
 
-    if (now.mono_ms < snitch_next_ms(&e->snitch, c))
-        return snitch_next_ms(&e->snitch, c);
-    return snitch_run(&e->snitch, c, e->config->am->global.http_config, what_is_wrong(e, now), now,
-                      out);
+    if (now.mono_ms < snitch_next_ms(&snitch->base, c))
+        return snitch_next_ms(&snitch->base, c);
+    return snitch_run(&snitch->base, c, edge_config(e)->am->global.http_config,
+                      what_is_wrong(e, now), now, out);
 }
 
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                            struct out *out)
 {
-    return snitch_delivered(&e->snitch, &e->config->watch.snitch, d, now, out);
+    return snitch_delivered(&edge_snitch_state(e)->base, &edge_config(e)->watch.snitch, d, now,
+                            out);
+}
+
+void edge_snitch_metrics(const struct edge *e, struct metrics *m)
+{
+    snitch_metrics(&edge_snitch_state(e)->base, &edge_config(e)->watch.snitch, m);
 }

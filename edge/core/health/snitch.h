@@ -5,8 +5,15 @@
 #include "common/core/engine/engine.h"
 
 struct edge;
+struct edge_snitch;
+struct metrics;
 struct out;
+
+struct edge_snitch *edge_snitch_new(void);
+void edge_snitch_free(struct edge_snitch *snitch);
 
 int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out);
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                            struct out *out);
+
+void edge_snitch_metrics(const struct edge *e, struct metrics *m);

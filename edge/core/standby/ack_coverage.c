@@ -5,6 +5,7 @@
 #include "edge/core/standby/ack_coverage.h"
 
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/record.h"
@@ -35,7 +36,7 @@ void standby_cover_all(const struct edge *e, struct standby_incident *i, struct 
     i->since_mono_ms = i->again_mono_ms = 0;
     i->covered.n = 0;
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(e->alerts, *fp);
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
             (void)standby_names_add(&i->covered, a, now);

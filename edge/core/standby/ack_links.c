@@ -31,9 +31,9 @@ struct str standby_link(const struct edge *e, const struct edge_config *c,
                         struct arena *a)
 {
     const struct federation_config *f = c->federation;
-    struct str base = f->web_url.n > 0 ? f->web_url : e->options.external_url;
+    struct str base = f->web_url.n > 0 ? f->web_url : edge_options(e)->external_url;
     struct str key =
-        act_link_key(a, str_from(e->standby->key), incident, reader(&f->standby, to), now);
+        act_link_key(a, str_from(edge_standby(e)->key), incident, reader(&f->standby, to), now);
 
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/incidents/" STR_FMT, STR_ARG(base), STR_ARG(incident));
@@ -77,12 +77,12 @@ static void act(struct edge *e, struct standby *s, const struct engine_request *
     const struct standby_incident *i;
     enum act_link is;
 
-    if (link_tries_wait_ms(&e->link_tries, r->from, key, now) > 0) {
+    if (link_tries_wait_ms(&s->link_tries, r->from, key, now) > 0) {
         refuse(s, r, 429, ACT_LINK_SAYS_WAIT, out);
         return;
     }
     is = act_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
-    link_tries_note(&e->link_tries, r->from, key, is != ACT_LINK_WRONG, now);
+    link_tries_note(&s->link_tries, r->from, key, is != ACT_LINK_WRONG, now);
     i = is == ACT_LINK_HOLDS ? find(s, id) : NULL;
     if (!str_starts(r->query, STR(ACT_LINK_QUERY)) || is == ACT_LINK_WRONG) {
         refuse(s, r, 403, ACT_LINK_SAYS_WRONG, out);
@@ -112,7 +112,7 @@ bool standby_link_request(struct edge *e, const struct engine_request *r, struct
     if (page != NULL && str_eq_c(r->method, "GET"))
         web_asset_reply(page, r, out);
     else if (act_link_path(path, STR(INCIDENTS)))
-        act(e, e->standby, r, path, now, out);
+        act(e, edge_standby(e), r, path, now, out);
     else
         return false;
     return true;

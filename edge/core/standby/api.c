@@ -5,9 +5,12 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "common/core/api/cors.h"
 #include "common/core/api/http.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/model/labels_json.h"
+#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/alerts/suppression.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
@@ -50,7 +53,8 @@ static int64_t begins_mono(const struct edge *e, const struct standby *s, struct
 {
     int64_t begins_ms = standby_begins_mono(e, s);
 
-    return s->answered || e->config->federation->standby.steps_n == 0 || begins_ms <= now.mono_ms
+    return s->answered || edge_config(e)->federation->standby.steps_n == 0 ||
+                   begins_ms <= now.mono_ms
                ? TIME_NEVER
                : begins_ms;
 }
@@ -60,7 +64,7 @@ static struct str idle_reason(const struct edge *e, const struct standby *s, str
 {
     int64_t begins_ms = begins_mono(e, s, now);
 
-    if (e->config->federation->standby.steps_n == 0)
+    if (edge_config(e)->federation->standby.steps_n == 0)
         return STR("this edge escalates nothing: it has no standby.steps");
     if (s->answered)
         return STR("this site is paged by a global node: ask that one");
@@ -130,7 +134,7 @@ static struct str team_of(const struct edge *e, const struct standby_incident *i
     struct str team = STR_EMPTY;
 
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(e->alerts, *fp);
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
             team = alert_label(a, STR("team"));
@@ -142,7 +146,8 @@ static struct str team_of(const struct edge *e, const struct standby_incident *i
 static void write_suppressed(struct edge *e, const struct standby_incident *i, struct now now,
                              struct json_writer *w)
 {
-    const struct alert *first = i->firing.n > 0 ? alerts_find(e->alerts, i->firing.v[0]) : NULL;
+    const struct alert *first =
+        i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str cause;
 
@@ -162,7 +167,7 @@ static void write_incident(struct edge *e, const struct standby_incident *i, str
     int64_t due_ms = standby_next_mono(e, i), opened_wall_ms = now.wall_ms;
 
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(e->alerts, *fp);
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
             opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
@@ -172,7 +177,7 @@ static void write_incident(struct edge *e, const struct standby_incident *i, str
              KV("severity", STR("critical")), KV("team", team_of(e, i)),
              KV("generation", i->r.generation));
     json_key_array(w, "affected_sites");
-    json_add_str(w, e->config->federation->site);
+    json_add_str(w, edge_config(e)->federation->site);
     json_close_array(w);
     json_put_time(w, "opened_at", opened_wall_ms);
     if (has_ack(i))
@@ -202,7 +207,7 @@ static bool passes_filters(const struct edge *e, const struct standby_incident *
 
     return (state.n == 0 || str_eq_c(state, "open") || str_eq_c(state, state_of(i))) &&
            (team.n == 0 || str_eq(team, team_of(e, i))) &&
-           (site.n == 0 || str_eq(site, e->config->federation->site));
+           (site.n == 0 || str_eq(site, edge_config(e)->federation->site));
 }
 
 static void list(struct edge *e, const struct standby *s, const struct engine_request *r,
@@ -237,12 +242,12 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
 
     json_key_array(w, "members");
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *m = alerts_find(e->alerts, *fp);
+        const struct alert *m = alerts_find(edge_alerts(e), *fp);
 
         if (m == NULL || !m->firing || shown++ >= MEMBERS_SHOWN_MAX)
             continue;
         json_open_object(w);
-        JSON_PUT(w, KV("site", e->config->federation->site), KV("state", STR("firing")),
+        JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
                  KV("suppressed", edge_suppress_cause(e, m, STR_EMPTY, now, a)),
                  KV_TIME("starts_at", m->starts_wall_ms));
         labels_put_json(w, "labels", alert_labels(m, a));
@@ -358,7 +363,7 @@ static void take_note(struct edge *e, struct standby *s, struct standby_incident
                       struct str user, struct str text, struct now now, struct out *out)
 {
     if (!standby_is_kept(i))
-        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(e->options.node));
+        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
     standby_add_note(s, i, user, text, now);
     s->count.notes++;
     standby_changed(s, i, out);
@@ -367,7 +372,7 @@ static void take_note(struct edge *e, struct standby *s, struct standby_incident
 static void take_ack(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
                      struct str comment, struct now now, struct out *out)
 {
-    const struct spool *spool = uplink_spool(e->uplink);
+    const struct spool *spool = uplink_spool(edge_uplink(e));
     struct standby_record *r = &i->r;
 
     (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
@@ -376,11 +381,11 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
     (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(comment));
     (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
     if (r->steps == 0)
-        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(e->options.node));
+        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
     r->ack.at_wall_ms = now.wall_ms;
     r->ack.timeout_ms = standby_known_ack_timeout_ms(s->known, r->id);
     if (r->ack.timeout_ms < 0)
-        r->ack.timeout_ms = e->config->federation->standby.ack_timeout_ms;
+        r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
     i->ack_mono_ms = now.mono_ms;
     i->ack_timed_out = false;
     standby_cover_all(e, i, now);
@@ -399,8 +404,8 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
 /* Who acts is what the edge has authenticated; a page in a browser may not do so for its user. */
 static bool may_act(const struct edge *e, const struct engine_request *r, struct out *out)
 {
-    if (cors_refuses(r->method, r->origin, r->host, e->options.external_url,
-                     e->options.cors_allow_writes || r->origin_allowed)) {
+    if (cors_refuses(r->method, r->origin, r->host, edge_options(e)->external_url,
+                     edge_options(e)->cors_allow_writes || r->origin_allowed)) {
         out_reply_error(out, r->id, 403, "cross_origin");
         return false;
     }
@@ -443,13 +448,13 @@ static void act(struct edge *e, struct standby *s, struct standby_incident *i,
         out_reply_error(out, r->id, 409, "this site is paged by a global node: ask that one");
         return;
     }
-    if (e->store_failing) {
+    if (edge_store_is_failing(e)) {
         out_reply_error(out, r->id, 503, "not_stored");
         return;
     }
     verb->take(e, s, i, r->who.user, standby_comment(s, comment, verb->max, out), now, out);
     everywhere = s->key[0] != '\0' || edge_cluster_ours(e) <= 1;
-    deferred_reply(e->deferred, out, i->txn,
+    deferred_reply(edge_deferred_replies(e), out, i->txn,
                    &(struct engine_reply){.request_id = r->id,
                                           .status = everywhere ? 200 : 202,
                                           .content_type = "application/json",

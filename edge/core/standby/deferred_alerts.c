@@ -4,7 +4,6 @@
 #include "edge/core/standby/deferred_alerts.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/alerts/alerts.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/record.h"
 #include "edge/core/standby/standby_internal.h"

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -47,8 +48,7 @@ struct standby_told *standby_told_new(struct rand *rand)
 
 void told_unbind(struct edge *e, struct told_page *p)
 {
-    if (p->config != NULL)
-        *VEC_PUSH(&e->retired) = p->config; /* what goes out in this step may lend from it */
+    edge_retire_config(e, p->config); /* what goes out in this step may lend from it */
     p->config = NULL;
 }
 
@@ -219,7 +219,7 @@ void standby_told_add(struct edge *e, struct standby_told *t, const struct stand
     }
     p = add(t, &row, now.mono_ms);
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(e->alerts, *fp);
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
             p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, a->starts_wall_ms);
@@ -256,12 +256,13 @@ bool standby_told_restore(struct standby_told *t, const struct row_op *row, stru
 void standby_told_yield(struct edge *e, struct standby_told *t, const struct standby_incident *i,
                         struct out *out)
 {
-    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_config *c = &edge_config(e)->federation->standby;
     struct told_incident *of;
     struct told_page *p, *next;
 
     HASH_FIND_STR(t->by_id, i->r.id, of);
-    if (of == NULL || c->steps_n == 0 || i->r.steps == 0 || str_eq_c(e->options.node, i->r.by))
+    if (of == NULL || c->steps_n == 0 || i->r.steps == 0 ||
+        str_eq_c(edge_options(e)->node, i->r.by))
         return;
     for (p = TAILQ_FIRST(&of->pages); p != NULL; p = next) {
         const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];

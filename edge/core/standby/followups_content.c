@@ -1,4 +1,5 @@
 /* What a message to those who were paged says. */
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 
@@ -8,7 +9,7 @@ static size_t notice_alerts(const struct edge *e, const struct told_page *p, str
     size_t n = 0;
 
     for (size_t k = 0; k < p->alerts_n; k++) {
-        const struct alert *from = alerts_find(e->alerts, p->alerts[k]);
+        const struct alert *from = alerts_find(edge_alerts(e), p->alerts[k]);
 
         if (from == NULL || (!from->firing && p->event != NOTICE_RESOLVED))
             continue;
@@ -93,7 +94,7 @@ const struct notice *told_notice(const struct edge *e, const struct told_page *p
                          .alerts = v,
                          .alerts_n = notice_alerts(e, p, a, v),
                          .resolved = notice_event_closes(p->event),
-                         .external_url = e->options.external_url,
+                         .external_url = edge_options(e)->external_url,
                          .reason = page->reason,
                          .page = page};
     *group = (struct label){STR("alertname"), labels_get(v[0].labels, STR("alertname"))};

@@ -2,6 +2,7 @@
  * hear of it. */
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -31,7 +32,7 @@ static void note_firing(struct look *l, const struct alert *a, bool suppressed)
     l->n++;
     if (a == NULL || !a->firing)
         return;
-    standby_make_id(id, l->e->config->federation->site, alert_label(a, STR("alertname")),
+    standby_make_id(id, edge_config(l->e)->federation->site, alert_label(a, STR("alertname")),
                     alert_label(a, STR("service")));
     HASH_FIND_STR(l->t->by_id, id, i);
     if (i != NULL) {
@@ -44,7 +45,7 @@ static void look_at_row(const struct spool_row *row, void *arg)
 {
     struct look *l = arg;
 
-    note_firing(l, alerts_find(l->e->alerts, row->fp), row->suppressed.n > 0);
+    note_firing(l, alerts_find(edge_alerts(l->e), row->fp), row->suppressed.n > 0);
 }
 
 static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED, void *arg)
@@ -55,7 +56,7 @@ static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED,
 /* `names` identifies alerts as global/core/incident/forced_alerts.c does. */
 static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
 {
-    struct str site = l->e->config->federation->site;
+    struct str site = edge_config(l->e)->federation->site;
     uint64_t own = fnv1a_64(standby_name_of(a->fp, a->starts_wall_ms), site.p, site.n), name;
 
     JSON_EACH (names, it) {
@@ -72,7 +73,7 @@ static bool fires_only(const struct look *l, const struct told_page *p, struct j
     bool any = false;
 
     for (size_t n = 0; n < p->alerts_n; n++) {
-        const struct alert *a = alerts_find(l->e->alerts, p->alerts[n]);
+        const struct alert *a = alerts_find(edge_alerts(l->e), p->alerts[n]);
 
         if (a == NULL || !a->firing)
             continue;
@@ -162,7 +163,7 @@ static void look_at_standby(const struct standby *s, struct told_incident *i)
 static bool fires_still(const struct edge *e, const struct told_page *p)
 {
     for (size_t n = 0; n < p->alerts_n; n++) {
-        const struct alert *a = alerts_find(e->alerts, p->alerts[n]);
+        const struct alert *a = alerts_find(edge_alerts(e), p->alerts[n]);
 
         if (a != NULL && a->firing)
             return true;
@@ -177,7 +178,7 @@ static void look_at_firing(struct edge *e, struct standby *s, struct look *l)
 
     for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)
         i->fires = i->unsuppressed = false;
-    spool_each_firing(uplink_spool(e->uplink), look_at_row, l);
+    spool_each_firing(uplink_spool(edge_uplink(e)), look_at_row, l);
     standby_each_refused(e, s, look_at_refused, l);
     TAILQ_FOREACH (p, &t->pages, age)
         p->of->fires |= fires_still(e, p);
@@ -187,7 +188,7 @@ static void look_at_firing(struct edge *e, struct standby *s, struct look *l)
         else if (i->over_mono_ms == 0)
             i->over_mono_ms = l->now.mono_ms;
     }
-    t->high = spool_high(uplink_spool(e->uplink));
+    t->high = spool_high(uplink_spool(edge_uplink(e)));
 }
 
 static bool is_replaced(const struct told_page *p)
@@ -216,7 +217,7 @@ bool told_can_reopen(const struct standby_told *t, const struct told_page *p, st
 static bool is_in_current_step(const struct edge *e, const struct standby_incident *i,
                                const struct told_page *p)
 {
-    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_config *c = &edge_config(e)->federation->standby;
     const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
 
     for (size_t n = 0; n < step->notify_n; n++) {
@@ -232,7 +233,7 @@ static struct standby_incident *escalating_to(const struct look *l, const struct
     struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
 
     if (!l->s->on || i == NULL || i->unsuppressed == 0 || i->r.steps == 0 ||
-        l->e->config->federation->standby.steps_n == 0)
+        edge_config(l->e)->federation->standby.steps_n == 0)
         return NULL;
     return is_in_current_step(l->e, i, p) ? i : NULL;
 }
@@ -341,9 +342,9 @@ void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct
     struct look l = {.e = e, .s = s, .t = t, .now = now, .out = out};
     struct told_page *p, *next;
 
-    if (t->high != spool_high(uplink_spool(e->uplink)) || s->refused != NULL)
+    if (t->high != spool_high(uplink_spool(edge_uplink(e))) || s->refused != NULL)
         look_at_firing(e, s, &l);
-    uplink_each_mirror(e->uplink, t->mirrors_mono_ms, look_at_mirror, &l);
+    uplink_each_mirror(edge_uplink(e), t->mirrors_mono_ms, look_at_mirror, &l);
     t->mirrors_mono_ms = now.mono_ms;
     t->reopen_ms = s->reopen_ms;
     for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)

@@ -43,7 +43,7 @@ static void go_on(struct edge *e, struct standby_told *t, struct told_page *p,
 const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,
                                                    struct arena *a)
 {
-    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_config *c = &edge_config(e)->federation->standby;
 
     for (size_t n = 0; n < c->steps_n; n++) {
         for (size_t k = 0; k < c->steps[n].notify_n; k++) {
@@ -64,7 +64,7 @@ static void bind(struct edge *e, struct told_page *p, const struct receiver_inte
     char name[sizeof(p->r.to) + sizeof(p->r.entry) + 1];
 
     told_unbind(e, p);
-    p->config = edge_config_ref(e->config);
+    p->config = edge_config_ref(edge_config(e));
     (void)snprintf(name, sizeof(name), "%s/%s", p->r.to, p->r.entry);
     free(p->name);
     p->name = xstrdup(name);
@@ -105,7 +105,7 @@ static void try_send(struct edge *e, struct standby_told *t, struct told_page *p
         done(e, t, p, out);
         return;
     }
-    if (p->config != e->config)
+    if (p->config != edge_config(e))
         bind(e, p, to);
     if (attempt_ask(&t->attempts, &p->attempt, now))
         send_message(e, t, p, now, out);
@@ -113,7 +113,7 @@ static void try_send(struct edge *e, struct standby_told *t, struct told_page *p
 
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out)
 {
-    struct standby *s = e->standby;
+    struct standby *s = edge_standby(e);
     int64_t wake = TIME_NEVER;
     struct heap_node *n;
     struct attempt *a;

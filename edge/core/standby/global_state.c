@@ -5,6 +5,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -260,12 +261,12 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
 static int64_t ahead_ms(const struct edge *e, struct now now)
 {
     struct uplink_clock clocks[UPLINK_GLOBALS_MAX];
-    size_t n = uplink_clocks(e->uplink, now, clocks);
+    size_t n = uplink_clocks(edge_uplink(e), now, clocks);
 
     for (size_t i = 0; i < n; i++) {
-        if (str_eq_c(clocks[i].name, uplink_duty(e->uplink)->granted))
+        if (str_eq_c(clocks[i].name, uplink_duty(edge_uplink(e))->granted))
             return clocks[i].ahead_ms + clocks[i].corrected_ms -
-                   uplink_clock_correction_ms(e->uplink);
+                   uplink_clock_correction_ms(edge_uplink(e));
     }
     return 0;
 }
@@ -303,7 +304,7 @@ struct standby_known *standby_known_new(const struct edge *e, struct now now)
     k->now = now;
     k->ahead_ms = ahead_ms(e, now);
     k->a = arena_new(0);
-    uplink_each_mirror(e->uplink, INT64_MIN, on_mirror, k);
+    uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
     for (struct known_incident *i = k->incidents; i != NULL; i = i->hh.next)
         set_ack_ends(i);
     return k;

@@ -26,7 +26,7 @@
 
 static const struct federation_config *federation(const struct edge *e)
 {
-    return e->config != NULL ? e->config->federation : NULL;
+    return edge_config(e) != NULL ? edge_config(e)->federation : NULL;
 }
 
 static void tell_all(struct standby *s)
@@ -81,7 +81,7 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     struct json_writer w;
     struct buf b;
     size_t n, held;
-    struct edge_duty *d = uplink_duty(e->uplink);
+    struct edge_duty *d = uplink_duty(edge_uplink(e));
     bool asks, pause = d->asks_pause;
 
     d->asks_pause = false; /* unheard it is no worse than unasked */
@@ -94,7 +94,7 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
         return s->tell_mono_ms;
     s->asked += asks;
     json_begin(&w, &b);
-    JSON_PUT(&w, KV("site", federation(e)->site), KV("group", e->options.group),
+    JSON_PUT(&w, KV("site", federation(e)->site), KV("group", edge_options(e)->group),
              kv_bool("ask", asks), kv_bool("pause", pause));
     json_key_array(&w, "records");
     n = write_untold(s, now, &w);
@@ -155,7 +155,7 @@ static void take_pause(struct standby *s, struct now now)
 
 int standby_gossip_receive(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct standby *s = e->standby;
+    struct standby *s = edge_standby(e);
     struct str data = in->part.data, site = STR_EMPTY, group = STR_EMPTY;
     struct json_object *o = NULL, *records = NULL, *held = NULL;
     size_t seal_n = data.n > STANDBY_SEAL_N && data.p[0] != '{' ? STANDBY_SEAL_N : 0;
@@ -172,7 +172,7 @@ int standby_gossip_receive(struct edge *e, const struct received_part *in, struc
                         INTO_ARRAY("held", &held)) < 0) {
         r = -EINVAL;
     } else if (federation(e) != NULL && str_eq(site, federation(e)->site) &&
-               str_eq(group, e->options.group) && federation(e)->standby.steps_n > 0) {
+               str_eq(group, edge_options(e)->group) && federation(e)->standby.steps_n > 0) {
         JSON_EACH (records, it)
             take_record(e, s, it.o, sealed, in->now, out);
         if (sealed)

@@ -3,7 +3,6 @@
 #include "edge/core/standby/journal.h"
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/record.h"
 #include "edge/core/standby/site_key.h"

@@ -1,7 +1,6 @@
 /* Hands standby records over to the global nodes before one of them gets the paging duty back. */
 #pragma once
 
-#include "common/base/now.h"
 #include "edge/core/uplink/uplink.h"
 
 struct standby;

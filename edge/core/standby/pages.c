@@ -4,8 +4,11 @@
 #include "edge/core/standby/pages.h"
 
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/model/reopen.h"
+#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
@@ -49,7 +52,7 @@ static void free_page(struct edge *e, struct standby *s, struct standby_page *p,
     heap_remove(&s->next, &p->next);
     stop_waiting(s, p);
     TAILQ_REMOVE(&p->incident->pages, p, link);
-    *VEC_PUSH(&e->retired) = p->config; /* what goes out in this step may lend from it */
+    edge_retire_config(e, p->config); /* what goes out in this step may lend from it */
     arena_free(p->call.arena);
     free(p->entry);
     free(p);
@@ -91,7 +94,7 @@ static void make_page(struct edge *e, struct standby *s, struct standby_incident
 
     p->incident = i;
     p->receiver = r;
-    p->config = edge_config_ref(e->config);
+    p->config = edge_config_ref(edge_config(e));
     p->cause = i->cause;
     p->txn = i->txn;
     p->waiting = true;
@@ -115,7 +118,7 @@ static void make_page(struct edge *e, struct standby *s, struct standby_incident
 void standby_page_all(struct edge *e, struct standby *s, struct standby_incident *i, struct now now,
                       struct out *out)
 {
-    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_config *c = &edge_config(e)->federation->standby;
     const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
 
     for (size_t k = 0; k < step->notify_n; k++) {
@@ -145,7 +148,7 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
     size_t n = 0;
 
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *alert = alerts_find(e->alerts, *fp);
+        const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
         if (alert == NULL || !alert->firing)
             continue;
@@ -169,7 +172,7 @@ static int64_t opened_wall_ms(const struct edge *e, const struct standby_inciden
     int64_t first = INT64_MAX;
 
     VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *alert = alerts_find(e->alerts, *fp);
+        const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
         if (alert != NULL && alert->firing)
             first = min_i64(first, alert->starts_wall_ms);
@@ -191,7 +194,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
 
     if (p->again_wall_ms != 0)
         text = arena_fmt(a, STR_FMT "|%ld", STR_ARG(text), p->again_wall_ms);
-    *site = arena_str(a, e->config->federation->site);
+    *site = arena_str(a, edge_config(e)->federation->site);
     sha256_hex(text.p, text.n, key);
     *ret = (struct notice_page){
         .incident = id,
@@ -238,7 +241,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
                          .group_key = arena_fmt(a, "%s/%lu", i->r.id, i->r.generation),
                          .group_labels = {group, 1},
                          .alerts = v,
-                         .external_url = e->options.external_url,
+                         .external_url = edge_options(e)->external_url,
                          .reason = page->reason,
                          .page = page};
     n->alerts_n = notice_alerts(e, i, a, v, &n->truncated_alerts);
@@ -316,19 +319,19 @@ static void go_on(struct edge *e, struct standby *s, struct standby_page *p,
 struct integration_env standby_env(const struct edge *e, const struct edge_config *config)
 {
     return (struct integration_env){.templates = config->templates,
-                                    .zones = e->options.template_zones,
-                                    .version = e->options.version,
-                                    .host = e->options.host,
-                                    .aws = e->options.aws};
+                                    .zones = edge_options(e)->template_zones,
+                                    .version = edge_options(e)->version,
+                                    .host = edge_options(e)->host,
+                                    .aws = edge_options(e)->aws};
 }
 
 void standby_note_changes(const struct edge *e, const struct edge_config **config,
                           struct attempts *a)
 {
-    if (*config != e->config || a->files != e->files)
+    if (*config != edge_config(e) || a->files != edge_secret_files(e))
         slots_forget(&a->slots);
-    *config = e->config;
-    a->files = e->files;
+    *config = edge_config(e);
+    a->files = edge_secret_files(e);
 }
 
 static void send_page(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
@@ -355,7 +358,7 @@ int64_t standby_run_pages(struct edge *e, struct standby *s, struct now now, str
     standby_note_changes(e, &s->config, &s->attempts);
     attempts_tick(&s->attempts, now, out);
     while ((p = TAILQ_FIRST(&s->waiting)) != NULL &&
-           (e->store_failing || deferred_stored_txn(e->deferred) >= p->txn)) {
+           (edge_store_is_failing(e) || deferred_stored_txn(edge_deferred_replies(e)) >= p->txn)) {
         stop_waiting(s, p);
         heap_set(&s->next, &p->next, now.mono_ms);
     }

@@ -2,6 +2,7 @@
 #include "edge/core/standby/select_alerts.h"
 
 #include "common/base/vec.h"
+#include "common/core/alerts/alerts.h"
 #include "common/core/model/reopen.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "edge/core/alerts/suppression.h"
@@ -49,7 +50,7 @@ struct review {
 
 static void make_id(const struct review *v, const struct alert *a, char ret[STANDBY_ID_N + 1])
 {
-    standby_make_id(ret, v->e->config->federation->site, alert_label(a, STR("alertname")),
+    standby_make_id(ret, edge_config(v->e)->federation->site, alert_label(a, STR("alertname")),
                     alert_label(a, STR("service")));
 }
 
@@ -157,7 +158,7 @@ static void follow_acks(struct review *v)
 /* It has ended since the cut and fires again, before that would make another incident of it. */
 static bool fires_again(const struct review *v, const struct spool_row *row)
 {
-    int64_t heard_ms = v->s->lapsed_mono_ms - v->e->config->federation->lease_ms;
+    int64_t heard_ms = v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
 
     return row->again && row->first_seen_mono_ms - heard_ms < v->s->reopen_ms;
 }
@@ -166,7 +167,7 @@ static bool fires_again(const struct review *v, const struct spool_row *row)
 static void look_at(const struct spool_row *row, void *arg)
 {
     struct review *v = arg;
-    struct found f = {.alert = alerts_find(v->e->alerts, row->fp),
+    struct found f = {.alert = alerts_find(edge_alerts(v->e), row->fp),
                       .since_mono_ms = row->first_seen_mono_ms,
                       .due_mono_ms = row->first_seen_mono_ms,
                       .suppressed = row->suppressed.n > 0};
@@ -177,13 +178,13 @@ static void look_at(const struct spool_row *row, void *arg)
     v->n++;
     if (f.alert == NULL || !f.alert->firing)
         return;
-    if (uplink_is_known(v->e->uplink, row->episode) &&
-        standby_known_is_forced(v->s->known, v->e->config->federation->site, f.alert))
+    if (uplink_is_known(edge_uplink(v->e), row->episode) &&
+        standby_known_is_forced(v->s->known, edge_config(v->e)->federation->site, f.alert))
         return;
     make_id(v, f.alert, id);
-    if (uplink_is_known(v->e->uplink, row->episode))
-        standby_known_due(v->s->known, id, uplink_spool(v->e->uplink), row, v->now, &f.due_mono_ms,
-                          &f.ack, &known_as);
+    if (uplink_is_known(edge_uplink(v->e), row->episode))
+        standby_known_due(v->s->known, id, uplink_spool(edge_uplink(v->e)), row, v->now,
+                          &f.due_mono_ms, &f.ack, &known_as);
     else if (fires_again(v, row))
         (void)standby_known_goes_on(v->s->known, id, &f.due_mono_ms);
     f.paged = f.due_mono_ms != row->first_seen_mono_ms;
@@ -259,7 +260,7 @@ static void take_global_ack(const struct edge *e, struct standby_incident *i, st
         *to = (struct standby_ack){0};
         i->ack_timed_out = false;
         to->at_wall_ms = from->at_wall_ms;
-        to->epoch = spool_epoch(uplink_spool(e->uplink)); /* and none of its rows */
+        to->epoch = spool_epoch(uplink_spool(edge_uplink(e))); /* and none of its rows */
         i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
         if (from->ends_mono_ms != TIME_NEVER)
             to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
@@ -267,17 +268,19 @@ static void take_global_ack(const struct edge *e, struct standby_incident *i, st
         (void)snprintf(to->by, sizeof(to->by), STR_FMT, STR_ARG(from->by));
         (void)snprintf(to->comment, sizeof(to->comment), STR_FMT, STR_ARG(from->comment));
         (void)snprintf(to->stream, sizeof(to->stream), STR_FMT,
-                       STR_ARG(spool_stream(uplink_spool(e->uplink))));
+                       STR_ARG(spool_stream(uplink_spool(edge_uplink(e)))));
     }
     if (i->r.steps == 0)
-        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(e->options.node));
+        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
 }
 
 /* What had ended before a restart may have done so long ago: nobody knows. */
 static int64_t reopen_ms(const struct edge *e, const struct standby *s,
                          const struct standby_incident *i, struct now now)
 {
-    return i->restored && now.mono_ms > e->started_mono_ms + STANDBY_REPEATED_MS ? 0 : s->reopen_ms;
+    return i->restored && now.mono_ms > edge_started_at(e).mono_ms + STANDBY_REPEATED_MS
+               ? 0
+               : s->reopen_ms;
 }
 
 static void follow(struct edge *e, struct standby *s, struct standby_incident *i, struct now now,
@@ -325,13 +328,13 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
         i->covers_more = i->known = false;
         i->global_ack = NULL;
     }
-    spool_each_firing(uplink_spool(e->uplink), look_at, &v);
+    spool_each_firing(uplink_spool(edge_uplink(e)), look_at, &v);
     standby_each_refused(e, s, look_at_refused, &v);
     follow_acks(&v);
     TAILQ_FOREACH (i, &s->incidents, link)
         follow(e, s, i, now, out);
     /* The end of what was refused changes no row. */
-    s->reviewed_high = s->refused == NULL ? spool_high(uplink_spool(e->uplink)) : 0;
+    s->reviewed_high = s->refused == NULL ? spool_high(uplink_spool(edge_uplink(e))) : 0;
     s->review_mono_ms = now.mono_ms + STANDBY_REVIEW_MS + (int64_t)(v.n / REVIEWED_PER_MS);
     s->due_mono_ms = now.mono_ms;
 }

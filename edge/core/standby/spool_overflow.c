@@ -39,8 +39,8 @@ void standby_find_refused(const struct edge *e, struct standby *s, struct now no
 {
     struct arena *scratch = arena_new(0);
 
-    for (struct alert *a = alerts_from(e->alerts, 0); a != NULL;
-         a = a->fp == UINT64_MAX ? NULL : alerts_from(e->alerts, a->fp + 1)) {
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (is_refused(a) && edge_forwards(e, alert_labels(a, scratch)))
             standby_note_refused(e, s, a, now);
         arena_reset(scratch);
@@ -55,7 +55,7 @@ void standby_each_refused(const struct edge *e, struct standby *s,
     struct standby_refused *r, *next;
 
     HASH_ITER (hh, s->refused, r, next) {
-        const struct alert *a = alerts_find(e->alerts, r->fp);
+        const struct alert *a = alerts_find(edge_alerts(e), r->fp);
 
         if (is_refused(a)) {
             fn(a, r->since_mono_ms, arg);

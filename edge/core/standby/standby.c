@@ -105,14 +105,14 @@ void standby_free(struct edge *e, struct standby *s)
 
 static const struct standby_step *last_step(const struct edge *e, const struct standby_incident *i)
 {
-    const struct standby_config *c = &e->config->federation->standby;
+    const struct standby_config *c = &edge_config(e)->federation->standby;
 
     return &c->steps[(i->r.steps - 1) % c->steps_n];
 }
 
 static bool is_own(const struct edge *e, const struct standby_incident *i)
 {
-    return str_eq_c(e->options.node, i->r.by);
+    return str_eq_c(edge_options(e)->node, i->r.by);
 }
 
 /* When the pages of the last step are to leave from here, though they were another edge's, or ours
@@ -129,7 +129,7 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
     int64_t delay_ms;
 
     /* What fires after an ack does not wait for the last step's sake. */
-    if (i->r.steps == 0 || e->config->federation->standby.steps_n == 0 ||
+    if (i->r.steps == 0 || edge_config(e)->federation->standby.steps_n == 0 ||
         standby_is_restarting(i) ||
         (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->since_mono_ms > i->step_mono_ms))
         return i->since_mono_ms;
@@ -146,7 +146,7 @@ static const char *cause_of(const struct edge *e, const struct standby *s,
     /* One that is not heard may have granted a global node, or page itself. So may one that a
      * global node knew of, while we are in no cluster. */
     if (edge_peers_missing(e) > 0 ||
-        (edge_cluster_ours(e) <= 1 && uplink_duty(e->uplink)->lowest.node[0] != '\0'))
+        (edge_cluster_ours(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
         return "dc_split";
     /* So may a node have done that was cut off, until its term ended. */
     return i->was_due && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
@@ -163,7 +163,7 @@ static void take(struct edge *e, struct standby *s, struct standby_incident *i, 
         i->cause = others ? "takeover" : "restart";
         s->count.takeovers += others;
     } else {
-        size_t steps_n = e->config->federation->standby.steps_n;
+        size_t steps_n = edge_config(e)->federation->standby.steps_n;
 
         if (standby_is_restarting(i)) /* Skip the rest of the round. */
             i->r.steps += (steps_n - i->r.steps % steps_n) % steps_n;
@@ -176,7 +176,7 @@ static void take(struct edge *e, struct standby *s, struct standby_incident *i, 
     }
     i->heard_mono_ms = now.mono_ms;
     i->r.paged = i->refused = false;
-    (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(e->options.node));
+    (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
     standby_changed(s, i, out);
     standby_page_all(e, s, i, now, out);
 }
@@ -190,7 +190,7 @@ static int64_t listened_mono(const struct edge *e, const struct standby *s)
 static int64_t run_incident(struct edge *e, struct standby *s, struct standby_incident *i,
                             struct now now, struct out *out)
 {
-    int64_t turn_ms = uplink_duty(e->uplink)->turn_ms, owed_ms = owed_mono(e, i), next_ms;
+    int64_t turn_ms = uplink_duty(edge_uplink(e))->turn_ms, owed_ms = owed_mono(e, i), next_ms;
 
     if (i->unsuppressed == 0)
         return TIME_NEVER;
@@ -228,7 +228,7 @@ static void run_steps(struct edge *e, struct standby *s, struct now now, struct 
 
 static void note_answers(const struct edge *e, struct standby *s, struct now now)
 {
-    bool answered = edge_duty_is_answered(uplink_duty(e->uplink));
+    bool answered = edge_duty_is_answered(uplink_duty(edge_uplink(e)));
 
     if (answered == s->answered)
         return;
@@ -240,7 +240,7 @@ static void note_answers(const struct edge *e, struct standby *s, struct now now
  * get it, somebody has to page all the same. */
 int64_t standby_begins_mono(const struct edge *e, const struct standby *s)
 {
-    int64_t lapses_ms = edge_duty_lapses_ms(uplink_duty(e->uplink));
+    int64_t lapses_ms = edge_duty_lapses_ms(uplink_duty(edge_uplink(e)));
 
     return s->answered
                ? max_i64(lapses_ms + STANDBY_GRANT_MS, s->turned_mono_ms + STANDBY_PATIENCE_MS)
@@ -268,7 +268,7 @@ static void take_up(const struct standby *s, struct standby_incident *i, int64_t
 
 static void begin(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
-    const struct edge_duty *d = uplink_duty(e->uplink);
+    const struct edge_duty *d = uplink_duty(edge_uplink(e));
     struct standby_incident *i;
     int64_t former_ms;
 
@@ -291,7 +291,7 @@ static void begin(struct edge *e, struct standby *s, struct now now, struct out 
     s->handed_mono_ms = 0;
     OUT_LOG(out, LOG_WARN, COMPONENT,
             "no global node can page for this site: its edges escalate by standby.steps",
-            KV("site", e->config->federation->site));
+            KV("site", edge_config(e)->federation->site));
 }
 
 /* No page leaves any more. Those on their way may still arrive, and the journal says so. */
@@ -308,7 +308,7 @@ static void end(struct edge *e, struct standby *s, struct now now, struct out *o
     s->known = NULL;
     standby_forget_refused(s);
     OUT_LOG(out, LOG_INFO, COMPONENT, "the edges of this site no longer escalate",
-            KV("site", e->config->federation->site),
+            KV("site", edge_config(e)->federation->site),
             KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
 }
 
@@ -318,7 +318,7 @@ static int64_t rest(struct edge *e, struct standby *s, struct now now, struct ou
     if (TAILQ_EMPTY(&s->incidents))
         return TIME_NEVER;
     if (s->handed_mono_ms == 0 && s->answered &&
-        edge_duty_lapses_ms(uplink_duty(e->uplink)) > now.mono_ms)
+        edge_duty_lapses_ms(uplink_duty(edge_uplink(e))) > now.mono_ms)
         s->handed_mono_ms = now.mono_ms;
     if (s->handed_mono_ms == 0)
         return TIME_NEVER; /* the uplink wakes us */
@@ -330,8 +330,8 @@ static int64_t rest(struct edge *e, struct standby *s, struct now now, struct ou
 
 void standby_update_duty(struct edge *e, const struct standby *s)
 {
-    uplink_duty(e->uplink)->others_page =
-        e->config->federation->standby.steps_n > 0 && s->key[0] != '\0' && edge_cluster_ours(e) > 1;
+    uplink_duty(edge_uplink(e))->others_page = edge_config(e)->federation->standby.steps_n > 0 &&
+                                               s->key[0] != '\0' && edge_cluster_ours(e) > 1;
 }
 
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
@@ -356,12 +356,12 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
     int64_t begins_ms, wake;
     bool on;
 
-    if (e->config->federation->standby.steps_n == 0 && !s->on && TAILQ_EMPTY(&s->incidents))
+    if (edge_config(e)->federation->standby.steps_n == 0 && !s->on && TAILQ_EMPTY(&s->incidents))
         return TIME_NEVER;
     note_answers(e, s, now);
     begins_ms = standby_begins_mono(e, s);
     on = now.mono_ms >= begins_ms && edge_cluster_ready(e) &&
-         e->config->federation->standby.steps_n > 0;
+         edge_config(e)->federation->standby.steps_n > 0;
     if (on != s->on) {
         s->on = on;
         if (on)
@@ -377,7 +377,7 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
         return min_i64(wake, standby_gossip_send(e, s, now));
     }
     wake = TIME_NEVER;
-    if (s->reviewed_high != spool_high(uplink_spool(e->uplink)) ||
+    if (s->reviewed_high != spool_high(uplink_spool(edge_uplink(e))) ||
         now.mono_ms >= s->acks_end_mono_ms) {
         if (now.mono_ms >= s->review_mono_ms)
             standby_review(e, s, now, out);

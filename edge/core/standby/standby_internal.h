@@ -1,6 +1,7 @@
 /* The state of standby and of its incidents. Only the files in this directory include it. */
 #pragma once
 
+#include "common/core/model/link_rate_limit.h"
 #include "common/core/notify/attempt.h"
 #include "edge/core/config/config.h"
 #include "edge/core/standby/alert_set.h"
@@ -110,8 +111,9 @@ struct standby {
     int64_t due_mono_ms;                      /* when the next step of any incident is */
     bool untold;                              /* the other edges are to be sent some record */
     unsigned asked; /* times that they were asked for theirs, since the start, or since `on` */
-    int64_t tell_mono_ms; /* … and once more then */
-    size_t peers_n;       /* of them, this one included */
+    int64_t tell_mono_ms;         /* … and once more then */
+    size_t peers_n;               /* of them, this one included */
+    struct link_tries link_tries; /* rate limit for links with a wrong key */
     struct attempts attempts;
     struct rand rand;
     struct heap next;                   /* pages that wait for their time */

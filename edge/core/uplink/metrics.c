@@ -1,6 +1,5 @@
 #include "edge/core/uplink/metrics.h"
 
-#include "common/core/metrics/metrics.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty.h"

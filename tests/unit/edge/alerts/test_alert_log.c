@@ -4,6 +4,9 @@
 
 #include "common/base/rand.h"
 #include "common/base/vec.h"
+#include "edge/core/alerts/alert_log.h"
+#include "edge/core/alerts/persist.h"
+#include "edge/core/node/rows.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -134,9 +137,9 @@ static void crash(struct world *w)
     uint32_t found[ALERTS] = {0};
     const struct alerts *t;
 
-    w->rewrites += edge_of(w->d.engine)->alert_rows.anew.times;
+    w->rewrites += edge_alert_rows_stats(edge_of(w->d.engine)).rewrites;
     edge_restart(&w->d, CONFIG, NULL);
-    t = edge_of(w->d.engine)->alerts;
+    t = edge_alerts(edge_of(w->d.engine));
     for (const struct alert *a = alerts_from(t, 0); a != NULL; a = alerts_from(t, a->fp + 1)) {
         if (a->firing && alert_label(a, STR("n")).n > 0)
             found[number_of(alert_label(a, STR("n")))] =

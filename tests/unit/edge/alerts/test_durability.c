@@ -1,5 +1,6 @@
 /* What survives the end of the process, and what a reload leaves alone, in virtual time. */
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

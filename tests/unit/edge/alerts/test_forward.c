@@ -1,6 +1,8 @@
 /* What the edge does with alerts that are forwarded: rows, durable answers, grace after a restart.
  */
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink.h"
@@ -29,11 +31,11 @@
 static const struct alert *the_alert(struct driver *d)
 {
     const struct edge *e = edge_of(d->engine);
-    const struct alert *a = alerts_from(e->alerts, 0);
+    const struct alert *a = alerts_from(edge_alerts(e), 0);
 
     while (a != NULL && !str_eq_c(alert_label(a, STR("alertname")), "Down") &&
            !str_eq_c(alert_label(a, STR("alertname")), "Slow"))
-        a = alerts_from(e->alerts, a->fp + 1);
+        a = alerts_from(edge_alerts(e), a->fp + 1);
     return a;
 }
 
@@ -332,7 +334,8 @@ static void assert_ended(struct driver *d, int64_t wall_ms)
     struct spool_row row;
     char want[64];
 
-    assert_true(spool_newest(uplink_spool(edge_of(d->engine)->uplink), the_alert(d)->fp, &row));
+    assert_true(
+        spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), the_alert(d)->fp, &row));
     assert_false(row.firing);
     (void)snprintf(want, sizeof(want), "\"ends_at_ms\":%lld", (long long)wall_ms);
     assert_non_null(memmem(row.json.p, row.json.n, want, strlen(want)));
@@ -422,7 +425,7 @@ static void bad_rows_are_counted_and_left(void **state)
         in.row.kind = EDGE_ROW_NFLOG;
         driver_step(&d, &in);
     }
-    assert_int_equal(edge_of(d.engine)->count.rows_bad, 2 * ARRAY_SIZE(values));
+    assert_int_equal(edge_counts(edge_of(d.engine))->rows_bad, 2 * ARRAY_SIZE(values));
     assert_null(the_alert(&d));
     edge_teardown(&d);
 }

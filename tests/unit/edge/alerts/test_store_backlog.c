@@ -1,6 +1,8 @@
 /* A store that is slow: what has to wait waits, what must not does not, and nothing is lost. */
 #include "common/base/buf.h"
+#include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/rows.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"
@@ -79,7 +81,7 @@ static size_t rows_of(const struct driver *d, uint32_t kind)
 
 static size_t alerts_known(const struct driver *d)
 {
-    return alerts_stats(edge_of(d->engine)->alerts).count;
+    return alerts_stats(edge_alerts(edge_of(d->engine))).count;
 }
 
 static void assert_metric(struct driver *d, const char *line)

@@ -1,4 +1,5 @@
 /* What the uplink is told of muting: transitions of forwarded alerts, with their cause. */
+#include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/suppression_index.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -39,10 +40,10 @@
 static const struct alert *find(struct driver *d, const char *name)
 {
     const struct edge *e = edge_of(d->engine);
-    const struct alert *a = alerts_from(e->alerts, 0);
+    const struct alert *a = alerts_from(edge_alerts(e), 0);
 
     while (a != NULL && !str_eq_c(alert_label(a, STR("alertname")), name))
-        a = alerts_from(e->alerts, a->fp + 1);
+        a = alerts_from(edge_alerts(e), a->fp + 1);
     assert_non_null(a);
     return a;
 }
@@ -54,7 +55,7 @@ static void assert_told(struct driver *d, const char *name, const char *reason, 
     struct spool_row row;
     char want[160];
 
-    assert_true(spool_newest(uplink_spool(e->uplink), find(d, name)->fp, &row));
+    assert_true(spool_newest(uplink_spool(edge_uplink(e)), find(d, name)->fp, &row));
     (void)snprintf(want, sizeof(want), "\"reason\":\"%s\",\"suppressed\":\"%s\"", reason, cause);
     if (memmem(row.json.p, row.json.n, want, strlen(want)) == NULL)
         print_error("wanted %s in " STR_FMT "\n", want, STR_ARG(row.json));

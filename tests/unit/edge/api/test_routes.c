@@ -400,8 +400,8 @@ static void each_alert_of_a_post_has_its_own_times(void **state)
                     i > 0 ? "," : "[", i, cases[i].starts, cases[i].ends, cases[i].url);
     buf_add_char(&body, ']');
     assert_int_equal(edge_post(&d, body.p), 200);
-    for (const struct alert *a = alerts_from(edge_of(d.engine)->alerts, 0); a != NULL;
-         a = alerts_from(edge_of(d.engine)->alerts, a->fp + 1), n++) {
+    for (const struct alert *a = alerts_from(edge_alerts(edge_of(d.engine)), 0); a != NULL;
+         a = alerts_from(edge_alerts(edge_of(d.engine)), a->fp + 1), n++) {
         size_t i = (size_t)(alert_label(a, STR("case")).p[0] - '0');
 
         assert_int_equal(a->starts_wall_ms, d.now.wall_ms + cases[i].starts_h * MS_PER_H);

@@ -2,8 +2,10 @@
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
+#include "common/core/alerts/alerts.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/notify/peer_turns.h"
+#include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/inhibit_codec.h"
 #include "edge/core/cluster/inhibit_internal.h"
 #include "edge/core/node/node.h"
@@ -284,16 +286,16 @@ static void the_uplink_is_sent_of_it(void **state)
     cluster_net_start_all(net);
     edge_reconfigure(d, CONFIG, FEDERATION);
     post_target(net);
-    fp = alerts_from(edge_of(d->engine)->alerts, 0)->fp;
-    assert_true(spool_newest(uplink_spool(edge_of(d->engine)->uplink), fp, &row));
+    fp = alerts_from(edge_alerts(edge_of(d->engine)), 0)->fp;
+    assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_int_equal(row.suppressed.n, 0);
     post_source(net, 0);
     cluster_net_advance(net, 100);
-    assert_true(spool_newest(uplink_spool(edge_of(d->engine)->uplink), fp, &row));
+    assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_true(str_starts(row.suppressed, STR("inhibited:")));
     end_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
-    assert_true(spool_newest(uplink_spool(edge_of(d->engine)->uplink), fp, &row));
+    assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_int_equal(row.suppressed.n, 0);
     cluster_net_free(net);
 }
@@ -669,7 +671,7 @@ static void a_peer_whose_sources_find_no_room_inhibits_nothing(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    edge_of(cluster_net_node(net, 1)->engine)->cluster.sources->held_bytes_max = KIB(1);
+    edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = KIB(1);
     post(net, 2, "Root", "critical", "c", FIRING);
     post_source(net, 0);
     post_target(net);
@@ -680,7 +682,7 @@ static void a_peer_whose_sources_find_no_room_inhibits_nothing(void **state)
     assert_false(is_inhibited(net, 1));
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1"); /* e2's */
     assert_lacks(ask(net, 1, "/metrics"), "refused_total{direction=\"in\"} 0");
-    edge_of(cluster_net_node(net, 1)->engine)->cluster.sources->held_bytes_max = MIB(1);
+    edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = MIB(1);
     cluster_net_advance(net, MS_PER_MIN + RENEWED);
     assert_true(is_inhibited(net, 1));
     cluster_net_free(net);

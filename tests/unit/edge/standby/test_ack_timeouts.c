@@ -64,7 +64,7 @@ static void an_ack_on_standby_times_out_and_the_steps_start_again(void **state)
 
 static const struct standby *standby_of(struct world *w, size_t i)
 {
-    return edge_of(cluster_net_node(w->net, i)->engine)->standby;
+    return edge_standby(edge_of(cluster_net_node(w->net, i)->engine));
 }
 
 static void an_ack_that_the_global_tier_has_ended_stays_ended_in_the_next_partition(void **state)

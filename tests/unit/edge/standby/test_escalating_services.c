@@ -144,7 +144,7 @@ static void the_record_of_a_page_names_its_key(void **state)
     begin(&w, &pd);
     expect(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
-    i = standby_find(edge_of(cluster_net_node(w.net, 0)->engine)->standby, str_from(id));
+    i = standby_find(edge_standby(edge_of(cluster_net_node(w.net, 0)->engine)), str_from(id));
     assert_int_equal(i->paged.n, 2);
     assert_memory_equal(i->paged.v[0].id, pd.keys[0], 16);
     assert_string_not_equal(i->paged.v[1].id, i->paged.v[0].id);

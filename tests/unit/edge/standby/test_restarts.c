@@ -484,7 +484,7 @@ static void word_of_an_earlier_cut_is_no_news(void **state)
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
     e = edge_of(cluster_net_node(w.net, 0)->engine);
-    s = e->standby;
+    s = edge_standby(e);
     cut(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");

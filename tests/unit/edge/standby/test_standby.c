@@ -140,8 +140,8 @@ static void an_ack_of_another_epoch_holds_too(void **state)
         (void)snprintf(text, sizeof(text),
                        ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,"
                        "\"known\":{\"%s\":[77,1]}}]%s",
-                       (long long)e->started_wall_ms + (before == 0 ? MS_PER_H : 0),
-                       spool_stream(uplink_spool(e->uplink)).p, keys());
+                       (long long)edge_started_at(e).wall_ms + (before == 0 ? MS_PER_H : 0),
+                       spool_stream(uplink_spool(edge_uplink(e))).p, keys());
         tell(&w, text);
         run(&w, 3 * MS_PER_S);
         cut(&w, true);
@@ -165,12 +165,12 @@ static void fire_two(struct world *w, int acked, bool lists)
     fire(w, "DiskFull\",\"team\":\"storage", true);
     fire(w, "DiskFull\",\"team\":\"web", true);
     run(w, 2 * MS_PER_S);
-    stream = spool_stream(uplink_spool(the_edge(w)->uplink));
+    stream = spool_stream(uplink_spool(edge_uplink(the_edge(w))));
     for (int n = 0; n < 2; n++) {
         char ack[200] = "", list[40] = "", text[400];
         struct spool_row row;
 
-        assert_true(spool_next(uplink_spool(the_edge(w)->uplink), (uint64_t)n + 1, &row));
+        assert_true(spool_next(uplink_spool(edge_uplink(the_edge(w))), (uint64_t)n + 1, &row));
         if (lists)
             (void)snprintf(list, sizeof(list), ",\"alerts\":[\"%016lx\"]", row.fp);
         if (n == acked)
@@ -226,7 +226,7 @@ static void what_no_ack_covers_does_not_wait_for_the_last_step(void **state)
                        ",\"next_ms\":%s,\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,"
                        "\"known\":{\"%s\":[1,1]}}]%s",
                        next[n], (long long)cluster_net_node(w.net, 0)->now.wall_ms,
-                       spool_stream(uplink_spool(the_edge(&w)->uplink)).p, keys());
+                       spool_stream(uplink_spool(edge_uplink(the_edge(&w)))).p, keys());
         tell(&w, text);
         run(&w, 3 * MS_PER_S);
         fire(&w, "DiskFull\",\"instance\":\"b", true);

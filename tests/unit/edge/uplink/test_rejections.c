@@ -1,4 +1,5 @@
 /* What the edge does when a global node refuses, and what its metrics tell of the uplink. */
+#include "common/base/text/time_text.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/uplink/uplink.h"
@@ -115,7 +116,7 @@ static int64_t say_weather(struct engine *e, const struct engine_input *in, stru
                                    .ends_wall_ms = WALL_ABSENT};
 
     e->ops = edge_ops;
-    (void)spool_append(uplink_spool(edge_of(e)->uplink), &c, in->now, out);
+    (void)spool_append(uplink_spool(edge_uplink(edge_of(e))), &c, in->now, out);
     return e->ops->step(e, in, out);
 }
 

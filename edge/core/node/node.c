@@ -1,0 +1,206 @@
+#include "edge/core/node/node.h"
+
+#include "common/base/heap.h"
+#include "common/base/vec.h"
+#include "edge/core/node/node_internal.h"
+
+struct edge *edge_of(struct engine *engine)
+{
+    return CONTAINER_OF(engine, struct edge, engine);
+}
+
+const struct edge_options *edge_options(const struct edge *e)
+{
+    return &e->options;
+}
+
+struct edge_config *edge_config(const struct edge *e)
+{
+    return e->config;
+}
+
+bool edge_is_federated(const struct edge *e)
+{
+    return e->config != NULL && e->config->federation != NULL;
+}
+
+void edge_retire_config(struct edge *e, struct edge_config *config)
+{
+    if (config != NULL)
+        *VEC_PUSH(&e->retired) = config;
+}
+
+struct secret_files *edge_secret_files(const struct edge *e)
+{
+    return e->files;
+}
+
+bool edge_is_started(const struct edge *e)
+{
+    return e->started;
+}
+
+bool edge_is_stopping(const struct edge *e)
+{
+    return e->stopping;
+}
+
+const struct engine_start *edge_start_info(const struct edge *e)
+{
+    return &e->start;
+}
+
+struct now edge_started_at(const struct edge *e)
+{
+    return e->started_at;
+}
+
+const struct engine_health *edge_health(const struct edge *e)
+{
+    return &e->health;
+}
+
+const struct edge_counts *edge_counts(const struct edge *e)
+{
+    return &e->count;
+}
+
+struct alerts *edge_alerts(const struct edge *e)
+{
+    return e->alerts;
+}
+
+struct alert_limit *edge_alert_limit(const struct edge *e)
+{
+    return e->limit;
+}
+
+struct groups *edge_groups(const struct edge *e)
+{
+    return e->groups;
+}
+
+struct nflog *edge_nflog(const struct edge *e)
+{
+    return e->nflog;
+}
+
+struct notifier *edge_notifier(const struct edge *e)
+{
+    return e->notifier;
+}
+
+struct deferred *edge_deferred_replies(const struct edge *e)
+{
+    return e->deferred;
+}
+
+struct api_v2 *edge_api_v2(const struct edge *e)
+{
+    return e->api;
+}
+
+struct uplink *edge_uplink(const struct edge *e)
+{
+    return e->uplink;
+}
+
+struct standby *edge_standby(const struct edge *e)
+{
+    return e->standby;
+}
+
+const struct alert_hooks *edge_alert_hooks(const struct edge *e)
+{
+    return e->hooks;
+}
+
+struct edge_alert_rows *edge_alert_rows_state(const struct edge *e)
+{
+    return e->alert_rows;
+}
+
+struct store_backlog *edge_store_backlog_state(const struct edge *e)
+{
+    return e->backlog;
+}
+
+struct edge_transitions *edge_transitions_state(const struct edge *e)
+{
+    return e->transitions;
+}
+
+struct edge_senders *edge_senders_state(const struct edge *e)
+{
+    return e->senders;
+}
+
+struct edge_mute *edge_mute_state(const struct edge *e)
+{
+    return e->mute;
+}
+
+struct edge_suppress *edge_suppress_state(const struct edge *e)
+{
+    return e->suppress;
+}
+
+struct edge_events *edge_events_state(const struct edge *e)
+{
+    return e->events;
+}
+
+struct edge_import *edge_import_state(const struct edge *e)
+{
+    return e->import;
+}
+
+struct edge_cluster *edge_cluster_state(const struct edge *e)
+{
+    return e->cluster;
+}
+
+struct edge_peers *edge_peers_state(const struct edge *e)
+{
+    return e->peers;
+}
+
+struct edge_clocks *edge_clocks_state(const struct edge *e)
+{
+    return e->clocks;
+}
+
+struct edge_receivers *edge_receivers_state(const struct edge *e)
+{
+    return e->receivers;
+}
+
+struct edge_monitors *edge_monitors_state(const struct edge *e)
+{
+    return e->monitors;
+}
+
+struct edge_snitch *edge_snitch_state(const struct edge *e)
+{
+    return e->snitch;
+}
+
+struct edge_routes *edge_routes_state(const struct edge *e)
+{
+    return e->routes;
+}
+
+struct edge_silences *edge_silences_state(const struct edge *e)
+{
+    return e->silences;
+}
+
+struct edge_overview *edge_overview_state(const struct edge *e)
+{
+    return e->overview;
+}
+
+struct edge_metrics *edge_metrics_state(const struct edge *e)
+{
+    return e->metrics;
+}
