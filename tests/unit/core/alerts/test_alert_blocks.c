@@ -1,4 +1,4 @@
-/* Where alerts lie, against a plain list, over random changes in the middle of walks. */
+/* Tests the block storage of alerts against a plain array, with random changes during iteration. */
 #include "common/core/alerts/alert_blocks.h"
 
 #include "common/base/rand.h"
@@ -8,7 +8,7 @@
 
 struct world {
     struct alert_blocks blocks;
-    struct alert *v[MOST]; /* fp: a number of its own */
+    struct alert *v[MOST]; /* Each alert has a unique serial number as its fp. */
     size_t n;
     uint64_t next_fp;
     struct rand rand;
@@ -20,7 +20,7 @@ static void change(struct world *w)
 
     if (w->n == 0 || (w->n < MOST && rand_chance(&w->rand, w->next_fp / 5000 % 2 ? 3000 : 7000))) {
         w->v[w->n] = alert_blocks_add(&w->blocks);
-        assert_int_equal(w->v[w->n]->fp, 0); /* as new */
+        assert_int_equal(w->v[w->n]->fp, 0); /* A reused slot must be zeroed. */
         w->v[w->n++]->fp = ++w->next_fp;
         return;
     }
@@ -46,7 +46,7 @@ static void walk(struct world *w)
         for (uint64_t i = rand_below(&w->rand, 5); i > 0; i--)
             change(w);
     } while (n == ARRAY_SIZE(v));
-    for (size_t i = 0; i < w->n; i++) /* those that are still there */
+    for (size_t i = 0; i < w->n; i++) /* Mark the alerts that still exist. */
         seen[w->v[i]->fp] |= 2;
     for (size_t i = 0; i < before_n; i++)
         assert_int_not_equal(seen[before[i]], 2);
@@ -69,7 +69,7 @@ static void a_walk_meets_once_whatever_stays(void **state)
         alert_blocks_remove(&w.blocks, w.v[--w.n]);
     for (size_t i = 0; i < w.blocks.n; i++)
         left += w.blocks.v[i] != NULL;
-    assert_int_equal(left, 1); /* the others have been given back */
+    assert_int_equal(left, 1); /* All other blocks have been freed. */
     alert_blocks_clear(&w.blocks);
 }
 

@@ -1,4 +1,4 @@
-/* The index of alerts by label pair, against a plain table, over random changes. */
+/* Tests the index of alerts by label pair against a plain array, with random changes. */
 #include "common/core/alerts/alert_index.h"
 
 #include "common/base/rand.h"
@@ -15,7 +15,8 @@ static bool known(void *arg, uint64_t fp)
     return there[fp];
 }
 
-/* Every alert has three pairs: one that all have, one of few, one of its own. */
+/* Returns the hash of the alert's i-th label pair. Pair 0 is shared by all alerts, pair 1 by a few,
+ * and pair 2 is unique. */
 static uint64_t pair_of(uint64_t fp, unsigned i)
 {
     uint64_t n = i == 0 ? 0 : i == 1 ? 1 + fp % PAIRS : 1000 + fp;
@@ -97,7 +98,8 @@ static void a_pair_of_very_many_is_only_counted(void **state)
     assert_true(alert_index_bytes(ix) < before / 2);
     for (uint64_t i = 0; i <= ALERT_INDEX_LIST_MAX; i++)
         alert_index_remove(ix, 42, i);
-    assert_true(alert_index_find(ix, 42, &v, &n)); /* from the start again */
+    /* Once it has no alerts, the pair is indexed again. */
+    assert_true(alert_index_find(ix, 42, &v, &n));
     assert_int_equal(n, 0);
     alert_index_free(ix);
 }

@@ -1,5 +1,5 @@
-/* Texts that are kept as their difference from another alert's: whatever the two are like, what was
- * put in comes out, as texts and as JSON. */
+/* Tests storing an alert's labels, annotations and URL as a delta against another alert. However
+ * the two alerts differ, the values must round-trip, both as strings and as JSON. */
 #include "common/core/alerts/alert_text.h"
 
 #include "common/base/json/json.h"
@@ -22,7 +22,8 @@ static struct str random_text(struct rand *r, struct arena *a)
     return buf_take(&b, a);
 }
 
-/* Mostly as a template would have it: the same with a piece replaced. */
+/* Returns a random variation of s. Like the output of a template, it is usually s itself or s with
+ * one part replaced. */
 static struct str like(struct rand *r, struct str s, struct arena *a)
 {
     size_t from = (size_t)rand_below(r, s.n + 1), to = from + (size_t)rand_below(r, s.n - from + 1);

@@ -1,9 +1,12 @@
+/* Tests the alert table: merging updates, expiry, the size limit, shared storage and JSON
+ * output. */
 #include "common/core/alerts/alerts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>
 
-#define T INT64_C(1767225600000) /* the wall clock's origin here; cases count seconds from it */
+/* Base wall-clock time. The test cases give times in seconds after it. */
+#define T INT64_C(1767225600000)
 
 static const struct label label_a[] = {{STR_INIT("alertname"), STR_INIT("a")}};
 
@@ -76,7 +79,8 @@ static void statements_merge_when_they_overlap(void **state)
          10,
          70,
          ALERT_REFRESH},
-        /* The clock was 1000 s ahead when the firing was heard, and is right again. */
+        /* The clock was 1000 s ahead when the firing alert arrived, and has been corrected
+         * since. */
         {"an end is believed though a wrong clock had seen it before",
          {1000, 0, 240, false},
          {100, 0, 100, false},
@@ -126,7 +130,8 @@ static void it_ends_by_itself_on_the_monotonic_clock(void **state)
     alerts_free(t);
 }
 
-/* The clock was three hours behind. */
+/* The wall clock was three hours behind and is corrected. This affects explicit end times, but not
+ * timeouts. */
 static void a_clock_set_forward_brings_stated_ends_nearer(void **state)
 {
     (void)state;
@@ -176,7 +181,8 @@ static void the_table_is_bounded(void **state)
     assert_int_equal(alerts_put(t, &in, at(0), &a, &change), 0);
     assert_false(alerts_has_room(t, 1));
     assert_int_equal(alerts_put(t, &other, at(0), &a, &change), -ENOSPC);
-    assert_int_equal(alerts_put(t, &in, at(1), &a, &change), 0); /* known ones always fit */
+    /* Updates to existing alerts are accepted even if the table is full. */
+    assert_int_equal(alerts_put(t, &in, at(1), &a, &change), 0);
     assert_int_equal(alerts_stats(t).refused_full, 1);
     alerts_remove(t, a);
     assert_int_equal(alerts_stats(t).text_bytes, 0);
@@ -184,7 +190,7 @@ static void the_table_is_bounded(void **state)
     alerts_free(t);
 }
 
-/* Each has values of its own, whatever becomes of the others. */
+/* Alerts share storage, but each keeps its own values when other alerts are changed or removed. */
 static void alerts_of_one_rule_share_names_and_url(void **state)
 {
     static const struct label annotations[] = {{STR_INIT("summary"), STR_INIT("down")}};
@@ -211,7 +217,7 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     in.generator_url = STR("/moved");
     assert_int_equal(alerts_put(t, &in, at(1), &a[1], &change), 0);
     assert_str_eq(alert_generator_url(a[1], arena), "/moved");
-    alerts_remove(t, a[0]); /* and with it what it had in common with the copy */
+    alerts_remove(t, a[0]); /* The copy must not depend on the data that it shared with a[0]. */
     assert_str_eq(alert_label(a[1], STR("instance")), "2");
     assert_str_eq(alert_annotations(a[1], arena).v[0].value, "down");
     alerts_free(t);
@@ -248,7 +254,8 @@ static void it_lists_in_the_order_of_fingerprints(void **state)
     alerts_free(t);
 }
 
-/* Texts without escapes are copied, others written one by one: the same JSON. */
+/* Strings that need no escaping are copied in bulk, and other strings are encoded one by one. Both
+ * paths must produce the same JSON. */
 static void texts_become_json(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* Labels are filed once somebody asks by them, in slices, while alerts come and go. */
+/* Tests that a label name is indexed on its first lookup, in incremental steps, while alerts are
+ * added and removed. */
 #include "common/core/alerts/indexed_labels.h"
 
 #include "common/base/rand.h"
@@ -9,7 +10,7 @@
 
 struct world {
     struct alerts *table;
-    struct alert *v[ALERTS]; /* NULL: it is not there */
+    struct alert *v[ALERTS]; /* NULL if the alert is not in the table. */
     struct rand rand;
 };
 

@@ -1,3 +1,4 @@
+/* Tests parsing, validating and writing silences in the JSON format of the Alertmanager API. */
 #include "common/core/api/api_silences.h"
 #include "tests/lib/test.h"
 

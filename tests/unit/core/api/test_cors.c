@@ -1,4 +1,4 @@
-/* Which pages of other sites may change something. */
+/* Tests which requests are rejected because a browser sent them from another origin. */
 #include "common/core/api/cors.h"
 #include "tests/lib/test.h"
 
@@ -8,10 +8,10 @@ static void only_own_pages_may_change_something(void **state)
         const char *method, *origin, *host, *external;
         bool refused;
     } cases[] = {
-        {"POST", "", "am:9093", "", false}, /* no browser */
+        {"POST", "", "am:9093", "", false}, /* The client is not a browser. */
         {"POST", "http://am:9093", "am:9093", "", false},
         {"POST", "http://AM:9093", "am:9093", "", false},
-        {"POST", "https://am", "am", "", false}, /* a proxy ends TLS */
+        {"POST", "https://am", "am", "", false}, /* A proxy terminates TLS. */
         {"POST", "https://am", "am:443", "", false},
         {"POST", "http://am", "am:80", "", false},
         {"POST", "https://am.example.org", "10.0.0.1:9093", "https://am.example.org/alerts", false},

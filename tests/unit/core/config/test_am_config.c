@@ -1,3 +1,5 @@
+/* Tests parsing an Alertmanager configuration file: inhibition rules, time intervals, route labels
+ * and templates. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -85,7 +87,8 @@ static void routes_find_their_intervals_of_both_lists(void **state)
     assert_str_eq(r->intervals.mute[1]->name, "new");
     assert_int_equal(r->intervals.active_n, 1);
     assert_ptr_equal(r->intervals.active[0], r->intervals.mute[1]);
-    assert_int_equal(r->children[0]->intervals.mute_n, 0); /* not inherited */
+    /* Child routes do not inherit time intervals. */
+    assert_int_equal(r->children[0]->intervals.mute_n, 0);
     assert_int_equal(c->root->intervals.active_n, 0);
     am_config_free(c);
 }

@@ -1,3 +1,4 @@
+/* Tests the lint warnings for configurations that are valid but probably wrong. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -75,7 +76,7 @@ static void labels_that_both_sides_can_lack(void **state)
         {"x=y", "job!=y", true},
         {"x=y", "'job!~\".*\"'", false},
         {"x=y", "'job=\"\"'", true},
-        {"x=y", "instance=y", false}, /* they are of one instance */
+        {"x=y", "instance=y", false}, /* The target always has another label from the equal list. */
         {"x=y", "alertname=y", false},
     };
 
@@ -151,7 +152,8 @@ static void siblings_with_equal_keys(void **state)
                                   "  - {match: {c: d}, matchers: [a=b]}\n"),
                         "6: it has the same matchers and receiver as the route on line 5, so that "
                         "their groups have the same keys\n");
-    /* One alert to two receivers: the usual way. */
+    /* Equal matchers with different receivers are the usual way to send an alert to two receivers,
+     * so there is no warning. */
     assert_string_equal(lint("receivers: [{name: a}, {name: b}, {name: c}]\n"
                              "route:\n"
                              "  receiver: a\n"
@@ -161,7 +163,8 @@ static void siblings_with_equal_keys(void **state)
                         "");
 }
 
-/* Of an entry of the receiver a; "" when nothing is said. */
+/* Returns the lint warnings for a receiver "a" with the given integration, or "" if there are
+ * none. */
 static const char *lint_entry(const char *kind, const char *entry)
 {
     return lint(arena_fmt(arena,
@@ -175,7 +178,8 @@ static const char *lint_entry(const char *kind, const char *entry)
 static void webhooks_to_who_reads_none(void **state)
 {
     static const struct {
-        const char *entry, *said; /* NULL: nothing */
+        /* The expected warning, in which * stands for any text. NULL if no warning is expected. */
+        const char *entry, *said;
     } cases[] = {
         {"{url: 'https://discord.com/api/webhooks/1/x'}", "discord.com* use discord_configs"},
         {"{url: 'https://hooks.slack.com/services/T/B/x'}", "hooks.slack.com* use slack_configs"},
@@ -309,10 +313,10 @@ static void routes_that_were_active_in_years_past(void **state)
                                     "always muted\n");
     assert_string_equal(
         lint_with(text, (struct lint_options){.wall_ms = NOW_MS - 353 * MS_PER_DAY}),
-        ""); /* somewhere it is still 2025 */
+        ""); /* It is still 2025 in some time zones. */
 }
 
-/* Would take hours if each were compared with each. */
+/* This test would take hours if the linter compared every pair of sibling routes. */
 static void thousands_of_siblings_are_looked_at(void **state)
 {
     (void)state;
@@ -346,7 +350,7 @@ static int teardown(void **state)
 static void names_that_no_label_has(void **state)
 {
     static const struct {
-        const char *names, *meant; /* NULL: it is not clear */
+        const char *names, *meant; /* meant is the suggested list, or NULL if there is none. */
     } cases[] = {
         {"a, b", "a, b"}, {"alertname cluster", "alertname, cluster"},
         {"a|b", "a, b"},  {"alertname ", "alertname"},

@@ -1,3 +1,5 @@
+/* Tests the check that finds errors in a configuration's templates by rendering them with sample
+ * alerts. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -7,7 +9,8 @@
 static struct arena *arena;
 static size_t texts_max;
 
-/* Of a configuration, with what a template file says. */
+/* Returns the template errors in the configuration `text`. `file` is the content of a template file
+ * that is loaded with it. */
 static const char *faults_with(const char *file, const char *text)
 {
     const struct template_file files = {.name = STR("own.tmpl"), .text = str_from(file)};
@@ -50,7 +53,7 @@ static const char *faults(const char *text)
     return faults_with("", text);
 }
 
-/* Every text that a kind of receiver has by itself works. */
+/* The default templates of every integration type render without errors. */
 static void the_defaults_are_fine(void **state)
 {
     (void)state;
@@ -119,7 +122,7 @@ static void what_fails_for_some_alerts_is_found(void **state)
                            "0\n");
 }
 
-/* Nobody knows here what they will say. */
+/* Label values are unknown at check time, so errors that depend on a value are not reported. */
 static void labels_may_say_what_a_function_wants(void **state)
 {
     static const char *const fine[] = {
@@ -177,7 +180,8 @@ static void labels_of_routes_are_tried(void **state)
         "6: the route's label x: template: :1:3: " NO_FIELD);
 }
 
-/* One text of many receivers is run once, but told of at each. */
+/* A template that many receivers share is rendered once, but its error is reported for each
+ * receiver. */
 static void many_receivers_take_no_time(void **state)
 {
     struct buf b;

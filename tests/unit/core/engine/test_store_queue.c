@@ -1,3 +1,4 @@
+/* Tests the accounting of transactions that are waiting to be written to the database. */
 #include "common/core/engine/store_queue.h"
 #include "tests/lib/test.h"
 
@@ -8,7 +9,7 @@ static void success_speaks_for_all_before_it(void **state)
     (void)state;
     for (uint64_t txn = 1; txn <= 10; txn++)
         store_queue_put(&q, txn, 100);
-    store_queue_stored(&q, 4, STORE_UNKNOWN); /* they wait on */
+    store_queue_stored(&q, 4, STORE_UNKNOWN); /* The transactions stay pending. */
     assert_int_equal(q.bytes, 1000);
     store_queue_stored(&q, 4, STORE_OK);
     assert_int_equal(q.bytes, 600);
@@ -29,14 +30,14 @@ static void a_refusal_speaks_for_itself(void **state)
     store_queue_put(&q, 3, 40);
     store_queue_stored(&q, 2, STORE_FULL);
     store_queue_stored(&q, 2, STORE_FULL);
-    store_queue_stored(&q, 7, STORE_FULL); /* nobody knows it */
+    store_queue_stored(&q, 7, STORE_FULL); /* An unknown transaction is ignored. */
     assert_int_equal(q.bytes, 50);
     store_queue_stored(&q, 3, STORE_OK);
     assert_int_equal(q.bytes, 0);
     store_queue_clear(&q);
 }
 
-/* What is done with takes no memory. */
+/* Completed transactions use no memory. */
 static void it_stays_small(void **state)
 {
     struct store_queue q = {0};

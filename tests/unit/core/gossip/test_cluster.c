@@ -1,4 +1,5 @@
-/* What must hold in a cluster of many nodes, over a network that delays, loses and cuts. */
+/* Tests gossip in clusters of many nodes, over a simulated network with delays, packet loss and
+ * partitions. */
 #include "tests/lib/gossip_net.h"
 #include "tests/lib/test.h"
 
@@ -29,8 +30,9 @@ static void test_all_see_all_alive_and_stay_so(void **state)
     }
 }
 
-/* Someone probes it within a round, fails for an interval, and then the suspicion runs: its least
- * time once two others agree, which takes a few probes; alone its greatest. */
+/* Detection takes up to one probe round, one probe interval and the suspicion timeout. That timeout
+ * falls from its maximum to its minimum once two other nodes confirm the suspicion, which takes a
+ * few more probes. */
 static void test_a_killed_node_is_declared_dead_in_time(void **state)
 {
     static const struct {
@@ -54,7 +56,8 @@ static void test_a_killed_node_is_declared_dead_in_time(void **state)
             worst = max_i64(worst, net->now.mono_ms - killed);
             assert_int_equal(net->false_deaths, 0);
             assert_int_equal(net->deaths, cases[i].n - 1);
-            assert_true(net->first_death_ms - killed >= 4000); /* nobody is hasty */
+            /* No node declares the death before the minimum suspicion timeout. */
+            assert_true(net->first_death_ms - killed >= 4000);
             gossip_net_free(net);
         }
         print_message("%d nodes: a dead one is dead to all after at most %d ms\n", cases[i].n,
@@ -70,7 +73,8 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Kills the last ones of three at some moment; when has each survivor seen all of it? */
+/* Kills the last `killed` nodes of a three-node cluster at a random time. Returns how long it takes
+ * until every survivor has detected all deaths. */
 static int64_t seen_in_ms(uint64_t seed, int killed)
 {
     struct gossip_net *net = gossip_net_new(seed, 3, NULL, false);
@@ -88,14 +92,17 @@ static int64_t seen_in_ms(uint64_t seed, int killed)
     return took;
 }
 
-/* A round of probes, a failed one and the suspicion, whatever the moment: a notification waits no
- * longer for those who are gone. With two dead nobody helps, so that probes take longer. */
+/* Whenever a node dies, detection takes at most one probe round, one failed probe and the suspicion
+ * timeout. This limits how long a notification waits for a dead peer. With two dead nodes, no peer
+ * helps with indirect probes, so probing takes longer. */
 static void test_deaths_among_three_are_seen_in_bounded_time(void **state)
 {
     static const struct {
         int killed;
         int64_t within_ms;
-    } cases[] = {{1, 6750 + 200}, {2, 7500}}; /* and the news of it */
+    } cases[] = {
+        {1, 6750 + 200},
+        {2, 7500}}; /* The extra 200 ms are for gossiping the death to the other survivor. */
     static int64_t ms[400];
 
     (void)state;
@@ -143,7 +150,7 @@ static void test_whoever_was_paused_long_accuses_nobody_and_comes_back(void **st
         assert_int_equal(net->deaths, 5);
         net->v[2].paused = false;
         gossip_net_run(net, 1500);
-        gossip_net_join(net, 2, 0); /* as reconnecting does */
+        gossip_net_join(net, 2, 0); /* Rejoin, as automatic reconnection would. */
         gossip_net_run(net, 10000);
         assert_int_equal(gossip_net_strangers(net), 0);
         assert_int_equal(net->deaths, 5);
@@ -157,8 +164,8 @@ static void split(struct gossip_net *net, int first)
         net->v[i].side = i >= first;
 }
 
-/* Nodes that are dead to each other have nothing to say by themselves: who uses gossip tries those
- * that have gone again, and one success is enough for all. */
+/* Nodes that consider each other dead do not exchange messages on their own, so the caller must
+ * retry lost peers. One successful join reconnects the whole cluster. */
 static void test_a_partition_heals_by_one_join(void **state)
 {
     (void)state;
@@ -170,7 +177,8 @@ static void test_a_partition_heals_by_one_join(void **state)
         gossip_net_run(net, 28000);
         assert_int_equal(net->false_deaths, 0);
         assert_true(net->deaths > 0);
-        assert_int_equal(gossip_net_strangers(net), 0); /* within a side */
+        /* This only counts pairs on the same side of the partition. */
+        assert_int_equal(gossip_net_strangers(net), 0);
         split(net, 10);
         assert_true(gossip_net_strangers(net) > 0);
         gossip_net_join(net, 1, 6);
@@ -192,13 +200,13 @@ static void test_one_join_heals_even_when_all_is_forgotten(void **state)
         for (int i = 5; i < 10; i++) {
             assert_false(gossip_net_sees(net, 0, i, GOSSIP_ALIVE));
             assert_true(gossip_find(net->v[0].g, str_from(gossip_net_name(i))) ==
-                        NULL); /* reaped */
+                        NULL); /* The dead node has been removed. */
         }
         split(net, 10);
         gossip_net_join(net, 7, 2);
         gossip_net_run(net, 15000);
         for (int k = 0; k < 9 && gossip_net_strangers(net) > 0;
-             k++) /* news may miss one; exchanges do not */
+             k++) /* Gossip may miss a node, but state exchanges reach it. */
             gossip_net_run(net, 15000);
         assert_int_equal(gossip_net_strangers(net), 0);
         gossip_net_free(net);
@@ -245,8 +253,9 @@ static void test_lost_datagrams_kill_nobody(void **state)
     }
 }
 
-/* What 0 sends to 1 is lost: no connection between them either. Others keep them alive to each
- * other, and the state of 0 comes to 1 by way of them long before the next regular exchange. */
+/* Packets from node 0 to node 1 are lost, and the two cannot connect to each other. Indirect probes
+ * keep both alive, and node 0's state reaches node 1 through the third node long before the next
+ * regular exchange. */
 static void test_a_cut_in_one_direction_delays_states_by_seconds(void **state)
 {
     (void)state;
@@ -259,7 +268,7 @@ static void test_a_cut_in_one_direction_delays_states_by_seconds(void **state)
         gossip_net_run(net, 10000);
         for (int k = 0; k < 3; k++) {
             net->v[0].state |= news = UINT64_C(256) << k;
-            net->v[2].state |= news; /* which it has heard of 0 */
+            net->v[2].state |= news; /* Node 2 has received the update from node 0. */
             gossip_net_run(net, 10000);
             assert_true((net->v[1].state & news) != 0);
         }
@@ -352,7 +361,8 @@ static void test_broadcasts_of_any_size_reach_all(void **state)
             assert_true(net->v[i].knows_message[2] || i == 0);
             assert_true(net->v[i].knows_message[4] || i == 2);
         }
-        /* Small ones are told a few times, to whoever comes; users pass on what is new to them. */
+        /* Small messages are only sent a few times to random peers. Reaching all nodes relies on
+         * the application to forward new messages. */
         assert_true(net->v[1].knows_message[1] || net->v[2].knows_message[1]);
         assert_true(net->v[0].knows_message[3] || net->v[1].knows_message[3]);
         gossip_net_free(net);
@@ -370,8 +380,9 @@ static void test_states_are_exchanged_by_all(void **state)
     gossip_net_free(net);
 }
 
-/* The judges of gossip_net can see: a cluster with timers shorter than the network's delays accuses
- * and buries the living, and one that is cut without being told so has strangers. */
+/* Verifies that the checks in gossip_net detect a broken cluster. With timeouts shorter than the
+ * network latency, live nodes are suspected and declared dead. After a partition that the checks do
+ * not know about, some live nodes do not see each other. */
 static void test_the_judges_see_a_cluster_that_is_wrong(void **state)
 {
     static const struct gossip_timing impatient = {.probe_interval_ms = 30,

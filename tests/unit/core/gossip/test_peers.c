@@ -1,4 +1,4 @@
-/* Whom to join, and when the cluster has settled. */
+/* Tests peer discovery: which addresses a node joins, and when the cluster counts as settled. */
 #include "tests/lib/gossip_solo.h"
 
 #include "common/core/gossip/gossip_metrics.h"
@@ -12,7 +12,8 @@ static size_t joins(const struct solo *s)
     return n;
 }
 
-/* Tells what came out to peers, as whoever uses both does. */
+/* Forwards the pending gossip events to discovery, as the cluster driver does, and clears the
+ * output. */
 static void send(struct discovery *p, struct solo *s)
 {
     for (size_t i = 0; i < s->out.events_n; i++)
@@ -39,9 +40,9 @@ static void test_configured_peers_are_joined_until_they_are_peers(void **state)
     assert_true(discovery_tick(p, s->now, s->g, &s->out));
     assert_false(discovery_tick(p, s->now, s->g, &s->out));
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 2); /* not ourselves */
+    assert_int_equal(joins(s), 2); /* The node skips its own address. */
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 2); /* both are under way */
+    assert_int_equal(joins(s), 2); /* Joins in progress are not repeated. */
     fail_all_joins(p, s);
     assert_int_equal(discovery_stats(p).refreshes_failed, 2);
     assert_int_equal(discovery_stats(p).failed, 2);
@@ -50,11 +51,12 @@ static void test_configured_peers_are_joined_until_they_are_peers(void **state)
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 15000;
     assert_true(discovery_tick(p, s->now, s->g, &s->out));
-    assert_int_equal(joins(s), 1); /* the reconnection that is due */
+    assert_int_equal(joins(s), 1); /* A reconnection attempt is due. */
     fail_all_joins(p, s);
     assert_int_equal(discovery_stats(p).reconnections_failed, 1);
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 2); /* the peer, too, for nobody has told us what there is */
+    /* The known peer is joined too, because no state exchange has succeeded yet. */
+    assert_int_equal(joins(s), 2);
     discovery_event(p, s->now, &(struct gossip_event){.kind = GOSSIP_JOIN_OK, .address = v[1]});
     fail_all_joins(p, s);
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
@@ -73,7 +75,7 @@ static void test_whoever_has_gone_is_tried_until_it_is_back_or_given_up(void **s
     (void)state;
     with_peers(s, 3);
     hear(s, WIRE_DEAD, STR("n2"), 1, "n4");
-    hear(s, WIRE_DEAD, STR("n3"), 1, "n3"); /* left on purpose: tried, too */
+    hear(s, WIRE_DEAD, STR("n3"), 1, "n3"); /* A peer that left gracefully is also retried. */
     send(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
     for (int i = 1; i <= 6; i++) {
@@ -159,7 +161,7 @@ static void test_the_list_is_bounded(void **state)
 static void test_settled_means_the_same_number_for_a_while(void **state)
 {
     static const struct {
-        int64_t joins_until_ms; /* one more every second until then */
+        int64_t joins_until_ms; /* A new peer joins every second until this time. */
         int64_t ready_ms;
     } cases[] = {{0, 10000}, {5000, 14000}, {200000, 60000}};
     (void)state;
@@ -181,12 +183,12 @@ static void test_settled_means_the_same_number_for_a_while(void **state)
     }
 }
 
-/* An Alertmanager is none of those that are expected. */
+/* Alertmanager peers do not count toward the expected number of nodes. */
 static void test_settled_means_that_those_expected_are_there(void **state)
 {
     static const struct {
         size_t expected;
-        int64_t joins_ms; /* our second peer; -1: never */
+        int64_t joins_ms; /* When the second tocsin node joins, or -1 for never. */
         int64_t ready_ms;
     } cases[] = {{0, -1, 10000},    {1, -1, 10000},   {2, -1, 60000},
                  {2, 20000, 28000}, {2, 1000, 10000}, {3, 1000, 60000}};
@@ -211,7 +213,8 @@ static void test_settled_means_that_those_expected_are_there(void **state)
     }
 }
 
-/* Names that are found late and peers that are slow to answer may know what was told meanwhile. */
+/* Settling waits for slow name resolution and slow peers, because those peers may know which
+ * notifications have been sent in the meantime. */
 static void test_settled_means_that_configured_peers_were_asked(void **state)
 {
     static const struct {
@@ -227,7 +230,7 @@ static void test_settled_means_that_configured_peers_were_asked(void **state)
         struct discovery *p = discovery_new((struct discovery_options){.asks = true}, s->now);
         struct gossip_address v[] = {address_of(1), address_of(2)};
 
-        if (cases[i].ok) /* who answers is a peer by then */
+        if (cases[i].ok) /* A node that responds is already a peer by then. */
             hear_alive(s, 2, 1);
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
             s->now.mono_ms = T0 + t;
@@ -247,18 +250,19 @@ static void test_settled_means_that_configured_peers_were_asked(void **state)
     }
 }
 
-/* A name server may start when we do, and a host's own name mean another address than is
- * advertised. */
+/* Settling is delayed if no other node is found, because the DNS server may still be starting. A
+ * join may also reach only the local node, because the host's name can resolve to an address other
+ * than the advertised one. */
 static void test_settled_means_that_another_was_looked_for(void **state)
 {
     static const struct {
-        uint8_t found; /* last byte of the address; 0: none */
+        uint8_t found; /* Last byte of the resolved address, or 0 if none. */
         int64_t found_ms;
         enum gossip_event_kind answer;
         int64_t ready_ms;
     } cases[] = {{0, 0, GOSSIP_JOIN_FAILED, 16000},
-                 {1, 0, GOSSIP_JOIN_FAILED, 16000}, /* our own: not even tried */
-                 {99, 0, GOSSIP_JOIN_OK, 16000},    /* with nobody there but us */
+                 {1, 0, GOSSIP_JOIN_FAILED, 16000}, /* The node's own address is not tried. */
+                 {99, 0, GOSSIP_JOIN_OK, 16000},    /* The join reaches only the local node. */
                  {2, 0, GOSSIP_JOIN_FAILED, 10000},
                  {2, 12000, GOSSIP_JOIN_FAILED, 12000}};
 
@@ -287,8 +291,9 @@ static void test_settled_means_that_another_was_looked_for(void **state)
     }
 }
 
-/* Who was there under our name may not have been missed yet; another machine that has it will never
- * be. */
+/* Settling is delayed while peers have this node's name at another address, because they may not
+ * yet have noticed that the previous instance is gone. The delay is limited, because another live
+ * machine may have the same name. */
 static void test_settled_means_that_we_are_heard(void **state)
 {
     static const struct {
@@ -332,7 +337,8 @@ static void test_who_is_alone_settles_after_a_standstill_only(void **state)
 
     (void)state;
     assert_true(discovery_ready(p));
-    discovery_event(p, s->now, &stood_still); /* others had joined it */
+    /* A pause is only reported if other nodes have joined. */
+    discovery_event(p, s->now, &stood_still);
     for (int64_t t = 0; t <= 10000; t += 500) {
         assert_false(discovery_ready(p));
         s->now.mono_ms = T0 + t;
@@ -357,7 +363,7 @@ static void test_after_a_standstill_it_settles_again(void **state)
             (void)discovery_tick(p, s->now, s->g, &s->out);
         }
         assert_true(discovery_ready(p));
-        discovery_expect(p, 3); /* who are not there: it does not matter now */
+        discovery_expect(p, 3); /* Missing expected nodes do not delay settling after a pause. */
         discovery_event(p, s->now, &stood_still);
         assert_int_equal(discovery_ready(p), !waits);
         for (int64_t t = 0; t <= 10000; t += 500) {

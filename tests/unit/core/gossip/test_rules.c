@@ -1,4 +1,5 @@
-/* The rules one by one: who is alive, suspect, dead or gone, and how that is found out. */
+/* Tests the membership rules on a single node: when a peer is alive, suspected, dead or has left,
+ * and how probes detect this. */
 #include "tests/lib/gossip_solo.h"
 
 #include "common/core/gossip/timing.h"
@@ -24,12 +25,14 @@ static void test_formulas_agree_with_memberlist(void **state)
         assert_int_equal(timing_push_pull_ms(60000, cases[i].n), cases[i].push_pull_ms);
     }
     assert_int_equal(timing_suspicion_ms(0, 2, 4000, 24000), 24000);
-    assert_int_equal(timing_suspicion_ms(1, 2, 4000, 24000), 11381); /* 24000 - 20000 ln2/ln3 */
+    /* 24000 - 20000 * ln(2) / ln(3) */
+    assert_int_equal(timing_suspicion_ms(1, 2, 4000, 24000), 11381);
     assert_int_equal(timing_suspicion_ms(2, 2, 4000, 24000), 4000);
     assert_int_equal(timing_suspicion_ms(0, 0, 4000, 24000), 4000);
 }
 
-/* memberlist's limit leaves somebody out in one of ten messages among eight nodes. */
+/* Application messages have a higher transmit limit, because with memberlist's limit one message in
+ * ten misses a node in an eight-node cluster. */
 static void test_what_users_send_is_sent_often_enough_for_all(void **state)
 {
     static const struct {
@@ -44,17 +47,17 @@ static void test_what_users_send_is_sent_often_enough_for_all(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_int_equal(timing_send_limit(cases[i].mult, cases[i].n, 3), cases[i].limit);
-    assert_int_equal(timing_send_limit(3, 7, 6), 3); /* all are told at once */
+    assert_int_equal(timing_send_limit(3, 7, 6), 3); /* A single gossip round reaches all peers. */
 }
 
-/* ---- alive ---- */
+/* ---- alive messages ---- */
 
 static void test_alive_is_news_by_its_incarnation(void **state)
 {
     struct solo *s = solo();
 
     (void)state;
-    hear_alive(s, 2, 0); /* never said by the living */
+    hear_alive(s, 2, 0); /* A live node never uses incarnation 0. */
     assert_null(gossip_find(s->g, STR("n2")));
     hear_alive(s, 2, 1);
     assert_int_equal(events(s, GOSSIP_JOINED), 1);
@@ -97,7 +100,8 @@ static void test_impossible_nodes_are_refused(void **state)
     assert_int_equal(gossip_present(s->g), 1);
     hear_alive_at(s, (struct str){.p = longest, .n = 255}, 1, address_of(2), STR_EMPTY);
     assert_int_equal(gossip_present(s->g), 2);
-    assert_int_equal(events(s, GOSSIP_REFUSED), 1); /* told once, counted always */
+    /* Every rejection is counted, but only the first one causes an event. */
+    assert_int_equal(events(s, GOSSIP_REFUSED), 1);
     done(s);
 }
 
@@ -152,7 +156,8 @@ static void test_a_name_belongs_to_its_first_address_until_it_has_gone(void **st
     (void)state;
     with_peers(s, 3);
     memcpy(mapped.bytes, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x0a\0\0\x02", 16);
-    hear_alive_at(s, STR("n2"), 5, mapped, STR_EMPTY); /* the same in other clothes */
+    /* The same address in IPv4-mapped IPv6 form. */
+    hear_alive_at(s, STR("n2"), 5, mapped, STR_EMPTY);
     assert_int_equal(events(s, GOSSIP_CONFLICT), 0);
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 5);
     assert_int_equal(gossip_find(s->g, STR("n2"))->address.n, 4);
@@ -160,14 +165,18 @@ static void test_a_name_belongs_to_its_first_address_until_it_has_gone(void **st
     assert_int_equal(events(s, GOSSIP_CONFLICT), 1);
     assert_true(gossip_address_eq(&s->out.events[0].address, &other));
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 5);
-    hear_alive_at(s, STR("me"), 50, other, STR_EMPTY); /* ours, too */
+    /* A conflict over the local node's name is detected too. */
+    hear_alive_at(s, STR("me"), 50, other, STR_EMPTY);
     assert_int_equal(events(s, GOSSIP_CONFLICT), 2);
     assert_true(s->out.events[1].peer.self);
     assert_int_equal(gossip_self(s->g)->incarnation, 1);
-    hear(s, WIRE_SUSPECT, STR("n2"), 5, "n3"); /* may refute yet */
+    /* A suspected peer keeps its name because it may still refute. */
+    hear(s, WIRE_SUSPECT, STR("n2"), 5, "n3");
     hear_alive_at(s, STR("n2"), 50, other, STR_EMPTY);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-    for (int i = 2; i <= 3; i++) { /* dead, or left: whatever the incarnation */
+    for (int i = 2; i <= 3; i++) {
+        /* Once a peer is dead or has left, another address can use its name with any
+         * incarnation. */
         struct str name = arena_fmt(s->arena, "n%d", i);
 
         other.port++;
@@ -188,15 +197,15 @@ static void test_a_name_belongs_to_its_first_address_until_it_has_gone(void **st
 static void test_confirmations_shorten_a_suspicion(void **state)
 {
     static const struct {
-        int peers; /* besides ourselves */
+        int peers; /* Not counting the local node. */
         const char *accusers[4];
         int64_t dead_after_ms;
     } cases[] = {
         {4, {"a"}, 24000},
-        {4, {"a", "a", "a"}, 24000}, /* the same voice */
+        {4, {"a", "a", "a"}, 24000}, /* Repeats from the same accuser do not count. */
         {4, {"a", "b"}, 11381},
         {4, {"a", "b", "c"}, 4000},
-        {2, {"a"}, 4000}, /* three nodes: nobody could confirm */
+        {2, {"a"}, 4000}, /* With three nodes, no confirmations are expected. */
         {31, {"a", "b", "c"}, 6020},
     };
     (void)state;
@@ -223,7 +232,7 @@ static void test_a_suspect_refutes_by_a_higher_incarnation_only(void **state)
 
     (void)state;
     with_peers(s, 4);
-    hear(s, WIRE_SUSPECT, STR("n2"), 0, "a"); /* before its present incarnation */
+    hear(s, WIRE_SUSPECT, STR("n2"), 0, "a"); /* The incarnation is outdated. */
     hear(s, WIRE_SUSPECT, STR("stranger"), 1, "a");
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     hear(s, WIRE_SUSPECT, STR("n2"), 3, "a");
@@ -233,7 +242,7 @@ static void test_a_suspect_refutes_by_a_higher_incarnation_only(void **state)
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_int_equal(events(s, GOSSIP_REFUTED), 1);
     run_answering(s, T0 + 60000);
-    assert_int_equal(state_of(s, 2), GOSSIP_ALIVE); /* the old timer is gone */
+    assert_int_equal(state_of(s, 2), GOSSIP_ALIVE); /* The suspicion timer has been canceled. */
     done(s);
 }
 
@@ -250,7 +259,7 @@ static void test_dead_and_left_differ_by_who_says_so(void **state)
     hear(s, WIRE_DEAD, STR("n3"), 1, "n3");
     assert_int_equal(state_of(s, 3), GOSSIP_LEFT);
     assert_int_equal(events(s, GOSSIP_GONE), 2);
-    hear(s, WIRE_DEAD, STR("n2"), 9, "n2"); /* already dead: no news */
+    hear(s, WIRE_DEAD, STR("n2"), 9, "n2"); /* Ignored, because the peer is already dead. */
     hear(s, WIRE_SUSPECT, STR("n2"), 9, "n4");
     assert_int_equal(state_of(s, 2), GOSSIP_DEAD);
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 1);
@@ -275,7 +284,8 @@ static void test_accusations_of_ourselves_are_outbid(void **state)
     assert_int_equal(gossip_self(s->g)->incarnation, 2);
     hear(s, WIRE_DEAD, STR("me"), 10, "n2");
     assert_int_equal(gossip_self(s->g)->incarnation, 11);
-    hear_alive_at(s, STR("me"), 11, o.address, STR(GOSSIP_OURS)); /* our own words come back */
+    /* An echo of the node's own alive message needs no refutation. */
+    hear_alive_at(s, STR("me"), 11, o.address, STR(GOSSIP_OURS));
     assert_int_equal(gossip_self(s->g)->incarnation, 11);
     hear_alive_at(s, STR("me"), 11, o.address, STR("others"));
     assert_int_equal(gossip_self(s->g)->incarnation, 12);
@@ -284,7 +294,8 @@ static void test_accusations_of_ourselves_are_outbid(void **state)
     assert_int_equal(events(s, GOSSIP_ACCUSED), 3);
     forget(s);
     run_to(s, T0 + 1000);
-    assert_int_equal(sent(s, WIRE_ALIVE, 0, NULL).type, WIRE_ALIVE); /* and it is said */
+    /* The refutation is gossiped. */
+    assert_int_equal(sent(s, WIRE_ALIVE, 0, NULL).type, WIRE_ALIVE);
     done(s);
 }
 
@@ -310,8 +321,9 @@ static void test_incarnations_far_ahead_are_ignored(void **state)
     done(s);
 }
 
-/* By whoever has not heard the accusation, or knows nothing of the accused; and the accused can do
- * it again after a restart. */
+/* The refutation of the highest accepted incarnation must be accepted even by a node that missed
+ * the accusation or does not know the accused. The accused must also be able to refute again after
+ * a restart. */
 static void test_the_utmost_accusation_can_be_refuted(void **state)
 {
     const uint32_t utmost = 1 + (UINT32_C(1) << 20);
@@ -332,7 +344,8 @@ static void test_the_utmost_accusation_can_be_refuted(void **state)
 
 /* ---- probes ---- */
 
-/* The next probe: its time, and what was sent. */
+/* Advances the clock to the next probe and returns its ping. Stores the destination in *to, unless
+ * `to` is NULL. */
 static struct wire_message next_probe(struct solo *s, struct gossip_address *to)
 {
     struct wire_message m;
@@ -361,7 +374,7 @@ static void test_an_answered_probe_is_the_end_of_it(void **state)
         assert_str_eq(ping.ping.source_node, "me");
         assert_int_equal(ping.ping.source_port, 9094);
         ack.ack.seq = ping.ping.seq;
-        hear_packet(s, 99, &ack); /* by its number, from wherever */
+        hear_packet(s, 99, &ack); /* An ack is matched by sequence number, not by sender. */
         assert_true(gossip_next_ms(s->g) > s->now.mono_ms);
     }
     assert_int_equal(gossip_stats(s->g).indirect_probes, 0);
@@ -404,11 +417,12 @@ static void test_without_an_ack_others_and_tcp_are_tried_then_it_is_suspected(vo
     run_to(s, began + 1000);
     assert_int_equal(events(s, GOSSIP_SUSPECTED), 1);
     assert_str_eq(s->out.events[0].text, "me");
-    assert_int_equal(s->out.ops[1].what, GOSSIP_CONN_DROP); /* the TCP ping is given up */
+    assert_int_equal(s->out.ops[1].what, GOSSIP_CONN_DROP); /* The TCP ping is abandoned. */
     done(s);
 }
 
-/* Its host has said that nobody listens: others may still know better, but not for long. */
+/* If the TCP connection is refused, nothing is listening on the target host. The probe then waits
+ * only briefly for an indirect ack. */
 static void test_a_refused_probe_ends_early(void **state)
 {
     (void)state;
@@ -478,7 +492,7 @@ static void test_poor_health_stretches_the_probe(void **state)
     run_to(s, began + 2999);
     assert_int_equal(events(s, GOSSIP_SUSPECTED), 0);
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 9, &ack); /* late, but in time */
+    hear_packet(s, 9, &ack); /* Late, but within the extended timeout. */
     assert_int_equal(gossip_health(s->g), 1);
     run_answering(s, began + 20000);
     assert_int_equal(gossip_health(s->g), 0);
@@ -533,7 +547,7 @@ static void test_a_suspect_is_sent_so_when_it_is_probed(void **state)
         if ((uint8_t)p.v[0].p[0] == WIRE_PING)
             break;
     }
-    assert_true(p.checked); /* we know to whom we speak */
+    assert_true(p.checked); /* The packet has a CRC, because the peer's version is known. */
     assert_int_equal(p.n, 2);
     assert_int_equal((uint8_t)p.v[1].p[0], WIRE_SUSPECT);
     done(s);
@@ -545,15 +559,17 @@ static void test_pings_are_answered_to_their_source_if_it_is_who_it_says(void **
         const char *node;
         uint8_t from, source;
         const char *source_node;
-        uint8_t answer_to; /* 0: none */
+        uint8_t answer_to; /* Destination of the ack, or 0 if none is sent. */
         bool piggyback;
     } cases[] = {
         {"me", 2, 2, "n2", 2, true},
         {"", 2, 2, "n2", 2, true},
         {"other", 2, 2, "n2", 0, false},
-        {"me", 40, 2, "n2", 2, true},    /* a peer's address, through some relay */
-        {"me", 40, 3, "new", 3, true},   /* the same, under another name */
-        {"me", 40, 66, "n2", 40, false}, /* a stranger as source: it would be a victim */
+        {"me", 40, 2, "n2", 2, true},  /* A peer's ping arrives through a relay. */
+        {"me", 40, 3, "new", 3, true}, /* Relayed from a peer's address with a new name. */
+        /* The ack does not go to an unknown source address, which could be the victim of a
+         * reflection attack. */
+        {"me", 40, 66, "n2", 40, false},
         {"me", 2, 0, "n2", 2, true},
         {"me", 40, 0, "", 40, false},
     };
@@ -616,20 +632,20 @@ static void test_we_probe_for_others_but_peers_only(void **state)
     hear_packet(s, 2, &ack);
     ping = sent(s, WIRE_ACK, 0, &to);
     assert_int_equal(ping.ack.seq, 900);
-    assert_null(ping.ack.payload.p); /* nil */
+    assert_null(ping.ack.payload.p); /* Encoded as nil. */
     assert_int_equal(to.bytes[3], 3);
 
     forget(s);
     ask_for(s, STR("n2"), 2, false);
-    ask_for(s, STR("n2"), 66, true);       /* another address */
-    ask_for(s, STR("stranger"), 66, true); /* nobody's */
+    ask_for(s, STR("n2"), 66, true);       /* A known peer at the wrong address. */
+    ask_for(s, STR("stranger"), 66, true); /* An unknown node. */
     assert_int_equal(gossip_stats(s->g).refused[GOSSIP_NOT_A_PEER], 2);
-    s->now.mono_ms += 400; /* within the time of our own probes */
+    s->now.mono_ms += 400; /* Stay within the local node's own probe interval. */
     done(s);
 }
 
-/* The asker waits for half a second more: a nack that came at its end would be late, and make the
- * asker doubt itself. */
+/* The requester of an indirect probe waits 500 ms, so the nack is sent after 400 ms. A nack sent at
+ * the deadline would arrive too late and worsen the requester's health score. */
 static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
 {
     struct solo *s = solo();
@@ -648,7 +664,7 @@ static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
     assert_int_equal(to.bytes[3], 3);
     forget(s);
     run_to(s, s->now.mono_ms + 99);
-    assert_int_equal(count_sent(s, WIRE_NACK), 0); /* once is enough */
+    assert_int_equal(count_sent(s, WIRE_NACK), 0); /* The nack is sent only once. */
     ack.ack.seq = ping.ping.seq;
     hear_packet(s, 2, &ack);
     assert_int_equal(sent(s, WIRE_ACK, 0, &to).ack.seq, 900);
@@ -660,7 +676,7 @@ static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
     run_to(s, s->now.mono_ms + 500);
     forget(s);
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 2, &ack); /* nobody waits for it any more */
+    hear_packet(s, 2, &ack); /* The request has timed out, so the ack is not relayed. */
     assert_int_equal(count_sent(s, WIRE_ACK), 0);
     done(s);
 }
@@ -675,10 +691,10 @@ static void test_a_standstill_is_not_held_against_others(void **state)
     hear(s, WIRE_SUSPECT, STR("n2"), 1, "n3");
     run_answering(s, T0 + 6000);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-    s->now.mono_ms = T0 + 60000; /* we were stopped */
+    s->now.mono_ms = T0 + 60000; /* The local process was paused. */
     gossip_tick(s->g, s->now, &s->out);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-    hear_alive(s, 2, 2); /* its refutation was waiting in the socket */
+    hear_alive(s, 2, 2); /* The peer's refutation was waiting in the socket buffer. */
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_int_equal(events(s, GOSSIP_GONE), 0);
     assert_true(gossip_health(s->g) > 0);
@@ -703,7 +719,8 @@ static void test_a_long_standstill_is_said_and_asks_for_news(void **state)
         s->now.mono_ms += cases[i].stopped_ms;
         gossip_tick(s->g, s->now, &s->out);
         assert_int_equal(events(s, GOSSIP_STOOD_STILL), cases[i].said);
-        assert_int_equal(s->out.ops_n > 0, cases[i].said); /* a connection to one of them */
+        /* The node connects to a peer to catch up. */
+        assert_int_equal(s->out.ops_n > 0, cases[i].said);
         done(s);
     }
 }

@@ -1,3 +1,4 @@
+/* Tests reading Alertmanager's snapshot files of silences and notification log entries. */
 #include "common/core/gossip/snapshot_import.h"
 #include "tests/lib/test.h"
 
@@ -23,7 +24,8 @@ static void add_entry(struct buf *b, const char *group_key)
     pb_close(b, opened);
 }
 
-/* What a walk meets: ids, "!" and the error for a bad one. */
+/* Imports all silences and returns one line per record, containing its ID, or "!" and the error if
+ * the record is invalid. */
 static const char *walk(struct str records, size_t base)
 {
     struct import im = {.records = records, .base = base};
@@ -54,8 +56,8 @@ static void a_bad_record_does_not_touch_its_neighbours(void **state)
     buf_init(&b, 0);
     assert_string_equal(walk(buf_str(&b), 0), "");
     add_silence(&b, "one");
-    buf_add_str(&b, STR("\x03\x0a\x01\x0a")); /* a silence that ends within a field */
-    buf_add_char(&b, '\0');                   /* and a record with nothing in it */
+    buf_add_str(&b, STR("\x03\x0a\x01\x0a")); /* A silence that is truncated inside a field. */
+    buf_add_char(&b, '\0');                   /* An empty record. */
     add_silence(&b, "two");
 
     size_t first = b.n;
@@ -89,7 +91,7 @@ static void a_broken_length_ends_the_file(void **state)
                                   first)
                             .p);
     b.n = first;
-    buf_add_str(&b, STR("\x81\x80\x80\x02")); /* 4 MiB and one */
+    buf_add_str(&b, STR("\x81\x80\x80\x02")); /* A length of 4 MiB + 1. */
     assert_non_null(strstr(walk(buf_str(&b), 0), "a message longer than is taken"));
     buf_clear(&b);
 }
@@ -129,7 +131,7 @@ static void pieces_are_whole_records(void **state)
         add_silence(&b, "some id");
         ends[i] = b.n;
     }
-    assert_int_equal(import_piece(buf_str(&b), 1), ends[0]); /* at least one */
+    assert_int_equal(import_piece(buf_str(&b), 1), ends[0]); /* A chunk has at least one record. */
     assert_int_equal(import_piece(buf_str(&b), ends[3]), ends[3]);
     assert_int_equal(import_piece(buf_str(&b), ends[3] + 1), ends[3]);
     assert_int_equal(import_piece(buf_str(&b), MIB(1)), b.n);
@@ -140,7 +142,8 @@ static void pieces_are_whole_records(void **state)
         at += n;
         assert_int_equal(at, i < 3 ? ends[3 * i + 2] : b.n);
     }
-    buf_add_char(&b, '\x7f'); /* its end is missing: the reader is to tell */
+    /* A truncated record is included in the chunk, so that the reader reports the error. */
+    buf_add_char(&b, '\x7f');
     assert_int_equal(import_piece(str_sub(buf_str(&b), ends[8], b.n), MIB(1)), b.n - ends[8]);
     buf_clear(&b);
 }

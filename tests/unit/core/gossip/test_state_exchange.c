@@ -1,9 +1,10 @@
-/* What a node tells others: news, broadcasts, whole states; and joining and leaving. */
+/* Tests what a node sends to its peers: membership updates, broadcasts, full state exchanges, joins
+ * and leave messages. */
 #include "tests/lib/gossip_solo.h"
 
 #include "common/core/gossip/broadcasts.h"
 
-/* ---- by packets ---- */
+/* ---- gossip and broadcasts ---- */
 
 static void test_news_are_sent_as_often_as_the_limit_says(void **state)
 {
@@ -12,7 +13,7 @@ static void test_news_are_sent_as_often_as_the_limit_says(void **state)
 
     (void)state;
     with_peers(s, 2);
-    run_answering(s, T0 + 5000); /* all of this is said by now */
+    run_answering(s, T0 + 5000); /* Drain the initial broadcasts. */
     hear(s, WIRE_DEAD, STR("n2"), 1, "n2");
     run_to(s, T0 + 15000);
     n = count_sent(s, WIRE_DEAD);
@@ -42,7 +43,7 @@ static void test_the_dead_are_sent_for_a_while_the_left_are_not(void **state)
     }
     assert_true(reached[2] && reached[4]);
     assert_false(reached[3]);
-    run_answering(s, T0 + 38000); /* reaped at the end of a round */
+    run_answering(s, T0 + 38000); /* Dead peers are removed at the end of a probe round. */
     assert_null(gossip_find(s->g, STR("n2")));
     assert_null(gossip_find(s->g, STR("n3")));
     done(s);
@@ -64,7 +65,8 @@ static void test_broadcasts_for_ours_reach_ours_only(void **state)
     n = count_sent(s, WIRE_USER);
     assert_int_equal(n, 3);
     for (size_t i = 0; i < n; i++) {
-        assert_str_eq(sent(s, WIRE_USER, i, &to).user, "two"); /* which replaced the first */
+        /* The second message replaced the first, which has the same key. */
+        assert_str_eq(sent(s, WIRE_USER, i, &to).user, "two");
         assert_int_equal(to.bytes[3], 3);
     }
     done(s);
@@ -86,18 +88,19 @@ static void test_long_broadcasts_go_a_few_at_a_time_over_conns(void **state)
     assert_false(gossip_broadcast(s->g, s->now, GOSSIP_TO_ALL, STR_EMPTY, message, &s->out));
     assert_int_equal(gossip_stats(s->g).oversize_dropped, 1);
     assert_int_equal(gossip_stats(s->g).oversize_waiting, 2);
-    assert_int_equal(s->out.ops_n, 8); /* four, to both */
+    assert_int_equal(s->out.ops_n, 8); /* Four messages, each to both peers. */
     gossip_conn_opened(s->g, s->now, s->out.ops[0].id, &s->out);
     assert_int_equal(s->out.ops_n, 9);
     assert_int_equal(s->out.ops[8].what, GOSSIP_CONN_WRITE);
     gossip_conn_closed(s->g, s->now, s->out.ops[1].id, STR("refused"), &s->out);
-    assert_int_equal(events(s, GOSSIP_UNDELIVERED), 0); /* it is tried again */
-    assert_int_equal(s->out.ops_n, 11); /* the first holds up none any more: the fifth begins */
+    assert_int_equal(events(s, GOSSIP_UNDELIVERED), 0); /* The message will be retried. */
+    /* The first message has stopped blocking the queue, so the fifth one starts. */
+    assert_int_equal(s->out.ops_n, 11);
     assert_int_equal(gossip_stats(s->g).oversize_waiting, 1);
     assert_false(gossip_send(s->g, s->now, STR("stranger"), message, &s->out));
     assert_true(gossip_send(s->g, s->now, STR("n2"), STR("x"), &s->out));
     forget(s);
-    run_to(s, T0 + 10000); /* nobody opened anything: all is given up in time */
+    run_to(s, T0 + 10000); /* No other connection is established, so all messages time out. */
     assert_int_equal(gossip_stats(s->g).oversize_waiting, 0);
     assert_true(events(s, GOSSIP_UNDELIVERED) >= 7);
     done(s);
@@ -111,7 +114,8 @@ static uint64_t dialled(struct solo *s)
     return 0;
 }
 
-/* Whoever has read a message closes in order. */
+/* A peer that has read a message closes the connection cleanly, so a reset means that the message
+ * must be resent. */
 static void test_a_message_that_was_not_read_is_sent_again(void **state)
 {
     struct solo *s = solo();
@@ -160,7 +164,8 @@ static void test_a_message_to_one_that_was_not_reached_is_sent_again(void **stat
     done(s);
 }
 
-/* It may read what was written when it runs again. */
+/* After a timeout the connection is closed cleanly, not reset, so that a paused peer can still read
+ * the message when it resumes. */
 static void test_a_conn_to_one_that_stands_still_is_not_broken(void **state)
 {
     struct solo *s = solo();
@@ -179,7 +184,7 @@ static void test_a_conn_to_one_that_stands_still_is_not_broken(void **state)
     done(s);
 }
 
-/* More than a packet takes wait: each goes to both peers all the same. */
+/* Every queued message reaches both peers, even if the queue does not fit in one packet. */
 static void test_what_waits_for_a_packet_goes_to_each_peer(void **state)
 {
     char text[300];
@@ -236,7 +241,7 @@ static void test_packets_are_filled_to_their_budget(void **state)
     done(s);
 }
 
-/* ---- exchanges ---- */
+/* ---- state exchanges ---- */
 
 static struct wire_record record(struct solo *s, const char *who, uint8_t last, uint8_t state,
                                  uint32_t incarnation)
@@ -286,17 +291,19 @@ static void test_an_exchange_is_answered_with_what_was_known_before(void **state
     assert_int_equal(m.type, WIRE_PUSH_PULL);
     assert_true(m.head.join);
     assert_int_equal(m.head.nodes, 4);
-    assert_str_eq(m.user, "for all"); /* who reads it is not known */
+    /* An unidentified peer gets the state that any implementation can read. */
+    assert_str_eq(m.user, "for all");
     for (uint32_t i = 0; i < m.head.nodes; i++)
         assert_int_equal(m.records[i].state, GOSSIP_ALIVE);
     conn_reader_clear(&r);
     assert_int_equal(s->out.ops[1].what, GOSSIP_CONN_CLOSE);
     assert_int_equal(state_of(s, 5), GOSSIP_ALIVE);
-    assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT); /* "dead" is not believed at once */
+    /* A peer that is reported dead is only suspected at first. */
+    assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
     assert_int_equal(state_of(s, 3), GOSSIP_LEFT);
     assert_int_equal(state_of(s, 4), GOSSIP_SUSPECT);
     assert_null(gossip_find(s->g, STR("n6")));
-    assert_int_equal(gossip_self(s->g)->incarnation, 4); /* refuted */
+    assert_int_equal(gossip_self(s->g)->incarnation, 4); /* The node has refuted its own death. */
     assert_int_equal(events(s, GOSSIP_STATE), 1);
     done(s);
 }
@@ -306,9 +313,10 @@ static void test_one_bad_version_spoils_an_exchange(void **state)
     static const struct {
         uint8_t v[6];
         size_t n, state;
-    } cases[] = {{{1, 5, 6}, 6, 0},          {{3, 5, 3}, 6, 0}, /* we speak 2 */
-                 {{1, 1, 1}, 6, 0},          {{1, 5, 9}, 6, 2}, /* even of a dead one */
-                 {{1, 5, 2, 1, 1, 1}, 6, 0}, {{1, 5, 2}, 3, 0}, {{0}, 0, 2}};
+        /* A dead node's versions count too. */
+    } cases[] = {{{1, 5, 6}, 6, 0}, {{3, 5, 3}, 6, 0}, /* Excludes version 2, the local one. */
+                 {{1, 1, 1}, 6, 0}, {{1, 5, 9}, 6, 2}, {{1, 5, 2, 1, 1, 1}, 6, 0},
+                 {{1, 5, 2}, 3, 0}, {{0}, 0, 2}};
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct solo *s = solo();
@@ -320,7 +328,7 @@ static void test_one_bad_version_spoils_an_exchange(void **state)
 
         records[1].versions = (struct str){.p = (const char *)cases[i].v, .n = cases[i].n};
         gossip_conn_bytes(s->g, s->now, id, exchange_of(s, records, 2), &s->out);
-        assert_int_equal(answer(s, &r).type, WIRE_PUSH_PULL); /* answered all the same */
+        assert_int_equal(answer(s, &r).type, WIRE_PUSH_PULL); /* The node responds anyway. */
         conn_reader_clear(&r);
         assert_null(gossip_find(s->g, STR("n5")));
         assert_int_equal(events(s, GOSSIP_STATE), 0);
@@ -332,7 +340,7 @@ static void test_one_bad_version_spoils_an_exchange(void **state)
 static void test_a_join_says_how_it_ended(void **state)
 {
     static const struct {
-        const char *answer; /* NULL: none */
+        const char *answer; /* NULL if the peer does not respond. */
         bool opens, closed;
         const char *why;
     } cases[] = {
@@ -384,7 +392,7 @@ static void test_what_is_said_goes_to_each_of_ours_at_once(void **state)
     struct solo *s = solo();
 
     (void)state;
-    hear_alive(s, 200, 1); /* an Alertmanager */
+    hear_alive(s, 200, 1); /* An Alertmanager peer. */
     for (uint8_t i = 2; i < 2 + GOSSIP_SEND_ALL_MAX; i++) {
         char name[8];
 
@@ -408,7 +416,7 @@ static void test_whoever_pings_one_that_was_sent_nothing_is_asked(void **state)
     struct gossip_address from = address_of(2);
 
     (void)state;
-    hear_alive(s, 3, 1); /* that somebody is there is not what it knows */
+    hear_alive(s, 3, 1); /* Knowing of a peer is not the same as having received its state. */
     forget(s);
     hear_packet(s, 2, &ping);
     hear_packet(s, 3, &ping);
@@ -458,7 +466,7 @@ static void test_conns_are_bounded_in_number_and_time(void **state)
         assert_int_equal(gossip_accept(s->g, s->now, &from) != 0, i < 2);
     }
     assert_int_equal(gossip_stats(s->g).refused[GOSSIP_TOO_MANY_CONNS], 3);
-    run_to(s, T0 + 10000); /* they said nothing */
+    run_to(s, T0 + 10000); /* The connections time out without sending anything. */
     assert_int_equal(gossip_stats(s->g).refused[GOSSIP_TIMED_OUT], 5);
     assert_int_equal(s->out.ops_n, 5);
     assert_int_equal(s->out.ops[0].what, GOSSIP_CONN_DROP);
@@ -479,7 +487,7 @@ static void test_what_cannot_be_read_at_all_is_answered_by_an_error(void **state
     conn_reader_clear(&r);
     assert_int_equal(s->out.ops[1].what, GOSSIP_CONN_CLOSE);
     forget(s);
-    id = gossip_accept(s->g, s->now, &from); /* a fault further in is not */
+    id = gossip_accept(s->g, s->now, &from); /* An error later in the message gets no response. */
     gossip_conn_bytes(s->g, s->now, id, STR("\x06\x90"), &s->out);
     assert_int_equal(s->out.ops_n, 1);
     assert_int_equal(s->out.ops[0].what, GOSSIP_CONN_DROP);
@@ -536,13 +544,13 @@ static void test_leaving_is_sent_and_not_taken_back(void **state)
     assert_int_equal(count_sent(s, WIRE_ALIVE), 0);
     assert_int_equal(events(s, GOSSIP_LEFT_DONE), 1);
     done(s);
-    s = solo(); /* alone there is nobody to tell */
+    s = solo(); /* A node without peers finishes leaving immediately. */
     gossip_leave(s->g, s->now, &s->out);
     assert_int_equal(events(s, GOSSIP_LEFT_DONE), 1);
     done(s);
 }
 
-/* ---- options, broadcasts ---- */
+/* ---- options and the broadcast queue ---- */
 
 static void test_options_that_cannot_be_are_refused(void **state)
 {
@@ -584,17 +592,17 @@ static void test_the_least_sent_longest_newest_goes_first(void **state)
     assert_int_equal(fill(b, a, 111, v), 2);
     assert_int_equal(v[0].n, 100);
     assert_str_eq(v[1], "short b");
-    assert_int_equal(fill(b, a, 9, v), 1); /* a was told less often */
+    assert_int_equal(fill(b, a, 9, v), 1); /* "a" has been sent least often. */
     assert_str_eq(v[0], "short a");
     broadcasts_put(b, STR("a"), STR("new a"));
     assert_int_equal(broadcasts_count(b), 3);
     assert_int_equal(fill(b, a, 1000, v), 3);
     assert_str_eq(v[0], "new a");
     assert_int_equal(fill(b, a, 1000, v), 3);
-    assert_int_equal(fill(b, a, 1000, v), 1); /* the others were told three times */
+    assert_int_equal(fill(b, a, 1000, v), 1); /* The other messages have been sent three times. */
     assert_str_eq(v[0], "new a");
     assert_int_equal(broadcasts_count(b), 0);
-    for (int i = 0; i < 6; i++) /* the bound drops the oldest of equals */
+    for (int i = 0; i < 6; i++) /* A full queue drops the oldest of otherwise equal messages. */
         broadcasts_put(b, STR_EMPTY, arena_fmt(a, "%d", i));
     assert_int_equal(broadcasts_count(b), 4);
     assert_int_equal(broadcasts_dropped(b), 2);

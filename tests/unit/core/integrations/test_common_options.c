@@ -1,4 +1,5 @@
-/* What every kind of receiver has: send_resolved, and http_config for each of its requests. */
+/* Tests the options that all integration types share: send_resolved, and http_config, which must
+ * apply to every request. */
 #include "tests/lib/sending.h"
 
 #include "common/core/schema/http_config.h"
@@ -7,10 +8,12 @@
     "<AccessKeyId>A</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t" \
     "</SessionToken>"
 
-/* `entry` without its braces. `answers`, to NULL, leads through all requests of a notification. */
+/* The integration types to test. `entry` is a minimal YAML configuration without the braces.
+ * `answers` is a NULL-terminated list of response bodies that lead through all requests of a
+ * notification. */
 static const struct kind {
     const char *name, *entry;
-    bool send_resolved; /* by default */
+    bool send_resolved; /* The expected default. */
     const char *answers[4];
 } kinds[] = {
     {"discord", "webhook_url: 'http://x'", true},
@@ -73,7 +76,7 @@ static void each_request_goes_by_http_config(void **state)
     arena_free(a);
 }
 
-/* It must say how it is authorised; the global section does not count. */
+/* Webex requires its own http_config with an authorization, so the global one never applies. */
 static void webex_goes_by_its_own(void **state)
 {
     static const struct kind webex = {"webex", NULL, true};
@@ -113,7 +116,8 @@ static void send_resolved_has_a_default_of_the_kind(void **state)
     assert_send_resolved("email", "to: a@x", false);
 }
 
-/* The status is enough for those who do not read the body. */
+/* If the connection closes in the middle of a response, the status code is enough for integrations
+ * that do not need the body. */
 static void an_answer_that_breaks_off_may_be_enough(void **state)
 {
     static const struct {

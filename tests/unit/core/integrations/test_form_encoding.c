@@ -1,4 +1,4 @@
-/* Forms and queries, escaped as Go escapes them. */
+/* Tests that forms and query strings are escaped in the same way as in Go. */
 #include "common/core/integrations/form_encoding.h"
 
 #include "tests/lib/test.h"

@@ -1,5 +1,6 @@
-/* Labels that try to break out of where they stand, in every text of the receivers that open
- * incidents: each request parses and keeps the shape that harmless labels give it. */
+/* Tests injection attempts through label values, in every templated field of the integrations that
+ * open incidents. Each request must still parse and have the same structure as with a harmless
+ * label. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -58,8 +59,8 @@ static const char *const pieces[] = {
     "🔥e\xcc\x81延",
 };
 
-/* Every text that can be a template is the label; payloads and details are apart, for they are
- * meant to take any shape. */
+/* Every templated string field is set to the hostile label. Payloads and details are tested
+ * separately, because their structure is allowed to vary. */
 #define X "'{{ .CommonLabels.x }}'"
 static const struct {
     const char *kind, *entry;
@@ -94,8 +95,8 @@ static const struct {
              "fields: {a: " X ", b: {" X ": " X "}}}"},
 };
 
-/* The JSON without what its texts and numbers say; keys that are the label are x. Of lists the
- * members count. */
+/* Appends the structure of a JSON value, which consists of its keys, its array elements and the
+ * types of its scalars, but not their values. */
 static void add_shape(struct buf *b, struct json_object *o)
 {
     switch (json_object_get_type(o)) {
@@ -136,7 +137,8 @@ static void assert_url_is_whole(struct str url)
     assert_int_equal(str_find_char(url, '#'), url.n);
 }
 
-/* The piece alone, at the end, at the beginning, and twice in between. */
+/* Returns a notice whose label x contains the piece. Form 0 is the piece alone, 1 puts it at the
+ * end, 2 puts it at the start, and 3 puts it twice in the middle. */
 static const struct notice *hostile(struct integration_case *c, const char *piece, size_t form)
 {
     const char *before = form == 1 || form == 3 ? "a" : "", *behind = form >= 2 ? "z" : "";
@@ -207,7 +209,7 @@ static void values_are_json_whatever_they_say(void **state UNUSED)
     }
 }
 
-/* Between the quotes of the query no quote stands alone. */
+/* The quoted project name in a Jira query never contains an unescaped quote. */
 static void queries_keep_their_quotes(void **state UNUSED)
 {
     static const struct str head = STR_INIT("statusCategory != Done and project=\"");
@@ -235,7 +237,7 @@ static void queries_keep_their_quotes(void **state UNUSED)
     case_free(c);
 }
 
-/* Pushover's parameters are those that it knows, each once. */
+/* A Pushover request has exactly the expected parameters, each of them once. */
 static void parameters_stay_apart(void **state UNUSED)
 {
     static const char *const names[] = {
@@ -259,14 +261,14 @@ static void parameters_stay_apart(void **state UNUSED)
         for (; str_split(&rest, '&', &piece); n++)
             assert_true(n < ARRAY_SIZE(names) && str_starts(piece, str_from(names[n])));
         assert_int_equal(n, ARRAY_SIZE(names));
-        /* What markup there is, is the configuration's. */
+        /* The only markup in the message comes from the configuration. */
         assert_false(str_contains(c->send.url, STR("message=%3Cb%3E%3C")));
         assert_int_equal(case_body(c).n, 0);
     }
     case_free(c);
 }
 
-/* The service is told each text as it is, too, where it does not decide the shape. */
+/* A hostile value reaches the service unchanged in fields where it cannot affect the structure. */
 static void texts_arrive_whole(void **state UNUSED)
 {
 #define EVIL "'{{ .CommonAnnotations.evil }}'"

@@ -1,4 +1,4 @@
-/* What is seen of a message's HTML, and its early end. */
+/* Tests measuring and truncating the visible text of an HTML message. */
 #include "common/core/integrations/html_text.h"
 #include "tests/lib/test.h"
 
@@ -15,9 +15,9 @@ static void what_is_seen_counts(void **state UNUSED)
         {"&lt;&#39;&#x27;", 3},
         {"🔥ж", 3},
         {"a & b; c", 8},
-        {"&nbsp;&mdash;", 13}, /* no entities of Telegram's */
-        {"1 < 2", 5},          /* no tag: it has no end */
-        {"a <> b", 6},         /* no name */
+        {"&nbsp;&mdash;", 13}, /* Telegram does not support these entities. */
+        {"1 < 2", 5},          /* Not a tag, because there is no closing ">". */
+        {"a <> b", 6},         /* Not a tag, because there is no name. */
         {"\xff", 1},
     };
 

@@ -1,10 +1,11 @@
-/* Groups of which not everything can be said: they are told all the same. */
+/* Tests that a notification is still sent if its group is too large to fit in the message. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
 #define ALERTS 1100
 
-/* Resolved alerts but for the last one, each with a summary of so many bytes. */
+/* Returns a notice with ALERTS alerts, of which only the last one is firing. Each has a summary of
+ * summary_bytes bytes. */
 static const struct notice *crowd(struct integration_case *c, size_t summary_bytes)
 {
     struct notice *n = ARENA_NEW(c->arena, struct notice);
@@ -35,7 +36,7 @@ static struct integration_case *built(const char *kind, const char *entry, const
     return c;
 }
 
-/* 16 MiB are the most that a template makes. */
+/* A template's output is limited to 16 MiB, so it is rendered with fewer alerts. */
 static void a_template_is_given_fewer_alerts(void **state UNUSED)
 {
     static const struct {
@@ -59,7 +60,7 @@ static void a_template_is_given_fewer_alerts(void **state UNUSED)
     }
 }
 
-/* What comes after the text that has no room is there all the same. */
+/* The channel is set correctly even though it is rendered after the text that is too large. */
 static void slack_is_told_where_it_belongs(void **state UNUSED)
 {
     static const char entry[] =
@@ -104,7 +105,7 @@ static void a_webhook_says_how_many_are_missing(void **state UNUSED)
 
     assert_int_equal(c->call.left_out, 100);
     assert_true(str_ends(case_body(c), STR("\"truncatedAlerts\":100}\n")));
-    /* What fires comes first, so that the group does. */
+    /* Firing alerts are listed first, so the group's status stays firing. */
     assert_true(str_starts(
         case_body(c),
         STR("{\"receiver\":\"team\",\"status\":\"firing\",\"alerts\":[{\"status\":\"firing\"")));
@@ -121,7 +122,8 @@ static void pagerduty_counts_all_alerts(void **state UNUSED)
     case_free(c);
 }
 
-/* Or the service would close what still fires. */
+/* The group must be reported as firing even if only resolved alerts fit. Otherwise the service
+ * would resolve an incident that is still firing. */
 static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
 {
     static const struct {
@@ -141,7 +143,7 @@ static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
         size_t *order = ARENA_ARRAY(c->arena, size_t, ALERTS);
 
         for (size_t k = 0; k < ALERTS; k++)
-            order[k] = k; /* the last one fires */
+            order[k] = k; /* The firing alert comes last. */
         n.order = order;
         assert_int_equal(case_build(c, &n), 0);
         assert_int_equal(case_answer(c, 413, "text/plain", "").verdict, VERDICT_NEXT);
@@ -152,7 +154,8 @@ static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
     }
 }
 
-/* To build all of it first would cost as much as at the first attempt. */
+/* A retry starts with the number of alerts that fit before, because building the full message again
+ * would be as expensive as the first attempt. */
 static void a_further_attempt_begins_with_what_had_room(void **state UNUSED)
 {
     struct integration_case *c = built("webhook", "{url: 'http://x'}", NULL, KIB(64));

@@ -1,4 +1,4 @@
-/* Lists of mail addresses as Go's net/mail reads them. */
+/* Tests that lists of email addresses are parsed in the same way as by Go's net/mail. */
 #include "common/core/integrations/mail_address.h"
 
 #include "tests/lib/test.h"
@@ -90,7 +90,7 @@ static void lists_are_read_as_go_reads_them(void **state)
         assert_list(cases[i].text, strlen(cases[i].text), cases[i].want);
 }
 
-/* Whatever is accepted can stand in MAIL FROM:<…> and ends nothing. */
+/* An address that could break out of the SMTP command MAIL FROM:<…> is rejected. */
 static void no_address_leaves_its_place(void **state)
 {
     static const char *const hostile[] = {"a@x\r\nRCPT TO:<b@y>",

@@ -1,5 +1,5 @@
-/* Values of the configuration whose texts are templates, and what the rendered texts are read as.
- */
+/* Tests nested configuration values whose strings are templates, and how the rendered strings are
+ * parsed as YAML. */
 #include "tests/lib/integration_case.h"
 #include "tests/lib/test.h"
 
@@ -74,7 +74,7 @@ static void values_of_the_configuration(void **state UNUSED)
         {"1e21", "1e+21"},
         {"0.0000001", "1e-7"},
         {"yes", "true"},
-        {"'yes'", "true"}, /* a text, but what is rendered is read again */
+        {"'yes'", "true"}, /* A string, but its rendered output is parsed again. */
         {"'\"yes\"'", "\"\\\"yes\\\"\""},
         {"2026-01-01", "\"2026-01-01\""},
         {"!!str 12", "12"},
@@ -95,9 +95,9 @@ static void values_of_the_configuration(void **state UNUSED)
                  "{\"1\":\"a\",\"{{ .Status }}\":{\"firing\":1}}");
 }
 
-/* The text of an annotation, through {{ }}. */
+/* Annotation values, and the JSON that results when a template outputs them. */
 static const struct reading {
-    const char *text, *want; /* want NULL: the text itself */
+    const char *text, *want; /* want is NULL if the text is expected to stay a string. */
 } readings[] = {
     {"plain words", NULL},
     {"007", "7"},
@@ -144,7 +144,7 @@ static const struct reading {
     {"[a] @b", NULL},
     {"[a]\n---\nb: [", "[\"a\"]"},
     {"a\n---\nb", NULL},
-    {"[down?] x", NULL}, /* in Go's library a ? in brackets starts a key */
+    {"[down?] x", NULL}, /* In Go's YAML library, a ? inside brackets starts a key. */
     {"{a: http://x/?y}", NULL},
     {"a: why?", "{\"a\":\"why?\"}"},
     {"[&x 1, *x]", "[1,1]"},
@@ -159,7 +159,8 @@ static const struct reading {
     {"[!!binary aGk=, !other 1]", "[\"hi\",\"1\"]"},
     {"[!!binary x]", NULL},
     {"!other 1", NULL},
-    {"{\"a\": \"yes\", \"b\": \"a: b\"}", "{\"a\":\"yes\",\"b\":\"a: b\"}"}, /* not read again */
+    /* Nested strings are not parsed again. */
+    {"{\"a\": \"yes\", \"b\": \"a: b\"}", "{\"a\":\"yes\",\"b\":\"a: b\"}"},
     {"{\"a\": \"{{ .Status }}\"}", "{\"a\":\"{{ .Status }}\"}"},
     {"[<b>&]", "[\"\\u003cb\\u003e\\u0026\"]"},
     {"line\r\nof: x", NULL},
@@ -206,7 +207,8 @@ static struct str repeat(struct integration_case *c, const char *what, size_t n)
     return ret;
 }
 
-/* What lies behind the root node is read in Go's pieces only. */
+/* Go's YAML parser reads its input in chunks, so an invalid character far after the root node is
+ * never seen. */
 static void what_lies_far_behind_is_not_looked_at(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
@@ -221,7 +223,8 @@ static void what_lies_far_behind_is_not_looked_at(void **state UNUSED)
     case_free(c);
 }
 
-/* A text beyond the bounds stays a text; the message is still whole. */
+/* Rendered text that exceeds the limits on depth or node count stays a string, so the message
+ * remains valid. */
 static void bounds_leave_a_text(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);

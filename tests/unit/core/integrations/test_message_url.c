@@ -1,3 +1,4 @@
+/* Tests the helpers that build and split the URLs of requests to services. */
 #include "tests/lib/test.h"
 
 #include "common/core/integrations/message_url.h"

@@ -1,6 +1,6 @@
-/* What those who were paged hear next: that somebody has acknowledged, that it is another team's,
- * that it is over. Services that wake people by themselves are told in their own terms, under the
- * key of the page. */
+/* Tests the follow-ups that are sent after a page when the incident is acknowledged, reassigned or
+ * resolved. Services with their own paging get the matching API action, with the deduplication key
+ * of the original page. */
 #include "tests/lib/sending.h"
 
 #define PAGE_KEY "9f86d081884c7d659a2feaa0c55ad015"
@@ -27,7 +27,8 @@ static struct notice_page page_of(enum notice_event event)
     return p;
 }
 
-/* How each is told of a page, an ack, another page in its place, another owner, the end. */
+/* The expected request content for each integration when the event is a page, an acknowledgement, a
+ * replacement by another page, a reassignment and a resolution. */
 static const struct {
     const char *kind, *entry;
     const char *says[NOTICE_RESOLVED + 1];
@@ -97,7 +98,8 @@ static void each_service_hears_in_its_own_terms(void **state)
     }
 }
 
-/* Nobody's phone goes on sounding for what somebody sees to; then it is said. */
+/* An acknowledgement first cancels the repeating emergency notification, so that the phone stops
+ * ringing. The follow-up message is sent afterward. */
 static void pushover_is_called_off_first(void **state)
 {
     struct integration_case *c = case_new("pushover", "{user_key: u, token: t}", NULL);
@@ -174,7 +176,8 @@ static void the_notice_that_it_is_firing_again_is_no_emergency(void **state)
     case_free(c);
 }
 
-/* Else it looks as if the program had done it. */
+/* The request names the user who acknowledged, because Opsgenie would otherwise attribute the
+ * action to tocsin. */
 static void opsgenie_hears_who_it_was(void **state)
 {
     struct integration_case *c = case_new("opsgenie", "{api_key: k}", NULL);
@@ -189,7 +192,7 @@ static void opsgenie_hears_who_it_was(void **state)
     case_free(c);
 }
 
-/* What a service knows of its own: severity, place, fields beside the text. */
+/* A page fills in the service's native fields, such as severity, source and details. */
 static void a_page_is_told_in_the_terms_of_the_service(void **state)
 {
     static const struct {
@@ -238,7 +241,7 @@ static void a_page_is_told_in_the_terms_of_the_service(void **state)
     }
 }
 
-/* A text of one's own is not added to. */
+/* If the user configures the text, no default fields or buttons are added. */
 static void a_page_with_its_own_text_has_no_fields(void **state)
 {
     struct integration_case *c = case_new("slack", "{api_url: 'http://s/', text: mine}", NULL);
@@ -254,7 +257,8 @@ static void a_page_with_its_own_text_has_no_fields(void **state)
     case_free(c);
 }
 
-/* Else it would reach whoever the receiver names when it names nobody. */
+/* A page is rejected if its address uses a contact that the user does not have, because it would
+ * otherwise go to the receiver's default destination. */
 static void a_page_for_somebody_without_that_contact_is_refused(void **state)
 {
     static const struct label email[] = {{STR_INIT("email"), STR_INIT("ann@example.org")}};

@@ -1,4 +1,4 @@
-/* Markup in an alert's name stays text in the title of a page. */
+/* Tests that markup in an alert's name is escaped in the title of a page. */
 #include "tests/lib/sending.h"
 
 #define HOOK "{webhook_url: 'http://x'}"
@@ -33,7 +33,7 @@ static void titles_are_escaped_for_their_service(void **state UNUSED)
         {"webex", "{room_id: r, http_config: {authorization: {credentials: t}}}", "markdown",
          "<@all> [ok](a)", "**\\<@all\\> \\[ok\\](a)**"},
         {"telegram", "{chat_id: 1, bot_token: t}", "text", "<a>", "<b>&lt;a&gt;</b>"},
-        /* A title that the user wrote is the user's own markup. */
+        /* Markup in a user-defined title is not escaped. */
         {"slack", "{api_url: 'http://x', title: '<a|{{ .Incident.Title }}>'}",
          "attachments/0/title", "Disk", "<a|Disk>"},
     };

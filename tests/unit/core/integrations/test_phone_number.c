@@ -1,3 +1,4 @@
+/* Tests normalizing and validating phone numbers. */
 #include "common/core/integrations/phone_number.h"
 #include "tests/lib/test.h"
 

@@ -1,4 +1,5 @@
-/* A response that repeats a configured secret must not carry it into the error text. */
+/* Tests that configured secrets are redacted from error messages when a service's response repeats
+ * them. */
 #include "tests/lib/sending.h"
 
 #define PATH "/services/T024BE7LD/wZq8xKpLmNvB"

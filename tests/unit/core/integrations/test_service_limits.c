@@ -1,4 +1,5 @@
-/* What services take: messages that are too large, refusals that pass, and how long to wait. */
+/* Tests the handling of service limits: oversized messages, temporary rejections and retry
+ * delays. */
 #include "common/base/rand.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
@@ -23,7 +24,7 @@ static const struct sending chats[] = {
     {"webhook", "{url: 'https://w/'}", NULL, NULL},
 };
 
-/* Pods of one deployment. */
+/* Returns a notice with n firing alerts for the pods of one deployment. */
 static const struct notice *pods(struct integration_case *c, size_t n)
 {
     struct notice *ret = ARENA_NEW(c->arena, struct notice);
@@ -55,7 +56,7 @@ static size_t count(struct str text, const char *what)
     return ret;
 }
 
-/* Whole alerts, and how many are missing. */
+/* Asserts that the message contains only complete alerts and states how many were omitted. */
 static void assert_says_what_it_leaves_out(struct integration_case *c)
 {
     struct str body = case_body(c);
@@ -85,7 +86,8 @@ static void a_list_has_as_many_alerts_as_the_service_takes(void **state)
 {
     static const struct {
         const char *kind, *text;
-        size_t room, used; /* at least so much of it */
+        /* The service's size limit, and the minimum size that the message must reach. */
+        size_t room, used;
     } cases[] = {
         {"discord", "embeds/0/description", 4096, 3600},
         {"telegram", "text", 4096, 3600},
@@ -164,7 +166,8 @@ static void what_would_be_refused_for_being_empty_is_the_title(void **state)
     }
 }
 
-/* Fewer alerts would not make it shorter. */
+/* A long text that does not list alerts is truncated, because dropping alerts would not shorten
+ * it. */
 static void a_long_text_that_lists_nothing_is_cut_and_of_all_alerts(void **state)
 {
     struct integration_case *c = case_new(
@@ -187,7 +190,7 @@ static void a_long_text_that_lists_nothing_is_cut_and_of_all_alerts(void **state
     case_free(c);
 }
 
-/* The heading is that of all alerts. */
+/* The title counts all alerts, including those omitted from the list. */
 static void other_texts_are_of_all_alerts(void **state)
 {
     struct integration_case *c = case_new("msteamsv2", "{webhook_url: 'https://t/'}", NULL);
@@ -199,7 +202,8 @@ static void other_texts_are_of_all_alerts(void **state)
     case_free(c);
 }
 
-/* Until it is taken, within one attempt. A further one begins with what was taken. */
+/* The message shrinks within one attempt until the service stops rejecting its size. A retry starts
+ * with the reduced size. */
 static void a_refusal_for_size_is_answered_by_a_smaller_message(void **state)
 {
     (void)state;
@@ -285,7 +289,8 @@ static struct judgement refused_for_now(struct integration_case *c, int64_t retr
     return integration_judge(c->to->integration, &c->call, &d, &next);
 }
 
-/* Of a URL without a version Retry-After is in milliseconds, and what is read as seconds. */
+/* For URLs without an API version, Discord sends Retry-After in milliseconds, which would be read
+ * as seconds. The delay is therefore taken from the body. */
 static void discord_says_in_its_body_how_long_to_wait(void **state)
 {
     static const struct {
@@ -334,9 +339,9 @@ static void those_who_wait_come_back_one_after_the_other(void **state)
     case_free(c);
 }
 
-/* Who has no session is sent to a page that asks for a password, and it says 200. What a program
- * says in the same way counts: Google Apps Script answers each message by a redirect to its text.
- */
+/* A request without a session may be redirected to a login page that returns 200, which is not a
+ * delivery. A redirect to other content counts as delivered, because Google Apps Script, for
+ * example, responds to every message with a redirect. */
 static void a_redirect_to_a_web_page_is_no_delivery(void **state)
 {
     static const struct {
@@ -350,7 +355,8 @@ static void a_redirect_to_a_web_page_is_no_delivery(void **state)
         {true, 200, "application/xhtml+xml", "<?xml version=\"1.0\"?><html/>", VERDICT_GIVE_UP},
         {true, 200, "Text/HTML", "<html>", VERDICT_GIVE_UP},
         {false, 200, "text/html", "<html>thanks</html>", VERDICT_SENT},
-        {true, 200, "text/html", "ok", VERDICT_SENT}, /* frameworks call everything so */
+        /* Some frameworks label every response as text/html. */
+        {true, 200, "text/html", "ok", VERDICT_SENT},
         {true, 200, "text/html", "", VERDICT_SENT},
         {true, 200, "text/plain", "<done>", VERDICT_SENT},
         {true, 200, "application/json", "{}", VERDICT_SENT},

@@ -1,3 +1,5 @@
+/* Tests parsing, formatting and comparing the SPIFFE URIs that identify nodes and users in
+ * certificates. */
 #include "common/core/model/cert_identity.h"
 
 #include "tests/lib/test.h"

@@ -1,3 +1,4 @@
+/* Tests label sets: hashing, sorting, ordering, formatting and name validation. */
 #include "tests/lib/test.h"
 
 #include "common/core/model/labels.h"
@@ -110,11 +111,11 @@ static void orders(void **state)
         int set, alert;
     } cases[] = {
         {LABELS_OF(a1), LABELS_OF(a1), 0, 0},       {LABELS_OF(a1), LABELS_OF(a2), -1, -1},
-        {LABELS_OF(a1b1), LABELS_OF(a2), 1, 1},     /* fewer first */
-        {LABELS_OF(a1), LABELS_OF(b1), 1, 1},       /* who lacks the smaller name is first */
-        {LABELS_OF(job), LABELS_OF(a1), 1, -1},     /* having a job comes first */
-        {LABELS_OF(job), LABELS_OF(inst), 1, -1},   /* job before instance */
-        {LABELS_OF(job_b), LABELS_OF(job_a), -1, 1} /* job decides */
+        {LABELS_OF(a1b1), LABELS_OF(a2), 1, 1},     /* The smaller set sorts first. */
+        {LABELS_OF(a1), LABELS_OF(b1), 1, 1},       /* The set that lacks label "a" sorts first. */
+        {LABELS_OF(job), LABELS_OF(a1), 1, -1},     /* Alerts with a job label sort first. */
+        {LABELS_OF(job), LABELS_OF(inst), 1, -1},   /* For alerts, job ranks above instance. */
+        {LABELS_OF(job_b), LABELS_OF(job_a), -1, 1} /* Alerts are compared by job first. */
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -1,10 +1,13 @@
+/* Tests parsing matchers in the classic, UTF-8 and fallback modes, and matching them against
+ * labels. */
 #include "tests/lib/test.h"
 
 #include "common/core/model/matcher_syntax.h"
 
 static struct arena *arena;
 
-/* The canonical text, or "error: …"; notes as a suffix. */
+/* Parses a matcher list and returns its canonical form, or "error: " and the error message. If the
+ * first matcher has a parser note, the note is appended. */
 static const char *list(const char *text, enum matcher_mode mode)
 {
     struct matchers m = {0};
@@ -78,7 +81,8 @@ static void classic_lists(void **state)
         {",", "error: bad matcher format: "},
         {"a=\"x,y\",b=z", "{a=\"x,y\",b=\"z\"}"},
         {"a=\"x\\\",y\",b=z", "{a=\"x\\\",y\",b=\"z\"}"},
-        {"a=\"x\\\\\",b=z", "{a=\"x\\\\\",b=\"z\"}"}, /* an even run does not escape */
+        /* An even number of backslashes does not escape the quote. */
+        {"a=\"x\\\\\",b=z", "{a=\"x\\\\\",b=\"z\"}"},
         {"a=~\"5..\"", "{a=~\"5..\"}"},
         {"a!~b|c", "{a!~\"b|c\"}"},
         {"a=", "{a=\"\"}"},
@@ -92,7 +96,8 @@ static void classic_lists(void **state)
         {"a=b\\", "{a=\"b\\\\\"}"},
         {"a=\"x\\ny\\dz\\\\\"", "{a=\"x\\ny\\\\dz\\\\\"}"},
         {"a=b c", "{a=\"b c\"}"},
-        {"a=\xff", "{a=\"\xef\xbf\xbd\"}"}, /* Go ranges over runes here */
+        /* Go iterates over runes here, so the invalid byte becomes U+FFFD. */
+        {"a=\xff", "{a=\"\xef\xbf\xbd\"}"},
         {"{{a=b}}", "error: bad matcher format: {a=b}"},
         {"a = \t b \t ", "{a=\"b\"}"},
     };
@@ -158,7 +163,7 @@ static void fallback(void **state)
         {"{foo=bar", "{foo=\"bar\"} incompatible"},
         {"a=\"\\u03a3\"", "{a=\"\\\\u03a3\"} disagreement"},
         {"a=\"\\t\"", "{a=\"\\\\t\"} disagreement"},
-        {"foo", "error: bad matcher format: foo"}, /* the classic parser's words */
+        {"foo", "error: bad matcher format: foo"}, /* The classic parser's error is reported. */
         {"\"foo\"=bar", "{foo=\"bar\"}"},
     };
 
@@ -196,7 +201,8 @@ static void two_readers_compile_a_regex_once(void **state)
     matchers_clear(&classic);
 }
 
-/* The classic reader fails at the second matcher. */
+/* The classic parser fails at the second matcher, so the UTF-8 parser's result is used and must
+ * still have its compiled regexes. */
 static void the_reader_that_holds_has_the_regexes(void **state)
 {
     static const struct label v[] = {{STR_INIT("a"), STR_INIT("xyz")},

@@ -1,11 +1,11 @@
-/* What is proposed for matchers that are hardly meant as they are written. */
+/* Tests the corrections that are suggested for matchers that were probably written incorrectly. */
 #include "tests/lib/test.h"
 
 #include "common/core/model/matcher_suggest.h"
 #include "common/core/model/matcher_warnings.h"
 
 static const struct {
-    const char *written, *want; /* NULL: it is not clear */
+    const char *written, *want; /* want is NULL if no suggestion is expected. */
 } cases[] = {
     {"team=web severity=critical", "team=\"web\", severity=\"critical\""},
     {"team=\"web\" severity=\"critical\"", "team=\"web\", severity=\"critical\""},
@@ -55,7 +55,7 @@ static void matchers_are_understood(void **state)
     buf_clear(&b);
 }
 
-/* Each is valid, and neither is there anything odd about it nor does it lead to another one. */
+/* Every suggestion must parse and must not cause a warning itself. */
 static void nothing_is_odd_about_a_proposal(void **state)
 {
     struct arena *a = arena_new(0);
@@ -79,7 +79,7 @@ static void nothing_is_odd_about_a_proposal(void **state)
     arena_free(a);
 }
 
-/* A quoted value is one value, whatever stands in it. */
+/* A quoted value is a single value, even if it contains spaces or operators. */
 static void what_is_quoted_is_not_split(void **state)
 {
     struct arena *a = arena_new(0);

@@ -1,9 +1,12 @@
+/* Tests extracting the literal prefixes and substrings that a string must have to match a regular
+ * expression. */
 #include "common/base/buf.h"
 #include "common/base/text/regex.h"
 #include "common/core/model/regex_prefixes.h"
 #include "tests/lib/test.h"
 
-/* want: the literals joined by spaces, prefixes with a * behind; "" when nothing is known. */
+/* want lists the expected literals, separated by spaces, with a * after each prefix. It is "" if no
+ * literals can be extracted. */
 static const struct {
     const char *pattern, *want;
 } cases[] = {
@@ -140,7 +143,7 @@ static void runs_are_read(void **state)
     arena_free(a);
 }
 
-/* Short texts over a small alphabet: all texts that an expression matches are foretold. */
+/* Returns true if the text equals one of the exact literals or starts with one of the prefixes. */
 static bool foretold(const struct literal *v, size_t n, struct str text)
 {
     for (size_t i = 0; i < n; i++) {

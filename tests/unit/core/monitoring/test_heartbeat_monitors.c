@@ -1,4 +1,4 @@
-/* Who has to be heard of, in virtual time. */
+/* Tests heartbeat monitors with a simulated clock. */
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "tests/lib/test.h"
 
@@ -15,7 +15,7 @@ static struct now at(int64_t ms)
     return (struct now){.mono_ms = 1000000 + ms, .wall_ms = INT64_C(1767225600000) + ms};
 }
 
-/* After a look at that time. */
+/* Runs the monitors at the given time and returns the state of the named monitor. */
 static const char *state(struct monitors *m, const char *name, int64_t ms)
 {
     (void)monitors_run(m, at(ms));
@@ -43,7 +43,8 @@ static void who_is_not_heard_of_for_its_interval_is_missing(void **unused)
     (void)unused;
     monitors_config(&m, &both, at(0));
     assert_string_equal(state(&m, "watchdog", 0), "waiting");
-    assert_true(monitors_run(&m, at(0)) == at(EVERY).mono_ms); /* the next look */
+    /* The next check is due after one interval. */
+    assert_true(monitors_run(&m, at(0)) == at(EVERY).mono_ms);
     assert_string_equal(state(&m, "watchdog", EVERY - 1), "waiting");
     assert_string_equal(state(&m, "watchdog", EVERY), "missing");
     hear(&m, "watchdog", EVERY + 5);
@@ -60,20 +61,20 @@ static void a_start_gives_time_and_the_rest_of_an_interval_outlives_it(void **un
     struct monitors m = {0};
 
     (void)unused;
-    /* heard at 0; the process comes back much later */
+    /* The last heartbeat arrived at time 0, and the process restarts an hour later. */
     restore(&m, "{\"since_ms\":1767225600000,\"heard\":true}", MS_PER_H);
     assert_string_equal(state(&m, "watchdog", MS_PER_H + EVERY - 1), "ok");
     assert_string_equal(state(&m, "watchdog", MS_PER_H + EVERY), "missing");
     monitors_clear(&m);
 
-    /* a daily one does not begin anew: it was waited for since 0 */
+    /* A restart does not reset a daily monitor, which has been waiting since time 0. */
     rules[0].every_ms = MS_PER_DAY;
     restore(&m, "{\"since_ms\":1767225600000}", 20 * MS_PER_H);
     assert_string_equal(state(&m, "watchdog", MS_PER_DAY - 1), "waiting");
     assert_string_equal(state(&m, "watchdog", MS_PER_DAY), "missing");
     monitors_clear(&m);
 
-    /* a clock that went back gives no more than one interval */
+    /* If the clock has jumped backward, the monitor waits for at most one interval. */
     restore(&m, "{\"since_ms\":1867225600000,\"heard\":true}", 0);
     assert_string_equal(state(&m, "watchdog", MS_PER_DAY - 1), "ok");
     assert_string_equal(state(&m, "watchdog", MS_PER_DAY), "missing");
@@ -101,7 +102,7 @@ static void another_interval_counts_at_once_but_makes_nobody_late(void **unused)
     monitors_config(&m, &both, at(0));
     hear(&m, "watchdog", 0);
     assert_string_equal(state(&m, "watchdog", EVERY), "missing");
-    monitors_config(&m, &both, at(EVERY)); /* the same again */
+    monitors_config(&m, &both, at(EVERY)); /* Reload an unchanged configuration. */
     assert_string_equal(state(&m, "watchdog", EVERY), "missing");
     rules[0].every_ms = 3 * EVERY;
     monitors_config(&m, &both, at(EVERY));
@@ -114,7 +115,8 @@ static void another_interval_counts_at_once_but_makes_nobody_late(void **unused)
     monitors_clear(&m);
 }
 
-/* What one says, the other takes. False: it says nothing. */
+/* Delivers the gossip message of one node's monitors to another node. Returns false if there is no
+ * message to send. */
 static bool say(struct monitors *from, const char *from_site, struct monitors *to,
                 const char *to_site, int64_t ms)
 {
@@ -138,17 +140,20 @@ static void peers_hear_what_one_hears(void **unused)
     monitors_config(&a, &both, at(0));
     monitors_config(&b, &both, at(0));
     monitors_config(&c, &both, at(0));
-    assert_false(say(&a, "fra1", &b, "fra1", 0)); /* it has heard nothing */
+    assert_false(say(&a, "fra1", &b, "fra1", 0)); /* Node a has not received a heartbeat yet. */
     hear(&a, "watchdog", 1000);
-    assert_false(say(&a, "fra1", &b, "fra1", 1000)); /* not yet again */
+    assert_false(say(&a, "fra1", &b, "fra1", 1000)); /* The next message is not due yet. */
     assert_true(say(&a, "fra1", &b, "fra1", 11000));
     assert_string_equal(state(&b, "watchdog", EVERY + 999), "ok");
-    assert_string_equal(state(&b, "watchdog", EVERY + 1000), "missing"); /* by a's time */
-    assert_false(say(&b, "fra1", &c, "fra1", 20000)); /* hearsay goes no further */
+    /* The interval counts from the time when node a received the heartbeat. */
+    assert_string_equal(state(&b, "watchdog", EVERY + 1000), "missing");
+    /* A heartbeat learned from a peer is not forwarded. */
+    assert_false(say(&b, "fra1", &c, "fra1", 20000));
 
     hear(&a, "watchdog", EVERY + 2000);
     a.say_mono_ms = 0;
-    assert_true(say(&a, "fra1", &b, "ams1", EVERY + 2000)); /* another site's */
+    /* A message from another site is ignored. */
+    assert_true(say(&a, "fra1", &b, "ams1", EVERY + 2000));
     assert_string_equal(state(&b, "watchdog", EVERY + 2000), "missing");
     a.say_mono_ms = 0;
     assert_true(say(&a, "fra1", &b, "fra1", EVERY + 2000));

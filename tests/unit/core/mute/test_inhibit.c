@@ -1,3 +1,4 @@
+/* Tests inhibition rules, with source alerts from this node and from other nodes. */
 #include "common/base/rand.h"
 #include "common/core/mute/inhibit.h"
 #include "tests/lib/test.h"
@@ -33,7 +34,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* equal: one name, or NULL */
+/* Adds an inhibition rule. equal is a single label name, or NULL if the rule has no equal list. */
 static void rule(struct fixture *f, const char *source, const char *target, const char *equal)
 {
     struct inhibit_rule *r = &f->rules[f->n++];
@@ -48,7 +49,7 @@ static void rule(struct fixture *f, const char *source, const char *target, cons
     }
 }
 
-/* "a=b,c=d" */
+/* Parses a label set of the form "a=b,c=d". */
 static struct labels labels(struct fixture *f, const char *text)
 {
     struct label *v = ARENA_ARRAY(f->a, struct label, 8);
@@ -77,7 +78,8 @@ static uint64_t fire(struct fixture *f, const char *text)
     return fire_at(f, INHIBIT_OWN, text);
 }
 
-/* 0: not inhibited */
+/* Returns the fingerprint of the alert that inhibits the given labels, or 0 if they are not
+ * inhibited. */
 static uint64_t by(struct fixture *f, const char *text)
 {
     struct inhibit_verdict v = {0};
@@ -138,7 +140,7 @@ static void another_source_goes_on_holding(void **state)
     a = fire(f, "s=crit,dc=a,n=1");
     b = fire(f, "s=crit,dc=a,n=2");
     assert_true(by(f, "s=warn,dc=a") == a);
-    (void)fire(f, "s=crit,dc=a,n=1"); /* a re-send changes nothing */
+    (void)fire(f, "s=crit,dc=a,n=1"); /* Sending an alert again changes nothing. */
     assert_int_equal(inhibit_stats(f->ih).sources, 2);
     inhibit_drop(f->ih, INHIBIT_OWN, a);
     assert_true(by(f, "s=warn,dc=a") == b);
@@ -155,11 +157,13 @@ static void two_sided_alerts_do_not_mute_each_other(void **state)
     rule(f, "a=\"1\"", "b=\"1\"", NULL);
     start(f);
     two = fire(f, "a=1,b=1,n=1");
-    assert_int_equal(by(f, "a=1,b=1,n=1"), 0); /* itself */
+    assert_int_equal(by(f, "a=1,b=1,n=1"), 0); /* An alert does not inhibit itself. */
     assert_int_equal(by(f, "a=1,b=1,n=2"), 0);
-    assert_true(by(f, "b=1") == two); /* what is only a target it mutes */
+    assert_true(by(f, "b=1") == two); /* An alert that matches only the target side is inhibited. */
     one = fire(f, "a=1");
-    assert_true(by(f, "a=1,b=1,n=1") == one); /* the two-sided one does not hide it */
+    /* A source that matches only the source side still inhibits, even though a two-sided source was
+     * added first. */
+    assert_true(by(f, "a=1,b=1,n=1") == one);
     assert_true(by(f, "b=1") == two);
 }
 
@@ -185,7 +189,7 @@ static void the_first_rule_is_told(void **state)
     assert_int_equal(v.rule, 0);
 }
 
-/* ---- origins ---- */
+/* ---- source alerts from other nodes ---- */
 
 static void each_origin_holds_by_itself(void **state)
 {
@@ -197,7 +201,7 @@ static void each_origin_holds_by_itself(void **state)
     fp = fire_at(f, 7, "s=crit,dc=a");
     assert_true(by(f, "s=warn,dc=a") == fp);
     assert_int_equal(by(f, "s=warn,dc=b"), 0);
-    (void)fire(f, "s=crit,dc=a"); /* the same alert, here and there */
+    (void)fire(f, "s=crit,dc=a"); /* The same alert also fires locally and on a third node. */
     (void)fire_at(f, 8, "s=crit,dc=a");
     assert_int_equal(inhibit_stats(f->ih).sources, 3);
     assert_int_equal(inhibit_stats(f->ih).others, 2);
@@ -212,7 +216,8 @@ static void each_origin_holds_by_itself(void **state)
     assert_int_equal(inhibit_stats(f->ih).others, 0);
 }
 
-/* An alert that another node tells of does not inhibit itself here, nor another two-sided one. */
+/* An alert that matches both sides of a rule and is reported by another node inhibits neither its
+ * local copy nor any other alert that matches both sides. */
 static void two_sided_alerts_of_other_origins_do_not_mute_each_other(void **state)
 {
     struct fixture *f = *state;
@@ -239,7 +244,7 @@ static void what_is_no_source_here_is_none_though_another_says_so(void **state)
     assert_int_equal(inhibit_stats(f->ih).alerts, 0);
 }
 
-/* ---- against the definition ---- */
+/* ---- comparison with a naive implementation ---- */
 
 static bool agree(const struct inhibit_rule *r, struct labels a, struct labels b)
 {

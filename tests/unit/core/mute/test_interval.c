@@ -1,3 +1,5 @@
+/* Tests time intervals: parsing, matching in different time zones, muting routes, and output as
+ * JSON and YAML. */
 #include "common/base/text/time_text.h"
 #include "common/core/mute/interval.h"
 #include "tests/lib/test.h"
@@ -50,7 +52,8 @@ static struct interval load(struct fixture *f, const char *text)
     return i;
 }
 
-/* Berlin in 2026: summer time from March 29 to October 25, 01:00 UTC. */
+/* Returns the UTC offset of the zones used in these tests. In 2026, Berlin has daylight saving time
+ * from March 29 to October 25, 01:00 UTC. */
 static int offset_s(struct str location, int64_t wall_ms, void *arg)
 {
     (void)arg;
@@ -87,7 +90,8 @@ static void an_instant_is_inside_or_not(void **state)
         {"{times: [{start_time: '09:00', end_time: '17:00'}]}", "2026-11-22T17:00:00Z", false},
         {"{times: [{start_time: '23:00', end_time: '24:00'}]}", "2026-11-22T23:59:59Z", true},
         {"{times: [{start_time: '23:00', end_time: '24:00'}]}", "2026-11-23T00:00:00Z", false},
-        {"{weekdays: ['monday:friday']}", "2026-11-22T12:00:00Z", false}, /* a Sunday */
+        /* This date is a Sunday. */
+        {"{weekdays: ['monday:friday']}", "2026-11-22T12:00:00Z", false},
         {"{weekdays: ['monday:friday']}", "2026-11-23T00:00:00Z", true},
         {"{weekdays: [Sunday, saturday]}", "2026-11-22T12:00:00Z", true},
         {"{weekdays: [sunday]}", "1969-12-28T12:00:00Z", true},
@@ -116,14 +120,16 @@ static void an_instant_is_inside_or_not(void **state)
         {"{years: [1969]}", "1969-12-31T23:59:59Z", true},
         {"{weekdays: [sunday], months: [11]}", "2026-11-22T12:00:00Z", true},
         {"{weekdays: [sunday], months: [10]}", "2026-11-22T12:00:00Z", false},
-        /* the last day of a month that a clock change makes an hour short or long */
+        /* The last day of a month that is an hour shorter or longer because of daylight saving
+         * time. */
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-03-31T21:59:59Z", true},
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-03-31T22:00:00Z", false},
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-03-30T22:00:00Z", true},
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-03-30T21:59:59Z", false},
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-10-31T22:59:59Z", true},
         {"{days_of_month: ['-1'], location: Europe/Berlin}", "2026-10-30T22:59:59Z", false},
-        /* 02:30 does not exist on the day of spring, and comes twice in autumn */
+        /* 02:30 does not exist on the day when daylight saving time starts, and occurs twice on the
+         * day when it ends. */
         {"{times: [{start_time: '02:00', end_time: '03:00'}], location: Europe/Berlin}",
          "2026-03-29T00:59:59Z", false},
         {"{times: [{start_time: '02:00', end_time: '03:00'}], location: Europe/Berlin}",

@@ -1,3 +1,4 @@
+/* Tests the index that finds the matcher lists that match a label set. */
 #include "common/base/rand.h"
 #include "common/base/vec.h"
 #include "common/core/mute/match_index.h"

@@ -1,3 +1,4 @@
+/* Tests the silence set: validation, editing, expiry, merging silences from peers, and queries. */
 #include "common/core/mute/silence.h"
 #include "tests/lib/test.h"
 
@@ -36,7 +37,7 @@ static struct matcher m(enum matcher_op op, const char *name, const char *value)
     return (struct matcher){.op = op, .name = str_from(name), .value = str_from(value)};
 }
 
-/* One matcher set from up to two matchers. */
+/* Returns a silence with a single matcher. */
 static struct silence make(struct fixture *f, int64_t starts, int64_t ends, struct matcher first)
 {
     struct matchers *set = ARENA_NEW(f->a, struct matchers);
@@ -74,7 +75,7 @@ static void state_goes_by_start_and_end(void **state)
     static const struct {
         int64_t wall_ms;
         enum silence_state want;
-    } cases[] = {/* ends is exclusive */
+    } cases[] = {/* The end time is exclusive. */
                  {999, SILENCE_PENDING},
                  {1000, SILENCE_ACTIVE},
                  {1999, SILENCE_ACTIVE},
@@ -134,7 +135,8 @@ static void mistakes_have_alertmanagers_words(void **state)
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -ENOENT);
     assert_string_equal(f->err.text, "silence not found");
     assert_int_equal(silence_set_stats(f->set, NOW(T0)).by_state[SILENCE_ACTIVE], 0);
-    put(f, make(f, T0, T0 + 1000, m(MATCH_NE, "a", "b")), T0); /* alone it is allowed */
+    /* A negative matcher is allowed as the only matcher. */
+    put(f, make(f, T0, T0 + 1000, m(MATCH_NE, "a", "b")), T0);
 }
 
 static void creation_clamps_the_start(void **state)
@@ -162,12 +164,12 @@ static void an_active_one_is_extended_in_place(void **state)
 
     s.id = arena_str(f->a, c.silence->id);
     s.ends_wall_ms = T0 + 20000;
-    c = put(f, s, T0); /* within the same millisecond the update is later all the same */
+    c = put(f, s, T0); /* An update within the same millisecond still gets a later timestamp. */
     assert_false(c.created);
     assert_str_eq(c.silence->id, s.id.p);
     assert_true(c.silence->updated_wall_us == T0 * 1000 + 1);
     assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 15000)));
-    s.starts_wall_ms = T0 + 999; /* the same second */
+    s.starts_wall_ms = T0 + 999; /* A start time within the same second counts as unchanged. */
     assert_false(put(f, s, T0 + 1).created);
     s.starts_wall_ms = T0 + 1000;
     c = put(f, s, T0 + 1000);
@@ -189,7 +191,8 @@ static void other_matchers_make_another_silence(void **state)
     assert_str_eq(c.expired->id, s.id.p);
     assert_false(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 5)));
     assert_true(silence_set_mutes(f->set, labels1("a", "c"), NOW(T0 + 5)));
-    s.ends_wall_ms = T0 + 20000; /* of an expired one: another again, and that one stays */
+    /* Editing an expired silence creates a new one and leaves the expired silence unchanged. */
+    s.ends_wall_ms = T0 + 20000;
     c = put(f, s, T0 + 6);
     assert_true(c.created);
     assert_null(c.expired);
@@ -268,7 +271,7 @@ static void time_starts_ends_and_forgets(void **state)
     assert_true(silence_set_next_wall_ms(f->set) == T0 + 20);
     silence_set_tick(f->set, NOW(T0 + 20), count_gone, &gone);
     assert_true(silence_set_next_wall_ms(f->set) == T0 + 20 + MS_PER_H);
-    silence_set_tick(f->set, NOW(T0 + 15), count_gone, &gone); /* a step back */
+    silence_set_tick(f->set, NOW(T0 + 15), count_gone, &gone); /* The clock jumps backward. */
     assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 15)));
     silence_set_tick(f->set, NOW(T0 + 19 + MS_PER_H), count_gone, &gone);
     assert_int_equal(gone, 0);
@@ -290,10 +293,12 @@ static void the_later_version_wins(void **state)
     t.updated_wall_us--;
     t.ends_wall_ms += 5000;
     assert_int_equal(silence_set_merge(f->set, &t, NOW(T0), &f->err), SILENCE_OLD);
-    t.updated_wall_us = s.updated_wall_us + 3600 * INT64_C(1000000); /* a fast clock */
+    /* The peer's clock is an hour ahead. */
+    t.updated_wall_us = s.updated_wall_us + 3600 * INT64_C(1000000);
     assert_int_equal(silence_set_merge(f->set, &t, NOW(T0), &f->err), SILENCE_MERGED);
     assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 3000)));
-    s.ends_wall_ms = T0 + 9000; /* our own edit is later than what we have seen */
+    /* A local edit gets a later timestamp than the version received from the peer. */
+    s.ends_wall_ms = T0 + 9000;
     c = put(f, s, T0 + 1);
     assert_false(c.created);
     assert_true(c.silence->updated_wall_us == t.updated_wall_us + 1);
@@ -388,11 +393,12 @@ static void lists_are_sorted_and_filtered(void **state)
     assert_int_equal(silence_set_query(f->set, &q, NOW(T0 + 100), f->a, &v), 3);
     q.states = BIT(SILENCE_PENDING);
     assert_int_equal(silence_set_query(f->set, &q, NOW(T0 + 100), f->a, &v), 1);
-    filter.v[0].op = MATCH_RE; /* alike is not the same */
+    /* The filter must have the same operator as the silence's matcher. */
+    filter.v[0].op = MATCH_RE;
     assert_int_equal(silence_set_query(f->set, &q, NOW(T0 + 100), f->a, &v), 0);
 }
 
-/* Numbers counted by hand from the record's definition. */
+/* The expected sizes were calculated by hand from the protobuf definition of the record. */
 static void size_is_that_of_the_record(void **state)
 {
     struct fixture *f = *state;
@@ -402,7 +408,9 @@ static void size_is_that_of_the_record(void **state)
     s.expires_wall_ms = 4000;
     s.id = STR("i");
     s.created_by = s.comment = STR_EMPTY;
-    /* id 3, three times 4, a set of 10 (2 + 2 + name 3 + pattern 3): 25; 2 before; expires 4 */
+    /* The silence takes 25 bytes: 3 for the ID, 4 for each of three timestamps, and 10 for the
+     * matcher set (2 + 2 + name 3 + pattern 3). Its tag and length add 2 bytes, and the expiry time
+     * adds 4. */
     assert_int_equal(silence_wire_bytes(&s), 25 + 2 + 4);
     s.sets[0].v[0].op = MATCH_RE;
     assert_int_equal(silence_wire_bytes(&s), 27 + 2 + 4);

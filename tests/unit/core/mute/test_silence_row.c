@@ -1,3 +1,4 @@
+/* Tests encoding a silence as a database row and parsing it back. */
 #include "common/core/mute/silence_row.h"
 #include "tests/lib/test.h"
 

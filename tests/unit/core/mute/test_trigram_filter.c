@@ -1,3 +1,5 @@
+/* Tests the trigram filter, which rules out strings that cannot match a regular expression without
+ * running the expression. */
 #include "common/base/buf.h"
 #include "common/base/rand.h"
 #include "common/base/text/regex.h"
@@ -17,7 +19,9 @@ static bool passes(struct str pattern, struct str text)
 static void what_cannot_match_is_told_apart(void **state)
 {
     static const struct {
-        const char *pattern, *matches, *other; /* other NULL: nothing is known */
+        /* other is a string that the filter must reject. It is NULL if the pattern yields no
+         * trigrams, so that every string passes. */
+        const char *pattern, *matches, *other;
     } cases[] = {
         {".*host-12[.]example.*", "a.host-12.example", "a.host-34.example"},
         {"(?i).*host-12[.]example.*", "HOST-12.Example", "HOST-34.Example"},
@@ -72,7 +76,8 @@ static void nothing_that_matches_is_passed_over(void **state)
         struct regex *re;
 
         add_some(&pattern, &r, parts, ARRAY_SIZE(parts), 8);
-        (void)passes(buf_str(&pattern), STR_EMPTY); /* it ends, whatever it is given */
+        /* The filter must terminate even if the pattern is invalid. */
+        (void)passes(buf_str(&pattern), STR_EMPTY);
         if (regex_new(buf_str(&pattern), &re, NULL) < 0)
             continue;
         for (int i = 0; i < 30; i++) {

@@ -1,10 +1,10 @@
-/* The rules of sending, with a service of the test's own. */
+/* Tests the rules for delivery attempts (timeouts, retries and logging) with mock integrations. */
 #include "common/core/notify/attempt.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>
 
-#define ROOM 3 /* alerts that the service takes */
+#define ROOM 3 /* Maximum number of alerts that the mock service accepts. */
 
 struct fixture {
     struct engine engine;
@@ -15,16 +15,17 @@ struct fixture {
     struct notice notice;
     struct rand rand;
     struct arena *arena;
-    struct engine_output o; /* of the last step */
+    struct engine_output o; /* Output of the last step. */
     struct engine_delivery answer;
     struct now now;
     enum attempt_state state;
     void (*act)(struct fixture *f, struct out *out);
 };
 
-static size_t told_n, built_n; /* alerts of the last request; how often one was made */
-static int64_t step_ms;        /* of the last mail */
-static int64_t timeout_ms;     /* of the last request */
+/* The number of alerts in the last request, and the number of calls to build(). */
+static size_t told_n, built_n;
+static int64_t step_ms;    /* SMTP reply timeout of the last email. */
+static int64_t timeout_ms; /* Response timeout of the last request. */
 
 static int build(struct integration_call *c, struct engine_send *ret, struct err *err)
 {
@@ -74,7 +75,7 @@ static const struct receiver_integration mail_entry = {.integration = &mail_serv
 
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
 {
-    struct fixture *f = (struct fixture *)(void *)e; /* its first member */
+    struct fixture *f = (struct fixture *)(void *)e; /* The engine is the first member. */
 
     (void)in;
     f->act(f, out);
@@ -104,7 +105,7 @@ static void answered(struct fixture *f, struct out *out)
     assert_ptr_equal(whose, &f->a);
 }
 
-/* Tries once; the state that follows from the answer. */
+/* Sends one request, delivers the given response and returns the attempt's new state. */
 static enum attempt_state try_once(struct fixture *f, enum send_outcome outcome, int status)
 {
     f->now.mono_ms += MS_PER_S;
@@ -168,7 +169,7 @@ static void what_was_too_large_stays_small(void **state)
     assert_int_equal(try_once(f, SEND_ANSWERED, 503), ATTEMPT_FAILED);
     assert_in_range(told_n, 1, ROOM);
     built_n = 0;
-    f->notice.alerts_n = 9; /* a page's alerts change between its attempts */
+    f->notice.alerts_n = 9; /* A page's alerts can change between tries. */
     assert_int_equal(try_once(f, SEND_ANSWERED, 503), ATTEMPT_FAILED);
     assert_in_range(told_n, 1, ROOM);
     assert_int_equal(built_n, 1);
@@ -192,8 +193,9 @@ static void the_deadline_bounds_the_time_to_answer(void **state)
     assert_int_equal(f->o.sends[0].timeout_ms, 700);
 }
 
-/* Behind one address there may be another server that answers. Who is only slow gets a message
- * twice, but not each minute. */
+/* A request without a response is retried, because another server behind the same address may
+ * respond. The timeout doubles each time, so a receiver that is merely slow does not get a
+ * duplicate every minute. */
 static void a_silent_receiver_is_asked_again(void **state)
 {
     static const int64_t expected_s[] = {60, 120, 240, 480};
@@ -205,12 +207,13 @@ static void a_silent_receiver_is_asked_again(void **state)
         assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_FAILED);
         assert_int_equal(timeout_ms, expected_s[i] * MS_PER_S);
     }
-    f->a.to = &entry; /* must not be sent again: every moment is left to it */
+    /* This integration must not resend an unanswered request, so the request has no timeout. */
+    f->a.to = &entry;
     assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_REFUSED);
     assert_int_equal(timeout_ms, TIME_NEVER);
 }
 
-/* One whose name server is down, for one, needs a minute or more for each answer. */
+/* A mail server may need a minute or more for each reply, for example if its DNS server is down. */
 static void a_slow_mail_server_is_given_time(void **state)
 {
     static const int64_t expected_s[] = {30, 60, 120, 240, 300, 300};
@@ -235,7 +238,8 @@ static void without_an_answer_only_some_give_up(void **state)
     assert_false(f->a.unanswered);
 }
 
-/* Whatever else fails at the entry. */
+/* Error logging is rate limited per integration, even if the errors differ and belong to different
+ * messages. */
 static void the_log_names_a_storm_and_not_each_failure(void **state)
 {
     struct fixture *f = *state;
@@ -245,7 +249,7 @@ static void the_log_names_a_storm_and_not_each_failure(void **state)
         assert_int_equal(try_once(f, SEND_ANSWERED, i % 2 == 0 ? 503 : 400),
                          i % 2 == 0 ? ATTEMPT_FAILED : ATTEMPT_REFUSED);
         lines += f->o.logs_n;
-        f->a.said_error[0] = '\0'; /* as if it were another message */
+        f->a.said_error[0] = '\0'; /* Simulate a different message. */
     }
     assert_int_equal(lines, 10);
     f->now.mono_ms += MS_PER_MIN;

@@ -1,4 +1,5 @@
-/* Mail for recipients who were refused for now: who gets it again, when, and until when. */
+/* Tests retrying an email for recipients that the server has deferred: which recipients are
+ * retried, when, and for how long. */
 #include "common/core/notify/mail_retry.h"
 
 #include "common/core/schema/http_config.h"
@@ -10,7 +11,7 @@ struct fixture {
     struct engine engine;
     struct mail_again *mails;
     struct arena *arena;
-    struct engine_output o; /* of the last step */
+    struct engine_output o; /* Output of the last step. */
     int64_t now_ms;
     void (*act)(struct fixture *f, struct out *out);
     struct engine_delivery answer;
@@ -20,7 +21,7 @@ struct fixture {
 
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
 {
-    struct fixture *f = (struct fixture *)(void *)e; /* its first member */
+    struct fixture *f = (struct fixture *)(void *)e; /* The engine is the first member. */
 
     (void)in;
     f->act(f, out);
@@ -81,7 +82,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The mail that is due next. */
+/* Advances the clock to the next retry and returns the email that is sent. */
 static const struct engine_send *next_mail(struct fixture *f)
 {
     assert_true(f->o.wake_mono_ms > f->now_ms && f->o.wake_mono_ms < TIME_NEVER);
@@ -111,12 +112,13 @@ static void who_was_put_off_gets_it_alone(void **state)
     assert_str_eq(s->body, "hello");
     assert_str_eq(s->queue, "team/email[0]");
     assert_int_equal(s->mail->to_n, 2);
-    assert_int_equal(s->mail->step_ms, 5 * MS_PER_MIN); /* as long as it is granted */
+    /* Retries use the longest SMTP reply timeout. */
+    assert_int_equal(s->mail->step_ms, 5 * MS_PER_MIN);
     answer(f, 250, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"later\"}]}");
     s = next_mail(f);
     assert_int_equal(s->mail->to_n, 1);
     assert_str_eq(s->mail->to[0], "b@y");
-    answer(f, 0, ""); /* no connection */
+    answer(f, 0, ""); /* The connection fails. */
     assert_int_equal(next_mail(f)->mail->to_n, 1);
     answer(f, 250, "taken");
     assert_int_equal(f->o.wake_mono_ms, TIME_NEVER);
@@ -154,7 +156,8 @@ static void it_ends_after_an_hour(void **state)
     assert_int_equal(f->o.logs_n, 1);
 }
 
-/* Who hears late that something fires, after it was told that it does not, is misled. */
+/* A newer message cancels the retry, because a firing notification that arrives after the resolved
+ * notification would mislead the recipient. */
 static void what_is_sent_later_takes_its_place(void **state)
 {
     struct fixture *f = *state;
@@ -185,7 +188,7 @@ static void a_mail_that_leaves_outlives_its_sender(void **state)
     do_step(f, tell);
     f->now_ms = f->o.wake_mono_ms;
     do_step(f, send_and_forget);
-    assert_int_equal(f->o.sends_n, 2); /* and that it is called off */
+    assert_int_equal(f->o.sends_n, 2); /* The email and its cancellation. */
     assert_str_eq(f->o.sends[0].mail->tls->server_name, "mail.example");
 }
 

@@ -1,4 +1,5 @@
-/* Whose turn it is, of peers that are alive, suspected, dead, failing or of another make. */
+/* Tests which peer notifies a group and when, with peers that are alive, suspected, dead, failing
+ * or running Alertmanager. */
 #include "common/core/notify/peer_turns.h"
 #include "tests/lib/test.h"
 
@@ -14,7 +15,7 @@ struct world {
     struct now now;
 };
 
-/* We are `self`; the others are ours and alive. */
+/* Returns a cluster of n live tocsin peers, in which the peer at index `self` is the local node. */
 static struct world world(size_t n, size_t self)
 {
     struct world w = {.turns = turns_new(T), .n = n, .now = {.mono_ms = 1000000}};
@@ -37,7 +38,7 @@ static bool enter(struct world *w, size_t i, int state)
     return tell_peers(w);
 }
 
-/* A group that the peers own in this order. */
+/* Returns a group for which the peers rank in the given order, such as "bac". */
 static uint64_t group_of(size_t n, const char *order)
 {
     for (uint64_t g = 1;; g++) {
@@ -101,8 +102,8 @@ static void the_lone_one_waits_for_nobody(void **state)
     turns_free(w.turns);
 }
 
-/* a and c are Alertmanagers, which wait for none and for two others; the places of ours are those
- * of b and d, the second and the fourth, whoever takes them. */
+/* Peers a and c are Alertmanagers and wait for zero and two peer timeouts. The tocsin peers b and d
+ * share the second and fourth positions, and the owner of a group always uses the earlier one. */
 static void ours_share_their_places_among_alertmanagers(void **state)
 {
     (void)state;
@@ -141,19 +142,21 @@ static void alertmanagers_behind_the_first_of_ours_delay_no_owner(void **state)
         (void)enter(&w, there, TURN_PEER_ALIVE);
         assert_true(turns_shared(w.turns));
         assert_turn(&w, owned, due, due, TURN_OURS);
-        assert_turn(&w, other, due, due + (1 + there) * T, TURN_SILENT); /* they come first */
+        /* The Alertmanagers go before the second tocsin peer. */
+        assert_turn(&w, other, due, due + (1 + there) * T, TURN_SILENT);
     }
     for (unsigned there = 2; there > 0; there--) {
         (void)enter(&w, there, TURN_PEER_DEAD);
         assert_turn(&w, owned, due, due, TURN_OURS);
-        /* The one that stays has begun to wait for the other. */
+        /* The remaining Alertmanager is already waiting for the dead one, so a flush that was
+         * already due keeps its position. */
         assert_turn(&w, other, due, due + (there == 2 ? 3 : 1) * T, TURN_DEAD);
         assert_turn(&w, other, due + 1, due + 1 + there * T, TURN_DEAD);
     }
     turns_free(w.turns);
 }
 
-/* It has another name then. */
+/* An Alertmanager has a new name after a restart, so it is recognized by its address. */
 static void an_alertmanager_that_starts_again_is_counted_once(void **state)
 {
     struct world w = world(4, 3);
@@ -174,7 +177,9 @@ static void an_alertmanager_that_starts_again_is_counted_once(void **state)
     (void)enter(&w, 2, TURN_PEER_LEFT);
     assert_turn(&w, 1, due, due + 2 * T, TURN_SILENT);
     assert_int_equal(turn_after(&w, 1, due, 0).ask_mono_ms, due + 2 * T - TURNS_SPREAD_MS);
-    w.m[2].ours = true; /* one of ours has taken its place, for whom nobody waits */
+    /* A tocsin peer replaces the Alertmanager at the same address. The other Alertmanager does not
+     * wait for it. */
+    w.m[2].ours = true;
     (void)enter(&w, 2, TURN_PEER_ALIVE);
     assert_turn(&w, group_of(2, "dc"), due, due + 2 * T, TURN_SILENT);
     w.m[2].ours = false;
@@ -185,8 +190,9 @@ static void an_alertmanager_that_starts_again_is_counted_once(void **state)
     turns_free(w.turns);
 }
 
-/* As there: it is waited for until it is dead. What it told last may still be on its way then, and
- * whoever does not come first leaves the others a moment to begin. */
+/* An Alertmanager that is ahead is waited for until it is dead, as other Alertmanagers would do.
+ * Its last log entry may still be in transit then, so the owner waits briefly, and the next peer
+ * waits a little longer to let the owner start. */
 static void an_alertmanager_that_goes_before_us_leaves_a_moment(void **state)
 {
     struct world w = world(3, 2);
@@ -210,7 +216,8 @@ static void an_alertmanager_that_goes_before_us_leaves_a_moment(void **state)
     turns_free(w.turns);
 }
 
-/* The first one is silent, and the time of both others has come, since somebody has left. */
+/* The owner is silent, and the turns of both other peers come at the same time, as happens when a
+ * peer leaves. Both announce their start, and the peer that ranks higher sends. */
 static void of_two_who_begin_at_once_the_first_one_does(void **state)
 {
     (void)state;
@@ -229,18 +236,19 @@ static void of_two_who_begin_at_once_the_first_one_does(void **state)
         assert_true(turns_heard(w.turns, str_from(names[3 - self]), 1, g, TURN_BEGUN, w.now));
         assert_int_equal(turn_after(&w, g, due, said).at_mono_ms,
                          self == 1 ? said + TURNS_SPREAD_MS : w.now.mono_ms + 3 * T);
-        /* Nor do they wait for each other when there is no need to say it any more. */
+        /* After the owner has failed, no announcement is needed, but the two peers still must not
+         * wait for each other. */
         assert_true(turns_heard(w.turns, STR("a"), 1, g, TURN_HAS_FAILED, w.now));
         assert_int_equal(turn_after(&w, g, due, said).at_mono_ms,
                          w.now.mono_ms + (self == 1 ? TURNS_SPREAD_MS : 2 * T));
         assert_int_equal(turn_after(&w, g, w.now.mono_ms + 2 * T, said).say_mono_ms, TIME_NEVER);
-        w.now.mono_ms = said + 2 * T; /* the others have forgotten it */
+        w.now.mono_ms = said + 2 * T; /* The announcement has expired on the other peers. */
         assert_true(turn_after(&w, g, w.now.mono_ms, said).say_mono_ms < TIME_NEVER);
         turns_free(w.turns);
     }
 }
 
-/* It has said so before: whoever stands before it lets it. */
+/* A peer that has announced its start goes first, even if the local node ranks higher. */
 static void the_owner_gives_way_to_one_that_is_about_to_begin(void **state)
 {
     struct world w = world(2, 0);
@@ -306,7 +314,7 @@ static void the_dead_are_remembered_for_long(void **state)
     (void)tell_peers(&w);
     (void)enter(&w, 1, TURN_PEER_DEAD);
     (void)enter(&w, 2, TURN_PEER_LEFT);
-    w.n = 1; /* the cluster has forgotten them */
+    w.n = 1; /* The cluster has forgotten both peers. */
     w.now.mono_ms += MS_PER_H;
     (void)tell_peers(&w);
     assert_turn(&w, g, due, due, TURN_DEAD);
@@ -345,16 +353,19 @@ static void whoever_is_at_it_is_waited_for(void **state)
     w.now.mono_ms += 1;
     assert_true(turns_heard(w.turns, STR("b"), 1, first, TURN_BEGUN, w.now));
     assert_true(turns_busy(w.turns, first, w.now));
-    assert_turn(&w, first, due, w.now.mono_ms + 2 * T, TURN_SLOW); /* though we are the first */
+    /* The local node waits for b although it owns the group. */
+    assert_turn(&w, first, due, w.now.mono_ms + 2 * T, TURN_SLOW);
     assert_true(turns_heard(w.turns, STR("c"), 1, last, TURN_BEGUN, w.now));
-    assert_turn(&w, last, due, w.now.mono_ms + 3 * T, TURN_SLOW); /* not together with b */
+    /* The local node waits longer than b, so they do not start together. */
+    assert_turn(&w, last, due, w.now.mono_ms + 3 * T, TURN_SLOW);
     assert_true(turns_heard(w.turns, STR("b"), 2, first, TURN_DONE, w.now));
     assert_false(turns_busy(w.turns, first, w.now));
     assert_turn(&w, first, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
     assert_turn(&w, first, due + T, due + T, TURN_OURS);
     assert_true(turns_heard(w.turns, STR("c"), 2, last, TURN_DONE, w.now));
-    assert_turn(&w, last, due - 2 * T, /* both have had their time: not all at once */
-                w.now.mono_ms + TURNS_SPREAD_MS + 2 * TURNS_STAGGER_MS, TURN_SILENT);
+    /* Both remaining turns are overdue, so they are staggered. */
+    assert_turn(&w, last, due - 2 * T, w.now.mono_ms + TURNS_SPREAD_MS + 2 * TURNS_STAGGER_MS,
+                TURN_SILENT);
     assert_true(turns_heard(w.turns, STR("c"), 3, last, TURN_BEGUN, w.now));
     w.now.mono_ms += 2 * T + 1;
     assert_false(turns_busy(w.turns, last, w.now));
@@ -375,12 +386,14 @@ static void whoever_failed_is_not(void **state)
     assert_true(turns_heard(w.turns, STR("b"), 2, second, TURN_HAS_FAILED, w.now));
     assert_turn(&w, second, due, at, TURN_FAILED);
     assert_true(turns_heard(w.turns, STR("c"), 1, last, TURN_HAS_FAILED, w.now));
-    assert_turn(&w, last, due, at + T, TURN_FAILED);                /* b stands before us, too */
-    assert_turn(&w, second, due + 2 * T, due + 3 * T, TURN_SILENT); /* that was another time */
+    assert_turn(&w, last, due, at + T, TURN_FAILED); /* Peer b is also ahead of the local node. */
+    /* The failure does not apply to a later flush. */
+    assert_turn(&w, second, due + 2 * T, due + 3 * T, TURN_SILENT);
     turns_free(w.turns);
 }
 
-/* b is silent, and we come after both: each failure of c does not begin b's time anew. */
+/* The order is c, b, local node, and b is silent. Repeated failures of c must not restart the wait
+ * for b. */
 static void one_that_fails_again_and_again_is_waited_for_once(void **state)
 {
     struct world w = world(3, 0);
@@ -413,23 +426,25 @@ static void whoever_has_failed_lets_the_others_begin(void **state)
     assert_int_equal(turns_again_ms(w.turns, g), 0);
     turns_failed(w.turns, g, w.now);
     assert_int_equal(turns_again_ms(w.turns, g), at);
-    assert_turn(&w, g, due, at, TURN_OURS); /* nor does the next flush begin before */
+    assert_turn(&w, g, due, at, TURN_OURS); /* The next flush also waits until the retry time. */
     assert_turn(&w, g, due + MS_PER_MIN, due + MS_PER_MIN, TURN_OURS);
-    w.now.mono_ms += 5 * MS_PER_S; /* b has begun, and fails as well: we come before it */
+    /* Peer b tries and also fails. The local node failed first, so it retries first. */
+    w.now.mono_ms += 5 * MS_PER_S;
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_HAS_FAILED, w.now));
     at = w.now.mono_ms + 2 * TURNS_SPREAD_MS;
     assert_int_equal(turns_again_ms(w.turns, g), at);
-    w.now.mono_ms += 5 * MS_PER_S; /* and so do we, once more */
+    w.now.mono_ms += 5 * MS_PER_S; /* The local node fails again, so b retries first. */
     turns_failed(w.turns, g, w.now);
     at = w.now.mono_ms + 2 * TURNS_SPREAD_MS;
     assert_int_equal(turns_again_ms(w.turns, g), at + TURNS_STAGGER_MS);
     (void)enter(&w, 1, TURN_PEER_DEAD);
     (void)enter(&w, 2, TURN_PEER_LEFT);
-    assert_int_equal(turns_again_ms(w.turns, g), 0); /* nobody is there to begin */
+    assert_int_equal(turns_again_ms(w.turns, g), 0); /* No other peer is left to wait for. */
     turns_free(w.turns);
 }
 
-/* Its word comes in a packet, at once, and what the log has of it may not have come yet. */
+/* A peer's announcement that it is done arrives immediately in a packet, but its notification log
+ * entry may take longer. The local node waits for the entry even if the peer has left. */
 static void what_one_has_sent_and_left_is_waited_for(void **state)
 {
     struct world w = world(3, 0);
@@ -459,8 +474,11 @@ static void late_words_and_strangers_do_not_count(void **state)
     assert_false(turns_heard(w.turns, STR("b"), 7, 1, TURN_BEGUN, w.now));
     assert_false(turns_heard(w.turns, STR("c"), 1, 1, TURN_BEGUN, w.now));
     assert_false(turns_heard(w.turns, STR("x"), 1, 1, TURN_BEGUN, w.now));
-    assert_false(turns_heard(w.turns, STR("a"), 1, 1, TURN_BEGUN, w.now)); /* our own name */
-    w.now.mono_ms += 4 * T; /* no packet takes so long: it has started again, by another clock */
+    /* "a" is the local node's own name. */
+    assert_false(turns_heard(w.turns, STR("a"), 1, 1, TURN_BEGUN, w.now));
+    /* No packet is delayed this long, so a lower sequence number means that b has restarted with a
+     * different clock. */
+    w.now.mono_ms += 4 * T;
     assert_true(turns_heard(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
     turns_free(w.turns);
 }
@@ -475,8 +493,9 @@ static void what_is_remembered_is_bounded(void **state)
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     for (uint64_t i = 0; i < TURNS_HEARD_MAX; i++)
         assert_true(turns_heard(w.turns, STR("b"), 2 + i, (g + 1) + i, TURN_BEGUN, w.now));
-    assert_false(turns_busy(w.turns, g, w.now));                       /* the oldest is gone, */
-    assert_turn(&w, g, w.now.mono_ms, w.now.mono_ms + T, TURN_SILENT); /* and its turn still ends */
+    assert_false(turns_busy(w.turns, g, w.now)); /* The oldest announcement has been evicted. */
+    /* The wait for peer b still ends, after the normal peer timeout. */
+    assert_turn(&w, g, w.now.mono_ms, w.now.mono_ms + T, TURN_SILENT);
     turns_free(w.turns);
 }
 

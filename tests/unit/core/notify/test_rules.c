@@ -1,4 +1,5 @@
-/* The decision to notify, the backoff, query parameters: the small rules. */
+/* Tests the notification log and its decision to notify, the retry backoff, the classification of
+ * HTTP responses, and query parameter parsing. */
 #include "common/base/heap.h"
 #include "common/core/api/http.h"
 #include "common/core/integrations/message.h"
@@ -9,7 +10,9 @@
 static void a_notification_needs_a_reason(void **state)
 {
     static const struct {
-        const char *entry_firing, *entry_resolved; /* "-": no entry; letters are alerts */
+        /* The alerts in the log entry, one letter per alert. entry_firing is "-" if there is no
+         * entry. */
+        const char *entry_firing, *entry_resolved;
         int64_t age_ms;
         const char *firing, *resolved;
         bool send_resolved;
@@ -20,14 +23,17 @@ static void a_notification_needs_a_reason(void **state)
         {"-", "", 0, "", "", true, NOTIFY_NONE},
         {"a", "", 0, "ab", "", true, NOTIFY_NEW_ALERTS},
         {"", "a", 0, "a", "", true, NOTIFY_FIRST},
-        {"ab", "", 0, "a", "", true, NOTIFY_NONE}, /* fewer is no change */
+        /* Fewer firing alerts are not a reason to notify. */
+        {"ab", "", 0, "a", "", true, NOTIFY_NONE},
         {"a", "", 0, "", "a", true, NOTIFY_ALL_RESOLVED},
         {"a", "", 0, "", "a", false, NOTIFY_ALL_RESOLVED},
-        {"", "a", 0, "", "b", true, NOTIFY_NONE}, /* fired and resolved between two flushes */
+        /* Alert b fired and resolved between two flushes. */
+        {"", "a", 0, "", "b", true, NOTIFY_NONE},
         {"ab", "", 0, "a", "b", true, NOTIFY_SOME_RESOLVED},
         {"ab", "", 0, "a", "b", false, NOTIFY_NONE},
         {"ab", "b", 0, "a", "b", true, NOTIFY_NONE},
-        {"a", "", 1000, "a", "", true, NOTIFY_NONE}, /* repeat_interval itself is not yet more */
+        /* The age must exceed repeat_interval, not just equal it. */
+        {"a", "", 1000, "a", "", true, NOTIFY_NONE},
         {"a", "", 1001, "a", "", true, NOTIFY_REPEAT},
         {"", "", 5000, "", "", true, NOTIFY_NONE},
     };
@@ -38,7 +44,8 @@ static void a_notification_needs_a_reason(void **state)
                                cases[i].resolved};
         uint64_t v[4][8];
         size_t n[4];
-        struct nflog_entry e = {.at_mono_ms = 10000 - cases[i].age_ms}; /* and has expired */
+        /* The expiry time stays 0, so the entry has also expired. */
+        struct nflog_entry e = {.at_mono_ms = 10000 - cases[i].age_ms};
         enum notify_reason got;
 
         for (int k = 0; k < 4; k++) {
@@ -57,7 +64,8 @@ static void a_notification_needs_a_reason(void **state)
     }
 }
 
-/* A failed attempt to tell an end may have been taken: that the alert fires again is news then. */
+/* A resolved notification may have been delivered even though the attempt failed. If the alert
+ * fires again, the receiver must therefore be notified again. */
 static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
 {
     static const uint64_t ab[] = {'a', 'b'}, a[] = {'a'}, b[] = {'b'};
@@ -67,8 +75,8 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true);        /* no rows */
-    nflog_doubt(l, STR("k"), a, 1); /* nothing was told: nothing is doubted */
+    nflog_postpone(l, true);        /* Do not write database rows. */
+    nflog_doubt(l, STR("k"), a, 1); /* This has no effect, because there is no entry yet. */
     nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
@@ -76,7 +84,7 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_SOME_RESOLVED);
-    nflog_doubt(l, STR("k"), b, 1); /* both, now */
+    nflog_doubt(l, STR("k"), b, 1); /* Both alerts are now in doubt. */
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
@@ -85,7 +93,8 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
     nflog_free(l);
 }
 
-/* No answer came to an attempt to tell that "a" fires. */
+/* A firing notification for alert "a" got no response. It may have been delivered, so the alert
+ * needs a resolved notification. */
 static void what_may_have_been_sent_as_firing_is_owed_an_end(void **state)
 {
     static const uint64_t a[] = {'a'}, b[] = {'b'};
@@ -97,22 +106,25 @@ static void what_may_have_been_sent_as_firing_is_owed_an_end(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true); /* no rows */
+    nflog_postpone(l, true); /* Do not write database rows. */
     nflog_may_fire(l, STR("k"), a, 1, now);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_FIRST);
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
     assert_int_equal(nflog_decide(e, NULL, 0, b, 1, true, MS_PER_H, now), NOTIFY_NONE);
-    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED); /* however old */
+    /* A peer's entry replaces the unconfirmed one, regardless of its age. */
+    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
     nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_NONE);
-    nflog_may_fire(l, STR("k"), a, 1, now); /* again */
+    /* Alert "a" fires again, and the notification again gets no response. */
+    nflog_may_fire(l, STR("k"), a, 1, now);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_SOME_RESOLVED);
     nflog_free(l);
 }
 
-/* A peer that knows nothing of "a" says that all has ended. */
+/* A peer that does not know alert "a" records that all alerts have resolved. Alert "a" still needs
+ * a resolved notification. */
 static void an_end_that_a_peer_has_left_out_is_news(void **state)
 {
     static const uint64_t a[] = {'a'}, ab[] = {'a', 'b'}, b[] = {'b'}, c[] = {'c'};
@@ -124,7 +136,7 @@ static void an_end_that_a_peer_has_left_out_is_news(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true); /* no rows */
+    nflog_postpone(l, true); /* Do not write database rows. */
     nflog_set(l, STR("k"), &ours, MS_PER_H, now, NULL);
     assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
     e = nflog_find(l, STR("k"));
@@ -133,7 +145,8 @@ static void an_end_that_a_peer_has_left_out_is_news(void **state)
     assert_int_equal(nflog_decide(e, NULL, 0, c, 1, true, MS_PER_H, now), NOTIFY_NONE);
     assert_int_equal(nflog_decide(e, a, 1, b, 1, true, MS_PER_H, now), NOTIFY_FIRST);
     assert_true(nflog_sent_firing(e, 'a') && !nflog_sent_firing(e, 'b'));
-    peers.at_wall_ms++; /* of others again: it stays so */
+    /* After another entry that omits "a", the alert still needs a resolved notification. */
+    peers.at_wall_ms++;
     peers.resolved = c;
     assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
@@ -155,14 +168,14 @@ static void what_ended_while_it_was_muted_is_news_when_it_fires(void **state)
         struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
         const struct nflog_entry *e;
 
-        nflog_postpone(l, true); /* no rows */
+        nflog_postpone(l, true); /* Do not write database rows. */
         nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
         e = nflog_find(l, STR("k"));
         nflog_waive(l, STR("k"), a, 1);
         assert_false(nflog_sent_firing(e, 'a'));
         assert_true(nflog_sent_firing(e, 'b'));
         assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
-        if (again == 1) /* that may have been told, and may not */
+        if (again == 1) /* A new firing notification may or may not have been delivered. */
             nflog_may_fire(l, STR("k"), a, 1, now);
         assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
         assert_int_equal(nflog_sent_firing(e, 'a'), again);
@@ -174,7 +187,9 @@ static void what_ended_while_it_was_muted_is_news_when_it_fires(void **state)
     }
 }
 
-/* A repetition so late is a new message, where others are changed. */
+/* An expired entry is kept for the resolved notification, but it loses the integration's saved
+ * state. Such a late repeat is therefore posted as a new message instead of updating the old
+ * one. */
 static void an_expired_entry_stays_for_the_end_it_owes(void **state)
 {
     static const uint64_t a[] = {'a'};
@@ -185,7 +200,7 @@ static void an_expired_entry_stays_for_the_end_it_owes(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true); /* no rows */
+    nflog_postpone(l, true); /* Do not write database rows. */
     nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     now.mono_ms += MS_PER_H - 1;
@@ -209,18 +224,20 @@ static void an_entry_of_this_moment_is_new_whatever_its_date(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true); /* no rows */
+    nflog_postpone(l, true); /* Do not write database rows. */
     assert_int_equal(nflog_merge(l, STR("k"), &told, now, NULL), NFLOG_GONE);
     told.just_now = true;
     assert_int_equal(nflog_merge(l, STR("k"), &told, now, NULL), NFLOG_MERGED);
     e = nflog_find(l, STR("k"));
     assert_int_equal(e->at_mono_ms, now.mono_ms);
     assert_int_equal(e->expires_mono_ms, now.mono_ms + MS_PER_H);
-    assert_int_equal(e->at_wall_ms, 1000); /* by which peers know it */
+    /* The timestamp is kept, because peers identify the version by it. */
+    assert_int_equal(e->at_wall_ms, 1000);
     nflog_free(l);
 }
 
-/* What peers write, whoever they are. What we have told goes in all the same. */
+/* The size limit applies to entries from any peer. Local entries are stored even if the log is
+ * full. */
 static void what_peers_write_is_bounded(void **state)
 {
     uint64_t v[100] = {0};
@@ -232,13 +249,13 @@ static void what_peers_write_is_bounded(void **state)
     size_t n;
 
     (void)state;
-    nflog_postpone(l, true); /* no rows */
+    nflog_postpone(l, true); /* Do not write database rows. */
     while (nflog_merge(l, key, &told, now, NULL) == NFLOG_MERGED)
         v[0]++;
     n = nflog_count(l);
     assert_in_range(n, 100, 1000);
     v[0] = 0;
-    told.at_wall_ms++; /* what is there can change, but not grow */
+    told.at_wall_ms++; /* An existing entry can be updated, but it cannot grow. */
     assert_int_equal(nflog_merge(l, key, &told, now, NULL), NFLOG_MERGED);
     told.at_wall_ms++;
     told.firing_n = ARRAY_SIZE(v);
@@ -284,9 +301,10 @@ static void the_backoff_grows_by_half_up_to_a_minute(void **state)
                             base + base / 2 + base / 100);
         }
     }
-    assert_true(retry_at_ms(&r, 1, 0, 5000, 0) == 5000); /* a slow attempt is followed at once */
+    /* A slow attempt is retried immediately. */
+    assert_true(retry_at_ms(&r, 1, 0, 5000, 0) == 5000);
     assert_true(retry_at_ms(&r, 1, 5000, 5000, 30000) == 35000);
-    /* Nobody waits for an hour; a minute has room for its jitter. */
+    /* A requested delay of one hour is capped at 90 s, which is one minute plus room for jitter. */
     assert_true(retry_at_ms(&r, 1, 5000, 5000, MS_PER_H) == 95000);
 }
 
@@ -329,7 +347,7 @@ static void query_parameters(void **state)
         http_query_parse(STR("a=1&b=%41+%2b&a=2&bad=%4&c&=d&t=YES&f=maybe&e="), a);
 
     (void)state;
-    assert_str_eq(http_param_get(&q, "a"), "2"); /* the last wins */
+    assert_str_eq(http_param_get(&q, "a"), "2"); /* The last value wins. */
     assert_str_eq(http_param_get(&q, "b"), "A +");
     assert_null(http_param_get(&q, "bad").p);
     assert_non_null(http_param_get(&q, "c").p);
@@ -342,7 +360,7 @@ static void query_parameters(void **state)
     arena_free(a);
 }
 
-/* ---- the log's rows ---- */
+/* ---- database rows of the notification log ---- */
 
 struct keeper {
     struct engine engine;
@@ -443,7 +461,7 @@ static int64_t large_step(struct engine *e, const struct engine_input *in, struc
     return TIME_NEVER;
 }
 
-/* The store would refuse whatever else is in its transaction, too. */
+/* An oversized row is not written, because the database would reject the whole transaction. */
 static void a_row_beyond_the_stores_bound_is_left_out(void **state)
 {
     struct engine_ops ops = {.step = large_step, .free = keep_free};

@@ -1,3 +1,4 @@
+/* Tests the send slots, which limit concurrent requests per integration and in total. */
 #include "common/core/notify/send_slots.h"
 #include "tests/lib/test.h"
 
@@ -29,7 +30,7 @@ static bool take(struct fixture *f, size_t i, const char *entry)
     return slot_take(&f->p, &f->v[i], slots_entry(&f->p, str_from(entry)), SLOT_NEW, f->now);
 }
 
-/* The index of whoever comes next, or -1. */
+/* Returns the index of the next waiting sender that gets a slot, or -1 if there is none. */
 static int next(struct fixture *f)
 {
     struct slot *x = slots_next(&f->p, f->now);
@@ -46,10 +47,10 @@ static void who_finds_no_slot_waits_for_one(void **state)
         assert_int_equal(take(f, i, "a"), i < SLOTS_EACH);
     assert_int_equal(next(f), -1);
     slot_leave(&f->p, &f->v[3]);
-    assert_false(take(f, 20, "a")); /* no passing those who wait */
+    assert_false(take(f, 20, "a")); /* A new sender cannot jump the queue. */
     assert_int_equal(next(f), 8);
     assert_int_equal(next(f), -1);
-    slot_leave(&f->p, &f->v[9]); /* it waits no longer */
+    slot_leave(&f->p, &f->v[9]); /* Sender 9 leaves the queue. */
     slot_leave(&f->p, &f->v[0]);
     assert_int_equal(next(f), 20);
     end(f);
@@ -121,7 +122,8 @@ static void one_without_an_answer_makes_room(void **state)
     end(f);
 }
 
-/* What has failed so often in a row is asked once a second until it accepts something. */
+/* After SLOTS_FAILURES consecutive failures, an integration gets one request per second until it
+ * accepts one. */
 static void an_entry_that_is_down_is_not_stormed(void **state)
 {
     struct fixture *f = begin();

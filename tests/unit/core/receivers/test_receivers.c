@@ -1,5 +1,5 @@
-/* Every kind of receiver: what is refused and in which words, what is inherited, and what the
- * configuration in force then shows. */
+/* Tests the configuration of every integration type: validation errors and their wording, settings
+ * inherited from the global section, and the effective configuration that is displayed. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -34,7 +34,8 @@ static struct am_config *parse(const char *text)
     return c;
 }
 
-/* One receiver whose only entry is of that kind; the entry is on line 3, global on line 2. */
+/* Returns a configuration with one receiver that has a single integration of the given type. The
+ * global section is on line 2 and the integration on line 3. */
 static const char *one(const char *global, const char *kind, const char *entry)
 {
     return arena_fmt(arena,
@@ -191,7 +192,7 @@ static void http_config_is_checked_everywhere(void **state)
         {"{tls_config: {ca: c, ca_file: c}}",
          "at most one of ca, ca_file & ca_ref must be configured"},
         {"{tls_config: {max_version: 1.2}}", "unknown TLS version: 1.2"},
-        {"{proxy_url: 'a:b'}", NULL}, /* a scheme and something opaque */
+        {"{proxy_url: 'a:b'}", NULL}, /* Valid, because it parses as a scheme and an opaque part. */
         {"{proxy_url: '1:b'}",
          "proxy_url: parse URL: first path segment in URL cannot contain colon"},
         {"{proxy_url: 'http://h:x'}", "proxy_url: parse URL: invalid port after host"},
@@ -243,7 +244,7 @@ static void globals_exclude_each_other(void **state)
     }
 }
 
-/* What stands below the receiver's name in the text. */
+/* Returns the part of the effective configuration that follows the name of receiver "r". */
 static const char *entry_in_force(const char *text)
 {
     struct am_config *c = parse(text);
@@ -277,15 +278,16 @@ static void defaults_and_globals_fill_what_is_unsaid(void **state)
                            "smtp_auth_secret: s, smtp_require_tls: false, smtp_tls_config: "
                            "{ca_file: c}",
                            "email", "{to: t, auth_password: own, html: null}")),
+        /* The integration sets a password, so it does not inherit the global password file. */
         "  email_configs:\n"
         "  - send_resolved: false\n"
         "    to: t\n"
         "    from: f\n"
         "    hello: localhost\n"
         "    smarthost: 'h:25'\n"
-        "    auth_password: <secret>\n" /* its own: the file of global is its other half */
+        "    auth_password: <secret>\n"
         "    auth_secret: <secret>\n"
-        "    html: null\n" /* and not the default */
+        "    html: null\n" /* An explicit null overrides the default. */
         "    require_tls: false\n"
         "    tls_config:\n"
         "      ca_file: c\n"
@@ -421,7 +423,8 @@ static void other_settings_have_another_hash(void **state)
     } cases[] = {
         {"", "webhook", "{url: 'http://x/a', max_alerts: 1}", true},
         {"resolve_timeout: 1m", "webhook", "{max_alerts: 1, url: 'http://x/a'}", true},
-        {"", "webhook", "{url: 'http://x/b', max_alerts: 1}", false}, /* which is a secret */
+        /* Secrets such as the URL are part of the hash. */
+        {"", "webhook", "{url: 'http://x/b', max_alerts: 1}", false},
         {"", "webhook", "{url: 'http://x/a', max_alerts: 2}", false},
         {"", "webhook", "{url: 'http://x/a', max_alerts: 1}, {url: 'http://x/a'}", false},
         {"", "discord", "{webhook_url: 'http://x/a'}", false},

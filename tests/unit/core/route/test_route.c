@@ -1,3 +1,4 @@
+/* Tests loading the routing tree and matching alerts against it. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -164,8 +165,8 @@ static void the_deepest_match_wins_and_continue_goes_on(void **state)
     } cases[] = {
         {"x=y", "0 {}:{}"},
         {"job=j,x=y", "0 {}:{job=\"j\"}"},
-        {"alertname=TocsinX,job=j,node=n",
-         "0 {}:{alertname=\"TocsinX\", job=\"j\", node=\"n\"}"}, /* an alarm of ours */
+        /* Tocsin's own alerts are also grouped by node. */
+        {"alertname=TocsinX,job=j,node=n", "0 {}:{alertname=\"TocsinX\", job=\"j\", node=\"n\"}"},
         {"alertname=Other,job=j,node=n", "0 {}:{alertname=\"Other\", job=\"j\"}"},
         {"severity=page,alertname=A", "4 {}/{severity=\"page\"}:{alertname=\"A\"}"},
         {"severity=page,zone=x,team=q",

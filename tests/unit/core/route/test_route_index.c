@@ -1,5 +1,5 @@
-/* The index of a route's children against the plain walk of the tree: the same routes in the same
- * order, whatever the tree and whatever the alert. */
+/* Tests the index of a route's children. For any tree and any alert, it must return the same routes
+ * in the same order as a plain walk of the tree. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -98,8 +98,9 @@ static struct labels random_labels(struct source *s, struct label *v)
     return (struct labels){.v = v, .n = labels_sort(v, n)};
 }
 
-/* Alertmanager's rule word by word: children in the file's order, up to the first that matches and
- * does not continue; the route itself when none does. */
+/* Implements Alertmanager's routing rule directly. Visits the children in file order, up to the
+ * first one that matches and does not set `continue`. If no child matches, the route itself is the
+ * result. */
 static size_t walk(const struct route *r, struct labels labels, const struct route **found)
 {
     size_t n = 0;
@@ -172,7 +173,7 @@ static void the_index_and_the_plain_walk_agree(void **state)
     arena_free(a);
 }
 
-/* ---- what a walk looks at ---- */
+/* ---- candidates returned by the index ---- */
 
 #define MANY 2000
 
@@ -230,16 +231,17 @@ static void only_the_children_in_question_are_candidates(void **state)
 {
     static const struct {
         enum matcher_op op;
-        const char *before, *behind; /* the number */
-        const char *alert;           /* about child 1234 */
-        size_t most;                 /* candidates */
+        const char *before, *behind; /* The text before and after the child's number. */
+        const char *alert;           /* A team label value that matches child 1234. */
+        size_t most;                 /* Maximum number of candidates. */
     } cases[] = {
         {MATCH_EQ, "team-", "", "team-1234", 1},
         {MATCH_RE, "team-", "", "team-1234", 1},
         {MATCH_RE, "other|t", "|u", "t1234", 1},
         {MATCH_RE, "^(?:team-", ")$", "team-1234", 1},
         {MATCH_RE, "team-", "-.*", "team-1234-x", 1},
-        {MATCH_RE, "[st]eam-", "", "team-1234", 4}, /* 1, 12 and 123 stand in it, too */
+        /* The value also contains the keys of children 1, 12 and 123. */
+        {MATCH_RE, "[st]eam-", "", "team-1234", 4},
         {MATCH_RE, "(?i)TEAM-", "[a-c]?", "team-1234b", 1},
         {MATCH_RE, ".*<", ">", "team<1234>", 1},
         {MATCH_RE, ".*in the team of name <", ">.*|[a-z]", "it is in the team of name <1234>!", 1},
@@ -252,7 +254,7 @@ static void only_the_children_in_question_are_candidates(void **state)
 
         many_init(&m);
         for (size_t i = 0; i < MANY; i++) {
-            /* what all have in common must not be what they are found by */
+            /* The index must not use this matcher as the key, because all children share it. */
             many_add(&m, i, MATCH_EQ, "severity", STR("page"));
             many_add(&m, i, cases[k].op, "team",
                      arena_fmt(m.arena, "%s%zu%s", cases[k].before, i, cases[k].behind));
@@ -288,7 +290,7 @@ static void the_walk_ends_with_the_caller(void **state)
     many_clear(&m);
 }
 
-/* More keys stand in the value than a walk keeps apart. */
+/* The label value contains more index keys than a walk can track individually. */
 static void a_value_with_many_runs_takes_all_its_routes(void **state)
 {
     struct many m = {0};

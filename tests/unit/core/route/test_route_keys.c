@@ -1,6 +1,6 @@
-/* Route keys, route IDs and group keys byte for byte: peers, Slack's and PagerDuty's keys depend on
- * them. Examples first; then random trees and alerts, whose texts are put together here from pieces
- * of which each is known in all its renderings. */
+/* Tests the exact bytes of route keys, route IDs and group keys, because peers and the keys sent to
+ * Slack and PagerDuty depend on them. Fixed examples come first. The random tests then build trees
+ * and alerts from fragments whose escaped forms are known. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -35,12 +35,12 @@ static const char *group_key(const struct route *r, struct labels alert)
     return text;
 }
 
-/* ---- examples ---- */
+/* ---- fixed examples ---- */
 
 static void examples(void **state)
 {
     static const struct {
-        const char *route; /* the only child of the root; NULL: none */
+        const char *route; /* The root's only child, or NULL if it has none. */
         struct label labels[6];
         const char *key, *sha256;
     } cases[] = {
@@ -105,9 +105,10 @@ static void examples(void **state)
     }
 }
 
-/* ---- random ones ---- */
+/* ---- random trees and alerts ---- */
 
-/* in_matcher: only backslash, newline and quote are escaped there. */
+/* String fragments and their escaped forms in a label set and in a matcher. A matcher escapes only
+ * backslashes, newlines and double quotes. */
 static const struct {
     const char *bytes, *in_labels, *in_matcher;
 } pieces[] = {
@@ -128,12 +129,12 @@ static const struct {
     {"\x01", "\\x01", "\x01"},
     {"\x1f", "\\x1f", "\x1f"},
     {"\x7f", "\\x7f", "\x7f"},
-    {"\xc3\xa9", "\xc3\xa9", "\xc3\xa9"},                         /* é */
-    {"\xe2\x98\x83", "\xe2\x98\x83", "\xe2\x98\x83"},             /* a snowman */
-    {"\xf0\x9f\x99\x82", "\xf0\x9f\x99\x82", "\xf0\x9f\x99\x82"}, /* a face */
-    {"\xc2\xa0", "\\u00a0", "\xc2\xa0"},                          /* a blank that does not break */
-    {"\xe2\x80\x8b", "\\u200b", "\xe2\x80\x8b"},                  /* a blank of no width */
-    {"\xef\xbf\xbd", "\xef\xbf\xbd", "\xef\xbf\xbd"},             /* the replacement */
+    {"\xc3\xa9", "\xc3\xa9", "\xc3\xa9"},                         /* U+00E9 (é) */
+    {"\xe2\x98\x83", "\xe2\x98\x83", "\xe2\x98\x83"},             /* snowman */
+    {"\xf0\x9f\x99\x82", "\xf0\x9f\x99\x82", "\xf0\x9f\x99\x82"}, /* smiley emoji */
+    {"\xc2\xa0", "\\u00a0", "\xc2\xa0"},                          /* no-break space */
+    {"\xe2\x80\x8b", "\\u200b", "\xe2\x80\x8b"},                  /* zero-width space */
+    {"\xef\xbf\xbd", "\xef\xbf\xbd", "\xef\xbf\xbd"},             /* U+FFFD */
     {"\xf4\x8f\xbf\xbf", "\\U0010ffff", "\xf4\x8f\xbf\xbf"},
 };
 
@@ -166,13 +167,13 @@ static struct text random_text(struct rand *rand)
 #define NAMES 4
 #define DEPTH 4
 static const struct str names[NAMES] = {STR_INIT("_a"), STR_INIT("Z"), STR_INIT("alertname"),
-                                        STR_INIT("b")}; /* not in byte order */
+                                        STR_INIT("b")}; /* Deliberately not sorted. */
 static const size_t in_order[NAMES] = {1, 0, 2, 3};
 
 struct level {
-    struct text equal[NAMES]; /* bytes.n == 0: no such matcher */
-    bool regex[NAMES];        /* and one by expression: anything */
-    size_t siblings_before;   /* that match nothing */
+    struct text equal[NAMES]; /* Equality matcher for each label, or empty if none. */
+    bool regex[NAMES];        /* True if the label has a regex matcher that matches any value. */
+    size_t siblings_before;   /* Number of preceding siblings, which never match. */
 };
 
 static void write_level(struct json_writer *w, const struct level *l)
@@ -226,7 +227,7 @@ static void write_tree(struct buf *b, const struct level *levels, size_t depth)
     json_close_object(&w);
 }
 
-/* JSON is YAML but for this. */
+/* Escapes DEL (0x7f), which may appear unescaped in JSON but not in YAML. */
 static void escape_del(struct buf *b)
 {
     struct buf all;
@@ -246,7 +247,7 @@ static void expect_level(struct buf *b, const struct level *l)
     buf_add_str(b, STR("/{"));
     for (size_t k = 0; k < NAMES; k++) {
         size_t i = in_order[k];
-        /* sorted by value, too; the expression's begins with ^ */
+        /* Matchers with the same name are sorted by value, and the regex's value starts with ^. */
         bool regex_first = l->regex[i] && l->equal[i].bytes.n > 0 &&
                            str_cmp(STR("^(?:(?s).*|\"\\d\\\\)$"), l->equal[i].bytes) < 0;
 
@@ -266,8 +267,8 @@ static void expect_level(struct buf *b, const struct level *l)
     buf_add_char(b, '}');
 }
 
-/* One alert that goes down the whole path. The deepest route's key, ID and the alert's group key.
- */
+/* Builds a random chain of routes and an alert that matches all of them. Checks the key and ID of
+ * the deepest route, and the alert's group key. */
 static void check_path(struct rand *rand)
 {
     size_t depth = 1 + rand_below(rand, DEPTH);

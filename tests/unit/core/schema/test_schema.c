@@ -1,3 +1,5 @@
+/* Tests loading YAML into a struct through a table of fields: defaults, value types and error
+ * messages. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -96,14 +98,16 @@ static void values_are_read_as_their_kind(void **state)
     assert_int_equal(t.go_ms, 2000);
     assert_int_equal(t.count, -1);
 
-    /* Floats are cut, 08 is no octal number; less than our unit is one of it. */
+    /* A duration below one millisecond is rounded up to 1 ms, 08 is not parsed as octal, and a
+     * float is truncated to an integer. */
     assert_string_equal(load("name: x\ngo: 2us\ncount: 08\n", &t), "");
     assert_int_equal(t.go_ms, 1);
     assert_int_equal(t.count, 8);
     assert_string_equal(load("name: x\ngo: -1s\ncount: 1.9\n", &t), "");
     assert_int_equal(t.go_ms, -1000);
     assert_int_equal(t.count, 1);
-    /* Nobody means five nanoseconds. */
+    /* A small number without a unit is parsed as seconds, because five nanoseconds cannot be
+     * intended. */
     assert_string_equal(load("name: x\ngo: 5\n", &t), "");
     assert_int_equal(t.go_ms, 5000);
     assert_string_equal(load("name: x\ngo: 1000000\n", &t), "");
@@ -120,7 +124,7 @@ static void null_is_the_zero_value(void **state)
     assert_int_equal(t.count, 0);
     assert_int_equal(t.listed.n, 0);
     assert_string_equal(load("name: x\nwait:\n", &t), "");
-    assert_int_equal(t.wait_ms, 300000); /* 0 is out of bounds */
+    assert_int_equal(t.wait_ms, 300000); /* The default applies, because 0 is out of range. */
 }
 
 static void every_mistake_has_its_line(void **state)

@@ -1,4 +1,5 @@
-/* HTML: what a value becomes in each place of a page, and what is no place for one. */
+/* Tests context-aware escaping in HTML templates: how a value is escaped in each context, and which
+ * contexts are rejected. */
 #include "tests/lib/test.h"
 
 #include "common/core/template/html.h"
@@ -6,7 +7,8 @@
 #include "common/core/template/template.h"
 
 struct html_case {
-    const char *text, *want; /* "!" before a piece of the error's text */
+    /* If want starts with "!", the rest is a substring of the expected error. */
+    const char *text, *want;
 };
 
 static int render(struct str text, struct arena *a, struct str *ret, struct err *err)
@@ -73,7 +75,9 @@ static void text(void **state)
         {"<!DocType {{ \"<\" }}>", "<!DocType &lt;>"},
         {"a<!-- b -->c<!--d{{ \"x\" }}e--><!---->f", "acf"},
         {"<!-- a > -- > {{ \"-->\" }} -->b", "b"},
-        {"<!-->a-->b", "b"}, /* a comment to us, an empty one to browsers: they see less text */
+        /* Browsers treat "<!-->" as an empty comment, but here it opens one, which only removes
+         * more text. */
+        {"<!-->a-->b", "b"},
         {"<p>&lt;{{ \"&lt;\" }}</p>", "<p>&lt;&amp;lt;</p>"},
         {"<h1>{{ \"<\" }}</h1><my-tag>{{ \"<\" }}</my-tag>", "<h1>&lt;</h1><my-tag>&lt;</my-tag>"},
         {"<svg:a>{{ \"<\" }}<BR/>{{ \"<\" }}", "<svg:a>&lt;<BR/>&lt;"},
@@ -312,7 +316,8 @@ static void javascript(void **state)
         {"<script>a // {{ \"x\" }} </script>\n{{ 1 }}</script>", "<script>a \n 1 </script>"},
         {"<script>a /* {{ \"x\" }} */ b /* \n */ c</script>", "<script>a   b \n c</script>"},
         {"<script><!-- a\n{{ 1 }} --> b\n</script>", "<script>\n 1  \n</script>"},
-        /* A comment does not change what a slash behind it means: here a division. */
+        /* A comment does not change the meaning of the slash that follows it, which is a division
+         * here. */
         {"<script>x = a <!-- c\n/{{ \"b\" }}/ 2</script>", "<script>x = a \n/\"b\"/ 2</script>"},
         {"<script>x = a --> c\n/{{ \"b\" }}/ 2</script>", "<script>x = a \n/\"b\"/ 2</script>"},
         {"<script>#! a\n{{ 1 }}</script>", "<script>\n 1 </script>"},
@@ -472,11 +477,11 @@ static void errors_say_where(void **state)
     check(cases, 3);
     assert_true(render(str_from(cases[3].text), a, &got, &err) < 0);
     assert_non_null(strstr(err.text, cases[3].want + 1));
-    assert_str_eq(got, "ab"); /* what was written before a value failed is kept */
+    assert_str_eq(got, "ab"); /* Output written before the error is kept. */
     arena_free(a);
 }
 
-/* What would take too long to follow, or too deep, is refused and not followed. */
+/* A template that is too deep or too expensive to analyze is rejected. */
 static void analysis_is_bounded(void **state)
 {
     struct arena *a = arena_new(0);
@@ -492,7 +497,8 @@ static void analysis_is_bounded(void **state)
     assert_true(render(buf_str(&b), a, &got, &err) < 0);
     assert_non_null(strstr(err.text, "exceeded maximum template depth"));
     buf_reset(&b);
-    for (unsigned i = 0; i < 100; i++) /* each round of each ends elsewhere than it began */
+    /* Each loop body ends in a different context than it starts in. */
+    for (unsigned i = 0; i < 100; i++)
         buf_add_str(&b, STR("{{ range list }}<a href=\"/"));
     for (unsigned i = 0; i < 100; i++)
         buf_add_str(&b, STR("?\">{{ end }}"));
@@ -517,7 +523,8 @@ static size_t count(struct str s, char ch)
     return n;
 }
 
-/* Whatever a value is, the page has the marks that its author gave it, and ends where it should. */
+/* No value can inject markup. The output always has the same number of angle brackets and ends in
+ * the text context. */
 static void no_value_changes_the_page(void **state)
 {
     static const char *const pages[] = {
@@ -652,8 +659,8 @@ static void entities(void **state)
     }
 }
 
-/* However a text is cut into pieces, it is read as one; or not at all, when the cut leaves a doubt.
- */
+/* Scanning a document in two pieces gives the same result as scanning it whole, or fails if the
+ * split makes it ambiguous. */
 static void pieces_are_read_as_the_whole(void **state)
 {
     static const char page[] =
@@ -674,7 +681,7 @@ static void pieces_are_read_as_the_whole(void **state)
             struct str got = buf_str(&b);
 
             whole += str_eq_c(got, page);
-            if (got.n != sizeof(page) - 1) /* a lone "<" at the cut */
+            if (got.n != sizeof(page) - 1) /* A "<" just before the split is escaped as "&lt;". */
                 assert_int_equal(got.n, sizeof(page) + 2);
         }
         buf_clear(&b);

@@ -1,4 +1,5 @@
-/* Templates as a whole: what a text renders to over one notice, or why it fails. */
+/* Tests the template language end to end by rendering templates against a sample notice and
+ * checking the output or the error. */
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"
@@ -6,7 +7,8 @@
 #include "common/core/template/template.h"
 
 struct render_case {
-    const char *text, *want; /* "!" before a piece of the error's text */
+    /* If want starts with "!", the rest is a substring of the expected error. */
+    const char *text, *want;
 };
 
 #define NOW INT64_C(1767225600000) /* 2026-01-01T00:00:00Z */
@@ -486,7 +488,8 @@ static void renderings_are_bounded(void **state)
     }
 }
 
-/* As of the alerts of a large outage. */
+/* Appending to a variable in a long loop, for example over the alerts of a large outage, must use
+ * little memory. */
 static void what_a_variable_gathers_takes_little_memory(void **state)
 {
     static const struct {
@@ -498,7 +501,7 @@ static void what_a_variable_gathers_takes_little_memory(void **state)
         {"{{ $l := list }}{{ range 9999 }}{{ $l = append $l . }}{{ end }}"
          "{{ len $l }} {{ slice $l 0 3 }} {{ slice $l 9997 }}",
          "9999 [0 1 2] [9997 9998]"},
-        /* Of two that begin alike, neither is the other's. */
+        /* Two values that extend the same prefix must not overwrite each other. */
         {"{{ $s := printf `%2000d` 1 }}{{ $a := print $s `a` }}{{ $b := print $s `b` }}"
          "{{ $c := print $a `c` }}{{ slice $s 1999 }} {{ slice $a 1999 }} {{ slice $b 1999 }} "
          "{{ slice $c 1999 }}",

@@ -1,4 +1,5 @@
-/* Sets: what configurations find when they call a template by name, and what their files change. */
+/* Tests template sets: the output of the built-in templates, and how a user's template files
+ * override them. */
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"
@@ -282,7 +283,7 @@ static void a_page_says_whose_it_is_what_is_wrong_and_where(void **state)
     template_set_free(set);
 }
 
-/* Its title is a sentence, with nothing around it. */
+/* The title of a shift notification is a plain sentence without a prefix or suffix. */
 static void news_of_shifts_are_short(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
@@ -298,8 +299,8 @@ static void news_of_shifts_are_short(void **state)
     template_set_free(set);
 }
 
-/* Each in a sentence, and in a word in the title, as whoever has acknowledged would take it for a
- * repetition. */
+/* A page gives its reason briefly in the title and as a sentence in the body. Otherwise a user who
+ * has already acknowledged the incident would mistake the page for a repeat. */
 static void a_page_says_why_it_comes_again(void **state)
 {
     static const struct {
@@ -354,7 +355,8 @@ static void a_page_says_why_it_comes_again(void **state)
     template_set_free(set);
 }
 
-/* Those about tocsin itself have no sites, and end with what tells them from others. */
+/* Incidents about tocsin itself have no sites. Their titles are not truncated as early, because the
+ * distinguishing part is at the end. */
 static void a_title_without_sites_has_more_room(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
@@ -378,7 +380,7 @@ static void a_title_without_sites_has_more_room(void **state)
     template_set_free(set);
 }
 
-/* The rest is counted, those for which the whole message had no room, too. */
+/* The count of unlisted alerts includes those that were dropped to make the message fit. */
 static void a_long_list_is_cut_with_its_count(void **state)
 {
     static const struct label labels[] = {{STR_INIT("instance"), STR_INIT("db")},
@@ -408,7 +410,7 @@ static void a_long_list_is_cut_with_its_count(void **state)
 #define ONE "- Full (db at fra1)\n"
     assert_true(str_starts(got, STR(ONE ONE ONE ONE ONE "and 92 more alerts\nIt is not")));
     assert_true(counted);
-    n.common_annotations = (struct labels){same, 1}; /* is said once */
+    n.common_annotations = (struct labels){same, 1}; /* A common summary is shown only once. */
     assert_int_equal(template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_text\" . }}"),
                                       data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
                                       &err),
@@ -420,7 +422,8 @@ static void a_long_list_is_cut_with_its_count(void **state)
     template_set_free(set);
 }
 
-/* A lock screen shows so much. */
+/* Long names are shortened so that team, title and site fit in the 80 characters that a lock screen
+ * shows. */
 static void long_names_push_nothing_off_the_screen(void **state)
 {
     static const struct str far[] = {STR_INIT("a-site-with-a-very-long-name"), STR_INIT("b")};
@@ -452,7 +455,8 @@ static void templates_see_the_incident_and_the_user(void **state)
 {
     static const struct {
         size_t which;
-        const char *text, *want; /* "!": a piece of the error */
+        /* If want starts with "!", the rest is a substring of the expected error. */
+        const char *text, *want;
         enum template_mode mode;
     } cases[] = {
         {PAGE, "<a href=\"{{ template \"__alertmanagerURL\" . }}\">", "<a href=\"" URL "\">",
@@ -664,9 +668,9 @@ static void an_empty_text_is_empty_and_a_broken_one_too(void **state)
     template_set_free(set);
 }
 
-/* --- zones --- */
+/* ---- time zones ---- */
 
-/* Summer is from 2026-07-01T00:00Z on, an hour ahead. */
+/* Implements a fake time zone at UTC+1 that switches to UTC+2 at 2026-07-01T00:00Z. */
 static bool town_at(struct str location, int64_t epoch_s, int *ret_offset_s,
                     struct str *ret_abbreviation, void *arg)
 {
@@ -683,7 +687,8 @@ static bool town_at(struct str location, int64_t epoch_s, int *ret_offset_s,
 static void times_go_with_their_zone(void **state)
 {
     static const struct {
-        const char *text, *want; /* "!": a piece of the error */
+        /* If want starts with "!", the rest is a substring of the expected error. */
+        const char *text, *want;
     } cases[] = {
         {"{{ now }}", "2026-01-01 01:00:00 +0100 TT"},
         {"{{ now.UTC }}", "2026-01-01 00:00:00 +0000 UTC"},

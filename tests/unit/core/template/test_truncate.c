@@ -1,3 +1,4 @@
+/* Tests truncating strings to a number of runes or bytes. */
 #include "tests/lib/test.h"
 
 #include "common/core/template/truncate.h"
@@ -35,7 +36,7 @@ static void runes_are_counted_and_an_ellipsis_is_one(void **state)
         {"abcdef", 6, "abcdef", false},
         {"abcdef", 5, "abcd" DOTS, true},
         {"abcdef", 4, "abc" DOTS, true},
-        {"abcdef", 3, "abc", true}, /* too short for an ellipsis */
+        {"abcdef", 3, "abc", true}, /* The limit is too small for an ellipsis. */
         {"abcdef", 1, "a", true},
         {"abcdef", 0, "", true},
         {AE AE AE AE AE, 5, AE AE AE AE AE, false},
@@ -71,7 +72,7 @@ static void bytes_are_cut_between_runes(void **state)
         {"abcdef", 1, ".", true},
         {"abcdef", 0, "", true},
         {AE AE AE AE, 7, AE AE DOTS, true},
-        {AE AE AE AE, 6, AE DOTS, true}, /* not in the middle of one */
+        {AE AE AE AE, 6, AE DOTS, true}, /* A rune is never split. */
         {GRIN GRIN, 7, GRIN DOTS, true},
         {GRIN GRIN, 6, DOTS, true},
     };

@@ -1,4 +1,4 @@
-/* The bytes: MessagePack, LZW, messages, datagrams, connections. */
+/* Tests the gossip wire format: MessagePack, LZW, messages, datagrams and connections. */
 #include "tests/lib/test.h"
 
 #include "common/base/err.h"
@@ -10,7 +10,8 @@
 
 #include <stdlib.h>
 
-/* For expressions, too; GCC takes such a literal in a static table. */
+/* Makes a struct str from a literal that may contain NUL bytes. It works in expressions, and GCC
+ * also accepts it in static initializers. */
 #define BYTES(literal) ((struct str)STR_INIT(literal))
 
 static struct arena *arena;
@@ -102,7 +103,8 @@ static void test_text_is_written_as_raw_and_read_as_str_and_bin_too(void **state
         assert_int_equal(v.raw.n, sizes[i]);
         assert_non_null(v.raw.p);
         assert_int_equal(m.at, b.n);
-        for (size_t cut = 0; cut < b.n && cut < 8; cut++) { /* cut off, it only wants more */
+        for (size_t cut = 0; cut < b.n && cut < 8; cut++) {
+            /* Truncated input is incomplete, not invalid. */
             m = msgpack_reader(str_sub(buf_str(&b), 0, b.n - 1 - cut));
             if (m.bytes.n > 0 || b.n == 1) {
                 assert_false(msgpack_next(&m, &v));
@@ -130,7 +132,7 @@ static void test_skipping_is_bounded_in_depth_and_number(void **state)
 
     (void)state;
     for (size_t depth = 1; depth < 16; depth++) {
-        memset(deep, 0x91, depth); /* arrays of one */
+        memset(deep, 0x91, depth); /* Nested arrays with one element each. */
         deep[depth] = 1;
         m = msgpack_reader((struct str){.p = deep, .n = depth + 1});
         assert_int_equal(msgpack_skip(&m), depth <= MSGPACK_DEPTH_MAX);
@@ -140,7 +142,7 @@ static void test_skipping_is_bounded_in_depth_and_number(void **state)
     assert_true(msgpack_skip(&m));
     assert_int_equal(m.at, 11);
     buf_init(&b, 0);
-    buf_add(&b, "\xdd\xff\xff\xff\xff", 5); /* claims four thousand million */
+    buf_add(&b, "\xdd\xff\xff\xff\xff", 5); /* An array that claims to have 4 billion elements. */
     for (size_t i = 0; i < 2 * MSGPACK_ELEMENTS_MAX; i++)
         buf_add_char(&b, 1);
     m = msgpack_reader(buf_str(&b));
@@ -164,7 +166,7 @@ static void assert_lzw(struct str plain)
     assert_int_equal(again.n, plain.n);
     if (plain.n > 0)
         assert_memory_equal(again.p, plain.p, plain.n);
-    if (plain.n > 0) { /* one byte less is too little room */
+    if (plain.n > 0) { /* Expansion fails if the buffer is one byte too small. */
         struct buf small;
 
         buf_init(&small, plain.n - 1 > 0 ? plain.n - 1 : 1);
@@ -186,7 +188,8 @@ static void test_lzw_expands_what_was_compressed(void **state)
     assert_lzw(STR("a"));
     assert_lzw(STR("aaaaaaaaaaaaaaa"));
     assert_lzw(STR("tocsin tocsin tocsin"));
-    for (size_t i = 0; i < 60; i++) { /* tables that fill, once and often, and widths that change */
+    for (size_t i = 0; i < 60; i++) {
+        /* Random inputs change the code width and fill the table once or several times. */
         size_t n = (size_t)rand_below(&rand, i < 50 ? 3000 : 60000);
         unsigned kinds = 1 + (unsigned)rand_below(&rand, i % 2 == 0 ? 4 : 256);
         char *p = xmalloc(n + 1);
@@ -207,7 +210,7 @@ static void test_lzw_refuses_what_nobody_writes(void **state)
         {BYTES(""), "LZW: the bytes end before the end code"},
         {BYTES("\x00"), "LZW: the bytes end before the end code"},
         {BYTES("\x61\x00"), "LZW: the bytes end before the end code"},
-        {BYTES("\x02\x03"), "LZW: a code that stands for nothing yet"}, /* 258 at first */
+        {BYTES("\x02\x03"), "LZW: a code that stands for nothing yet"}, /* The first code is 258. */
         {BYTES("\xff\xff"), "LZW: a code that stands for nothing yet"},
     };
     (void)state;
@@ -222,7 +225,7 @@ static void test_lzw_refuses_what_nobody_writes(void **state)
     }
 }
 
-/* 64 MiB of nothing, in some 40 KiB. */
+/* Returns a compressed message of about 40 KiB that expands to 64 MiB of zeros. */
 static struct str bomb(void)
 {
     char *zeros = xcalloc(MIB(64), 1);
@@ -347,7 +350,8 @@ static void test_reading_is_lenient_in_what_it_can_be(void **state)
     const char *why = NULL;
 
     (void)state;
-    /* Another order, an unknown key with values nested in it, a signed number, bytes behind. */
+    /* This message has reordered keys, an unknown key with nested values, a signed integer and
+     * trailing bytes. */
     assert_int_equal(wire_read(BYTES("\x00\x83\xa5SeqNo\xd1\x01\x00\xa1Z\x92\x01\x81\xa1q\xc0\xa4"
                                      "Node\xd9\x01"
                                      "brest"),
@@ -355,11 +359,13 @@ static void test_reading_is_lenient_in_what_it_can_be(void **state)
                      0);
     assert_int_equal(m.ping.seq, 256);
     assert_str_eq(m.ping.node, "b");
-    assert_int_equal(wire_read(BYTES("\x00\x80"), &m, &why), 0); /* all missing: all zero */
+    /* Missing fields default to zero. */
+    assert_int_equal(wire_read(BYTES("\x00\x80"), &m, &why), 0);
     assert_int_equal(m.ping.seq, 0);
     assert_int_equal(m.ping.node.n, 0);
     assert_int_equal(wire_read(BYTES("\x0b\x81\xa5SeqNo\xc0"), &m, &why), 0);
-    assert_int_equal(wire_read(BYTES("\x01\x81\xa4Nack\x01"), &m, &why), 0); /* 1 is true */
+    /* 1 is accepted as true. */
+    assert_int_equal(wire_read(BYTES("\x01\x81\xa4Nack\x01"), &m, &why), 0);
     assert_true(m.indirect.nack);
 }
 
@@ -613,13 +619,13 @@ static void test_conns_are_bounded(void **state)
     assert_str_eq(str_from(why), "compressed twice");
     assert_int_equal(add_all(cut, true, STR_EMPTY, &why), -EINVAL);
     assert_str_eq(str_from(why), "the message ends too early");
-    /* A label is wanted and not there. */
+    /* The required cluster label is missing. */
     assert_int_equal(add_all(STR("\x08\x81\xaaUserMsgLen\x00"), true, STR("eu"), &why), -EINVAL);
     assert_int_equal(add_all(STR("\xf4\x02"
                                  "eu\x08\x81\xaaUserMsgLen\x01x"),
                              true, STR("eu"), &why),
                      1);
-    /* An answer has none. */
+    /* A response does not need a cluster label. */
     assert_int_equal(add_all(STR("\x08\x81\xaaUserMsgLen\x01x"), false, STR("eu"), &why), 1);
 }
 
@@ -633,7 +639,8 @@ static void test_a_head_that_never_ends_is_cut_short(void **state)
 
     (void)state;
     buf_init(&b, 0);
-    buf_add(&b, "\x00\x81\xa4Node\xdb\x7f\xff\xff\xff", 11); /* a name of 2 GiB */
+    /* A node name that claims to be 2 GiB long. */
+    buf_add(&b, "\x00\x81\xa4Node\xdb\x7f\xff\xff\xff", 11);
     for (size_t i = 0; i < KIB(64); i++)
         buf_add_char(&b, 'x');
     conn_reader_init(&r, true, STR_EMPTY);

@@ -1,3 +1,4 @@
+/* Tests the protobuf reader and writer. */
 #include "common/core/gossip/wire/protobuf.h"
 #include "common/core/gossip/wire/protobuf_time.h"
 #include "tests/lib/test.h"
@@ -9,7 +10,8 @@ static struct arena *arena;
 static void fields_come_with_number_type_and_place(void **state)
 {
     struct pb_fault fault = {0};
-    /* 1: 150 varint; 2: "hi"; 3: fixed32 1; 4: fixed64 2; 536870911: 0 */
+    /* Field 1 is the varint 150, field 2 is "hi", field 3 is the fixed32 1, field 4 is the fixed64
+     * 2, and field 536870911 is the varint 0. */
     struct pb_reader r = pb_reader(BYTES("\x08\x96\x01"
                                          "\x12\x02hi"
                                          "\x1d\x01\0\0\0"
@@ -80,7 +82,7 @@ static void faults_tell_where(void **state)
             ;
         assert_int_equal(pb_result(&fault, "m", &err), -EINVAL);
         assert_string_equal(err.text, cases[i].want);
-        assert_false(pb_next(&r, &f)); /* and stays */
+        assert_false(pb_next(&r, &f)); /* The reader stays in the error state. */
     }
 }
 
@@ -123,7 +125,8 @@ static void a_run_of_messages_ends_at_the_first_bad_length(void **state)
 
 static void lists_are_read_packed_and_not(void **state)
 {
-    /* 6: packed 1, 300; 6: 7; 6: packed nothing; 6: fixed32, which is no such list */
+    /* Field 6 occurs four times: as the packed list [1, 300], as the single value 7, as an empty
+     * packed list, and as a fixed32, which is not valid in a list of varints. */
     struct str bytes = BYTES("\x32\x03\x01\xac\x02"
                              "\x30\x07"
                              "\x32\0"
@@ -165,7 +168,8 @@ static void what_is_written_is_read(void **state)
     assert_int_equal(b.n, 0);
     outer = pb_open(&b, 1);
     inner = pb_open(&b, 2);
-    pb_add_bytes(&b, 3, (struct str){.p = text, .n = sizeof(text)}); /* lengths of two bytes */
+    /* Long enough to need two-byte length prefixes. */
+    pb_add_bytes(&b, 3, (struct str){.p = text, .n = sizeof(text)});
     pb_close(&b, inner);
     pb_put_u64s(&b, 4, list, 3);
     pb_close(&b, outer);
@@ -205,14 +209,15 @@ static void a_full_buffer_is_left_full(void **state)
 static void times_are_cut_and_bounded(void **state)
 {
     static const struct {
-        struct str bytes; /* of a message with a Timestamp in field 1 */
-        int64_t ms, us;   /* WALL_ABSENT: a fault */
+        struct str bytes; /* A message with a Timestamp in field 1. */
+        int64_t ms, us;   /* ms is WALL_ABSENT if an error is expected. */
     } cases[] = {
         {{"\x0a\0", 2}, 0, 0},
         {{"\x0a\x02\x08\x01", 4}, 1000, 1000000},
         {{"\x0a\x06\x10\xff\x93\xeb\xdc\x03", 8}, 999, 999999},
-        {{"\x0a\x06\x10\x80\x94\xeb\xdc\x03", 8}, WALL_ABSENT, 0}, /* 1e9 nanos */
-        {{"\x0a\x0b\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", 13}, WALL_ABSENT, 0}, /* -1 */
+        {{"\x0a\x06\x10\x80\x94\xeb\xdc\x03", 8}, WALL_ABSENT, 0}, /* nanos = 1e9 */
+        /* nanos = -1 */
+        {{"\x0a\x0b\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", 13}, WALL_ABSENT, 0},
         {{"\x0a\x0d\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x10\x01", 15}, -1000, -1000000},
         {{"\x0a\x0b\x08\xff\xff\xff\xff\xff\xff\xff\xff\x7f\x10", 13}, WALL_ABSENT, 0},
     };

@@ -1,3 +1,5 @@
+/* Tests reading and writing Alertmanager's protobuf records for silences, notification log entries
+ * and cluster state. */
 #include "common/core/gossip/wire/nflog_record.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/protobuf_time.h"
@@ -8,7 +10,8 @@
 
 static struct arena *arena;
 
-/* Records are written field by field, so that they can be wrong in every way. */
+/* Appends a Timestamp field. The tests build records field by field so that they can produce any
+ * kind of invalid record. */
 
 static void add_time(struct buf *b, uint32_t number, int64_t seconds, int32_t nanos)
 {
@@ -43,7 +46,7 @@ static void add_pair(struct buf *b, uint32_t number, const char *key, const char
     pb_close(b, opened);
 }
 
-/* As a new Alertmanager writes it, with everything in it that there is. */
+/* Appends a silence with every field set, as a recent Alertmanager writes it. */
 static void add_full_silence(struct buf *b)
 {
     size_t opened = pb_open(b, 1);
@@ -73,7 +76,7 @@ static struct silence read_silence(const struct buf *b)
     struct silence s;
     struct err err = {0};
 
-    /* a copy, for what is read lends from it */
+    /* Parse a copy, because the result borrows from the input. */
     if (silence_record_read(arena_str(arena, buf_str(b)), 0, arena, &s, &err) < 0)
         fail_msg("%s", err.text);
     return s;
@@ -130,7 +133,8 @@ static void an_unchanged_silence_is_written_as_it_was(void **state)
     buf_clear(&got);
 }
 
-/* Before 0.32: no matcher sets; between, old nodes keep new fields behind all others. */
+/* Alertmanager before 0.32 has no matcher sets. When such a node relays a newer record, it writes
+ * the unknown fields after all others. */
 static void the_old_form_stays_old(void **state)
 {
     struct buf want, got;
@@ -184,7 +188,7 @@ static void our_own_has_the_length_that_limits_count(void **state)
     static const struct label annotations[] = {{STR_INIT("a"), STR_INIT("")},
                                                {STR_INIT("b"), STR_INIT("c")}};
     struct matchers sets[2] = {{0}, {0}};
-    struct silence s = {.id = STR("8d"), /* so short that every length takes one byte */
+    struct silence s = {.id = STR("8d"), /* Short enough that every length prefix is one byte. */
                         .sets = sets,
                         .sets_n = 2,
                         .starts_wall_ms = T0 + 1,
@@ -214,8 +218,9 @@ static void our_own_has_the_length_that_limits_count(void **state)
     assert_int_equal(back.unread.n, 0);
     r = pb_reader(buf_str(&b), 0, &fault);
     assert_true(pb_next(&r, &f));
+    /* The copy of the matchers for older Alertmanagers does not count. */
     for (struct pb_reader in = pb_within(&r, &f); pb_next(&in, &f);)
-        copy += f.number == 2 ? f.whole.n : 0; /* the copy for old readers does not count */
+        copy += f.number == 2 ? f.whole.n : 0;
     assert_true(copy > 0);
     assert_int_equal(b.n - copy, silence_wire_bytes(&s));
     buf_clear(&b);
@@ -240,7 +245,7 @@ static void old_comments_become_the_comment(void **state)
     s = read_silence(&b);
     assert_str_eq(s.created_by, "author");
     assert_str_eq(s.comment, "text");
-    assert_int_equal(s.starts_wall_ms, 0); /* an absent time is the epoch */
+    assert_int_equal(s.starts_wall_ms, 0); /* A missing timestamp is read as the Unix epoch. */
     buf_clear(&b);
 }
 
@@ -433,7 +438,7 @@ static void numbers_in_a_receivers_data_stay_unread(void **state)
     buf_clear(&again);
 }
 
-/* The longest numbers there are, as half of all hashes are. */
+/* Uses values with the longest varint encoding, which half of all hashes need. */
 static void the_entry_of_a_huge_group_is_read(void **state)
 {
     enum { ALERTS = 400000 };
@@ -492,7 +497,7 @@ static void bad_entries_are_refused(void **state)
     }
 }
 
-/* ---- parts ---- */
+/* ---- parts of the cluster state ---- */
 
 static void parts_are_read_and_written(void **state)
 {

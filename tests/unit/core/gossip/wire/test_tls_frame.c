@@ -1,3 +1,4 @@
+/* Tests the frames that carry gossip packets and streams over TLS connections. */
 #include "tests/lib/test.h"
 
 #include "common/core/gossip/wire/tls_frame.h"
@@ -53,13 +54,13 @@ static void what_is_no_frame_is_refused(void **state)
         const char *p;
         size_t n;
     } cases[] = {
-        {"\x00\x00\x00\x00", 4},                /* empty */
-        {"\x01\x00\x02\x00", 4},                /* 128 KiB and a byte, before it comes */
-        {"\x08\x00\x00\x00\x0a\x06v0.2.0", 12}, /* another version */
+        {"\x00\x00\x00\x00", 4}, /* Empty frame. */
+        {"\x01\x00\x02\x00", 4}, /* A length of 128 KiB + 1 is rejected before the data arrives. */
+        {"\x08\x00\x00\x00\x0a\x06v0.2.0", 12}, /* Unsupported version. */
         {"\x0a\x00\x00\x00\x0a\x06v0.1.0\x10\x02", 14},
         {"\x0b\x00\x00\x00\x0a\x06v0.1.0\x22\x7f"
          "a",
-         15}, /* torn */
+         15}, /* Truncated field. */
         {"\x02\x00\x00\x00\x10\x01", 6},
     };
     struct tls_frame f;

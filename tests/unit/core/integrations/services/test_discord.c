@@ -1,4 +1,4 @@
-/* Discord's webhook: an embed within its limits. */
+/* Tests the Discord integration, which posts an embed to a webhook within Discord's size limits. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>
@@ -62,7 +62,7 @@ static void every_option_is_used(void **state)
                 "\"description\":\"延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'\","
                 "\"color\":10038562}],\"username\":\"{{ x\","
                 "\"avatar_url\":\"https://pics.example.org/a.png\"}");
-    /* Discord would refuse all of it for that. */
+    /* An invalid avatar URL is omitted, because Discord would reject the whole message. */
     assert_body(&no_picture, CASE_FIRING,
                 "{\"content\":\"\",\"embeds\":[{\"title\":\"t\",\"description\":\"m\","
                 "\"color\":10038562}]}");
@@ -143,7 +143,7 @@ static void a_name_that_discord_refuses_is_left_out(void **state)
     }
 }
 
-/* Else it says nothing of what it does not keep. */
+/* Without wait=true, Discord does not report an error if it fails to save a message. */
 static void discord_is_asked_to_wait_until_a_message_is_kept(void **state)
 {
     static const struct {

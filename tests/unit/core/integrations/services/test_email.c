@@ -1,4 +1,5 @@
-/* A mail as it is handed to the mail server: envelope, headers, bodies, and what answers mean. */
+/* Tests the email integration: the envelope, headers and bodies that it hands to the mail server,
+ * and how it classifies SMTP replies. */
 #include "tests/lib/sending.h"
 
 #include "common/base/rand.h"
@@ -133,7 +134,7 @@ static void names_of_addresses_are_encoded_by_themselves(void **state)
                 "\r\n--" BOUNDARY "--\r\n");
 }
 
-/* A value can neither end its header nor begin another, in whatever header it stands. */
+/* A value in any header cannot end that header or inject another one. */
 static void values_stay_in_their_header(void **state)
 {
     static const char entry[] =
@@ -239,17 +240,17 @@ static void mails_have_names_of_their_own(void **state)
     case_free(c);
 }
 
-/* Who is on holiday has a program answer, unless a mail says that a program has sent it, too. */
+/* Pages have an Auto-Submitted header so that they do not trigger out-of-office replies. */
 static void pages_ask_for_no_automatic_answer(void **state)
 {
     static const struct {
         const char *headers;
         bool page;
-        const char *want; /* NULL: no such header */
+        const char *want; /* NULL if the header must be absent. */
     } cases[] = {
         {"", true, "Auto-Submitted: auto-generated\r\n"},
         {", headers: {auto-submitted: 'no'}", true, "Auto-Submitted: no\r\n"},
-        {"", false, NULL}, /* as Alertmanager */
+        {"", false, NULL}, /* Plain notifications omit it, as in Alertmanager. */
     };
 
     (void)state;
@@ -366,7 +367,7 @@ static void tls_is_the_entrys_own_or_the_global_ones(void **state)
     assert_str_eq(c->send.mail->tls->server_name, "global");
     assert_str_eq(c->send.mail->tls->ca_file, "/ca.pem");
     case_free(c);
-    /* as a whole: nothing is left of the global one */
+    /* The integration's tls_config replaces the global one entirely. */
     c = case_new("email",
                  "{to: 'a@x', tls_config: {server_name: own, insecure_skip_verify: true, "
                  "min_version: TLS13, cert_file: /c.pem, key_file: /k.pem}}",
@@ -419,7 +420,8 @@ static void what_cannot_be_rendered_is_not_sent(void **state)
     assert_refused("{to: 'a@x', from: 'b@y, c@z'}", "must be exactly one 'from' address (got: 2)");
 }
 
-/* It says what there is, and what is wrong with the receiver. */
+/* If a template fails, the email is still sent. A fallback body lists the alerts and describes the
+ * template error. */
 static void a_template_that_fails_costs_its_text(void **state)
 {
     (void)state;
@@ -519,7 +521,7 @@ static void a_mail_that_is_too_large_has_fewer_alerts(void **state)
                      VERDICT_NEXT);
     assert_true(c->send.body.n < whole * 2 / 3 && c->call.left_out > 0);
     assert_int_equal(case_answer(c, 552, "", "5.2.2 Mailbox full").verdict, VERDICT_RETRY);
-    /* An address is no code. */
+    /* An IP address in the reply must not be mistaken for an enhanced status code. */
     assert_int_equal(case_answer(c, 451, "", "4.7.1 Greylisted [10.5.3.4]").verdict, VERDICT_RETRY);
     assert_int_equal(case_answer(c, 451, "", "4.7.1 Greylisted 5.2.3.9").verdict, VERDICT_RETRY);
     case_free(c);

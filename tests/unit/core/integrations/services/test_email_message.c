@@ -1,4 +1,5 @@
-/* The bytes of a mail: encoded words, quoted-printable, parts. */
+/* Tests the encoding of an email: encoded words in headers, quoted-printable bodies and MIME
+ * parts. */
 #include "common/core/integrations/services/email_message.h"
 
 #include "tests/lib/test.h"
@@ -21,7 +22,8 @@ static void headers_are_encoded_where_they_are_not_plain(void **state)
         {"\t" E_ACUTE, "X: =?utf-8?q?=09=C3=A9?=\r\n"},
         {"a\r\nBcc: b@x", "X: =?utf-8?q?a=0D=0ABcc:_b@x?=\r\n"},
         {"\x7f\xff", "X: =?utf-8?q?=7F=FF?=\r\n"},
-        /* 63 characters fit, and a rune is not split for the last of them */
+        /* An encoded word holds 63 characters of text, and a rune is never split across two
+         * words. */
         {A60 "\n", "X: =?utf-8?q?" A60 "=0A?=\r\n"},
         {A60 "a\n", "X: =?utf-8?q?" A60 "a?= =?utf-8?q?=0A?=\r\n"},
         {A60 E_ACUTE, "X: =?utf-8?q?" A60 "?= =?utf-8?q?=C3=A9?=\r\n"},
@@ -53,7 +55,7 @@ static void only_the_names_of_addresses_are_encoded(void **state)
          "=?utf-8?q?=C3=A9=2C_=22b=22_=3Cc=40z=3E?= <a@x>"},
         {"c@z, \"D, d\" <d@z>, =?utf-8?q?=C3=A9?= <e@z>, team: " E_ACUTE " <a@x>;",
          "c@z, \"D, d\" <d@z>, =?utf-8?q?=C3=A9?= <e@z>, =?utf-8?q?=C3=A9?= <a@x>"},
-        {"a@caf" E_ACUTE ".example", "a@caf" E_ACUTE ".example"}, /* for SMTPUTF8 */
+        {"a@caf" E_ACUTE ".example", "a@caf" E_ACUTE ".example"}, /* Left unencoded for SMTPUTF8. */
         {"caf" E_ACUTE, "=?utf-8?q?caf=C3=A9?="},
         {"a@x (\r\nBcc: b@y)", "=?utf-8?q?=0D=0ABcc=3A_b=40y?= <a@x>"},
         {"a@x\r\nBcc: b@y", "=?utf-8?q?a@x=0D=0ABcc:_b@y?="},
@@ -89,7 +91,8 @@ static void fill(struct buf *b, const char *word, size_t n)
         buf_add_str(b, str_from(word));
 }
 
-/* Plain text keeps its bytes, but for the folds; what has no blank to fold at is encoded. */
+/* A long plain value is folded at whitespace and otherwise unchanged. A value that cannot be folded
+ * is encoded instead. */
 static void lines_beyond_the_limit_are_folded(void **state)
 {
     static const struct {
@@ -140,13 +143,13 @@ static void bodies_are_quoted_printable(void **state)
         {" ", "=20"},
         {".\n..", ".\r\n.."},
         {"From here", "From here"},
-        {A60 A10 "aaaaa", A60 A10 "aaaaa"},            /* 75 */
-        {A60 A10 "aaaaaa", A60 A10 "aaaaa=\r\na"},     /* no line of 76 without a break */
-        {A60 A10 "aa=", A60 A10 "aa=3D"},              /* ends at 75 */
-        {A60 A10 "aaa=", A60 A10 "aaa=\r\n=3D"},       /* an escape is not split */
-        {A60 A10 "aaaaa\n", A60 A10 "aaaaa\r\n"},      /* no break before an end */
-        {A60 A10 "aaa \n", A60 A10 "aaa=\r\n=20\r\n"}, /* nor white space at one */
-        {A60 A10 "aaaa b", A60 A10 "aaaa =\r\nb"},     /* but behind it */
+        {A60 A10 "aaaaa", A60 A10 "aaaaa"},            /* 75 characters fit on a line. */
+        {A60 A10 "aaaaaa", A60 A10 "aaaaa=\r\na"},     /* 76 characters need a soft line break. */
+        {A60 A10 "aa=", A60 A10 "aa=3D"},              /* The escape ends in column 75. */
+        {A60 A10 "aaa=", A60 A10 "aaa=\r\n=3D"},       /* An escape is never split. */
+        {A60 A10 "aaaaa\n", A60 A10 "aaaaa\r\n"},      /* No soft break before a line end. */
+        {A60 A10 "aaa \n", A60 A10 "aaa=\r\n=20\r\n"}, /* Trailing whitespace is encoded. */
+        {A60 A10 "aaaa b", A60 A10 "aaaa =\r\nb"},     /* A space may precede a soft break. */
         {"\x01\x7f\xff", "=01=7F=FF"},
     };
 

@@ -1,3 +1,4 @@
+/* Tests the generic `request` integration, which sends a user-defined HTTP request. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 

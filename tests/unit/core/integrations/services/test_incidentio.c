@@ -1,3 +1,4 @@
+/* Tests the incident.io integration: its alert events, size limit and response handling. */
 #include "tests/lib/notice_json.h"
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
@@ -38,7 +39,8 @@ static void events(void **state UNUSED)
                      cases[i].want);
 }
 
-/* With max_alerts, all that is said counts those alerts that are left. */
+/* With max_alerts, the common labels and annotations are computed from the remaining alerts
+ * only. */
 static void every_option(void **state UNUSED)
 {
     assert_sends(&(struct sending){"incidentio", ENTRY ", max_alerts: 1, timeout: 5s}", NULL, NULL},
@@ -57,7 +59,7 @@ static void every_option(void **state UNUSED)
                  "POST http://i" HEADERS TOKEN AGENT BODY(
                      "firing", JSON_FIRING("Latency is high"), "HighLatency", JSON_LABELS("1"),
                      JSON_ANNOTATIONS("Latency is high"), "0"));
-    /* Without a http_config of its own no token is asked for. */
+    /* A token is optional if the integration has no http_config. */
     assert_sends(&(struct sending){"incidentio", "{url: 'http://i'}", NULL, NULL}, CASE_FIRING,
                  "POST http://i" HEADERS AGENT BODY("firing", JSON_FIRING("Latency is high"),
                                                     "HighLatency", JSON_LABELS("1"),
@@ -100,7 +102,7 @@ static const struct notice *with_summary(struct integration_case *c, enum case_n
     return ret;
 }
 
-/* 524,288 bytes are sent whole; for one more there is an alert less. */
+/* A body of 524,288 bytes is sent unchanged. With one more byte, an alert is dropped. */
 static void a_body_that_is_too_large_has_fewer_alerts(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);
@@ -115,7 +117,8 @@ static void a_body_that_is_too_large_has_fewer_alerts(void **state UNUSED)
     text[1000] = 'x';
     text[rest] = '\0';
     n = *with_summary(c, CASE_TWO, text);
-    n.receiver = (524288 - case_body(c).n) % 2 != 0 ? STR("teams") : STR("team"); /* odd or even */
+    /* Pad by one byte if necessary to reach the exact size. */
+    n.receiver = (524288 - case_body(c).n) % 2 != 0 ? STR("teams") : STR("team");
     assert_int_equal(case_build(c, &n), 0);
     assert_int_equal(case_body(c).n, 524288);
     assert_int_equal(count(case_body(c), STR("\"fingerprint\"")), 2);
@@ -131,7 +134,8 @@ static void a_body_that_is_too_large_has_fewer_alerts(void **state UNUSED)
     case_free(c);
 }
 
-/* What fires comes first; of one alert that is too large itself the texts are cut. */
+/* Firing alerts are kept in preference to resolved ones. If a single alert is still too large, its
+ * strings are truncated. */
 static void what_fires_is_sent_first(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);

@@ -1,3 +1,4 @@
+/* Tests the Jira integration: searching for, creating, updating and transitioning issues. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -53,7 +54,7 @@ given_up(struct integration_case *c, int status, const char *body, const char *r
     assert_answer(c, &(struct answer_row){status, body, VERDICT_GIVE_UP, reason, error});
 }
 
-/* ---- the search ---- */
+/* ---- searching for an issue ---- */
 
 static void assert_search(const char *entry, const char *global, enum case_notice which,
                           const char *want)
@@ -117,7 +118,7 @@ static void cloud_searches_elsewhere(void **state UNUSED)
     arena_free(a);
 }
 
-/* Whatever a label says, the query keeps its shape: the service refuses it at worst. */
+/* A label value cannot change the structure of the JQL query. At worst, Jira rejects the query. */
 static void a_project_stays_within_its_quotes(void **state UNUSED)
 {
     static const char *const pairs[] = {
@@ -135,7 +136,7 @@ static void a_project_stays_within_its_quotes(void **state UNUSED)
     case_free(c);
 }
 
-/* ---- issues ---- */
+/* ---- creating issues ---- */
 
 #define ISSUE "POST " API "/issue" HEADERS
 #define TEXT(n, summary) \
@@ -206,7 +207,7 @@ static void every_option(void **state UNUSED)
         "\"labels\":[\"" LABEL "\",\"B_b\",\"HighLatency\",\"z\"],"
         "\"project\":{\"key\":\"CRITICAL\"},\"summary\":\"s team\",\"summary2\":null,"
         "\"{{ .Status }}\":[\"firing\",12]}}\n");
-    /* A field of the configuration replaces ours, labels included; empty texts are left out. */
+    /* A configured field replaces the generated one, even for labels. Empty strings are omitted. */
     assert_created(
         "{api_url: '" API "', project: P, issue_type: '{{ .CommonLabels.none }}', summary: '', "
         "description: '', priority: '', fields: {labels: [x]}}",
@@ -230,7 +231,8 @@ static void every_option(void **state UNUSED)
                    "\"project\":{\"key\":\"P\"},\"summary\":\"s\"}}\n");
 }
 
-/* Projects have priorities of their own, and an issue without one beats none. */
+/* Each project defines its own priorities. If Jira rejects the priority, the issue is created
+ * without one, which is better than no issue. */
 static void a_priority_that_is_refused_is_left_out(void **state UNUSED)
 {
     static const char no[] =
@@ -248,7 +250,8 @@ static void a_priority_that_is_refused_is_left_out(void **state UNUSED)
     case_free(c);
 }
 
-/* A document that is cut is none. */
+/* A JSON description is shortened by dropping alerts, because truncating it would make it
+ * invalid. */
 static void a_long_document_has_fewer_alerts(void **state UNUSED)
 {
     struct integration_case *c =
@@ -274,7 +277,7 @@ static void a_cloud_behind_another_name_is_found(void **state UNUSED)
     case_free(c);
 }
 
-/* The cloud's search knows what has just been created only when it is named. */
+/* Jira Cloud's search finds a newly created issue only if its ID is passed in reconcileIssues. */
 static void a_new_issue_is_found_in_the_cloud(void **state UNUSED)
 {
     struct integration_case *c = case_new(
@@ -286,7 +289,7 @@ static void a_new_issue_is_found_in_the_cloud(void **state UNUSED)
     sent(c, 201, "{\"id\":\"10042\",\"key\":\"P-1\",\"self\":\"x\"}");
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_ends(case_body(c), STR(",\"maxResults\":2,\"reconcileIssues\":[10042]}\n")));
-    /* One that is gone keeps nothing from being said. */
+    /* If the issue has been deleted, the search is repeated without its ID. */
     next(c, 400, "{\"errorMessages\":[\"no such issue\"]}");
     assert_true(str_ends(case_body(c), STR(",\"maxResults\":2}\n")));
     sent(c, 200, NONE);
@@ -301,14 +304,15 @@ static void texts_are_cut(void **state UNUSED)
                                        NULL, CASE_LONG);
 
     next(c, 200, NONE);
-    /* 32766 letters, the last of which is the 6th; 254, the 20th; and an ellipsis. */
+    /* The description is cut after 32,766 letters (at "f") and the summary after 254 (at "t"). Both
+     * end with an ellipsis. */
     assert_true(str_contains(case_body(c), STR("cdef…\",\"issuetype\"")));
     assert_true(str_contains(case_body(c), STR("qrst…\"}}\n")));
     assert_true(case_body(c).n < 33500);
     case_free(c);
 }
 
-/* As Java does, in which a flame has two. */
+/* Jira counts UTF-16 code units, so the emoji counts as two characters. */
 static void characters_are_counted_as_jira_does(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY ", summary: '🔥{{ .CommonAnnotations.summary }}', "
@@ -336,7 +340,9 @@ static void nothing_is_created_for_what_has_resolved(void **state UNUSED)
 
     sent(c, 200, NONE);
     case_free(c);
-    c = begin(ENTRY ", description: '{{ .X }}'}", NULL, CASE_RESOLVED); /* nor rendered */
+    /* The templates of a resolved group are not rendered either, so this invalid one does no
+     * harm. */
+    c = begin(ENTRY ", description: '{{ .X }}'}", NULL, CASE_RESOLVED);
     sent(c, 200, "{\"issues\":null}");
     case_free(c);
     c = begin(ENTRY "}", NULL, CASE_RESOLVED);
@@ -344,7 +350,7 @@ static void nothing_is_created_for_what_has_resolved(void **state UNUSED)
     case_free(c);
 }
 
-/* ---- issues that are there ---- */
+/* ---- updating existing issues ---- */
 
 static void issues_are_updated(void **state UNUSED)
 {
@@ -364,7 +370,7 @@ static void issues_are_updated(void **state UNUSED)
     sent(c, 204, "");
     case_free(c);
 
-    /* A field of the configuration is no text of ours. */
+    /* enable_update does not apply to a summary that is set in `fields`. */
     c = begin(ENTRY
               ", priority: '', summary: {template: s, enable_update: false}, description: '', "
               "fields: {summary: other}}",
@@ -380,7 +386,7 @@ static void an_issue_is_reopened_or_resolved(void **state UNUSED)
     static const char names[] = ", reopen_transition: Reopen, resolve_transition: Close}";
     static const struct {
         enum case_notice notice;
-        const char *category, *id; /* id NULL: no transition */
+        const char *category, *id; /* id is NULL if no transition is expected. */
     } cases[] = {
         {CASE_FIRING, "done", "21"},
         {CASE_FIRING, "new", NULL},
@@ -507,7 +513,7 @@ static void later_steps_may_fail(void **state UNUSED)
         c, &(struct answer_row){500, "", VERDICT_RETRY, "serverError",
                                 "failed to POST request to \"issue\": unexpected status code "
                                 "500"});
-    assert_int_equal(case_build(c, c->call.notice), 0); /* the whole sequence begins again */
+    assert_int_equal(case_build(c, c->call.notice), 0); /* A retry starts again with the search. */
     assert_true(str_ends(c->send.url, STR("/search")));
     next(c, 200, FOUND("done"));
     assert_answer(
@@ -572,7 +578,7 @@ static void templates_may_fail(void **state UNUSED)
 
         assert_true(c->call.ignored.n > 0);
         assert_true(str_ends(str_from(cases[i].error), c->call.ignored));
-        next(c, 200, NONE); /* the issue is made without that text */
+        next(c, 200, NONE); /* The issue is created without the failed field. */
         case_free(c);
     }
 

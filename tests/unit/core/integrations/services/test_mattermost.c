@@ -1,4 +1,5 @@
-/* Mattermost's webhook: one attachment of the entry's own keys, or those it lists. */
+/* Tests the Mattermost integration, which posts either one attachment built from the top-level
+ * options or the configured list of attachments. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>
@@ -132,7 +133,7 @@ static void a_priority_keeps_what_goes_with_it(void **state)
     }
 }
 
-/* Of all texts only the one above attachments. */
+/* Only the post's own text is truncated, not the text of its attachments. */
 static void the_posts_text_is_cut(void **state)
 {
     static const struct sending own = {

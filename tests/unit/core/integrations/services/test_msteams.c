@@ -1,4 +1,4 @@
-/* Microsoft Teams' old connector: a MessageCard. */
+/* Tests the integration for the legacy Microsoft Teams connector, which posts a MessageCard. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>
@@ -81,7 +81,8 @@ static void the_url_may_be_in_a_file(void **state)
     assert_webhook_url_file("msteams");
 }
 
-/* title, text, summary: the first one's failure is told, and before the file's. */
+/* Templates are rendered in the order title, text, summary. The first template error is reported in
+ * preference to the unreadable URL file. */
 static void a_template_that_fails_sends_nothing(void **state)
 {
     static const struct sending s = {

@@ -1,4 +1,4 @@
-/* Microsoft Teams' workflows: an Adaptive Card. */
+/* Tests the integration for Microsoft Teams workflows, which posts an Adaptive Card. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* Tests the Opsgenie integration: creating, updating and closing alerts. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -95,7 +96,8 @@ static void every_option(void **state UNUSED)
         "{\"source\":\"s\"}\n");
 }
 
-/* With update_alerts, a creation is followed by two updates. */
+/* With update_alerts, the create request is followed by updates of the message and the
+ * description. */
 static void updates_follow_a_creation(void **state UNUSED)
 {
     struct integration_case *c =
@@ -117,7 +119,8 @@ static void updates_follow_a_creation(void **state UNUSED)
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
     assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
     j = case_answer(c, 404, "application/json", "{\"message\":\"no\"}");
-    assert_int_equal(j.verdict, VERDICT_SENT); /* the alert is there, and has to be closed */
+    /* A failed update still counts as sent, because the alert exists and must be closed later. */
+    assert_int_equal(j.verdict, VERDICT_SENT);
     assert_str_eq(j.outdated, "the service takes none of update_alerts' requests: unexpected "
                               "status code 404: {\"message\":\"no\"}");
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
@@ -136,7 +139,8 @@ static void updates_follow_a_creation(void **state UNUSED)
     case_free(c);
 }
 
-/* An account would take two alerts with one alias for the same. */
+/* Notifications that share a group key get distinct aliases, because Opsgenie would treat them as
+ * one alert otherwise. */
 static void an_alert_apart_has_an_alias_of_its_own(void **state UNUSED)
 {
     struct integration_case *c = case_new("opsgenie", "{api_key: K}", NULL);
@@ -152,7 +156,8 @@ static void an_alert_apart_has_an_alias_of_its_own(void **state UNUSED)
     assert_true(str_contains(case_body(c), alias));
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_contains(c->send.url, alias));
-    c->call.kept = (struct labels){0}; /* opened before there were others */
+    /* An alert that was opened without a distinct alias is closed with the default alias. */
+    c->call.kept = (struct labels){0};
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_contains(c->send.url, STR(SENDING_HASH)));
     case_free(c);
@@ -165,7 +170,7 @@ static void messages_are_cut(void **state UNUSED)
         "{api_key: K, message: '{{ .CommonAnnotations.summary }}', update_alerts: true}", NULL);
 
     assert_int_equal(case_build(c, case_notice(c, CASE_LONG)), 0);
-    /* 129 letters, the last of which is the 25th, and the ellipsis. */
+    /* The message is cut after 129 letters (at "y") and ends with an ellipsis. */
     assert_true(str_contains(case_body(c), STR("wxy…\",\"description\":\"")));
     assert_true(case_body(c).n > 15000 && case_body(c).n < 15500);
     assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
@@ -173,7 +178,7 @@ static void messages_are_cut(void **state UNUSED)
     case_free(c);
 }
 
-/* A flame has two of the 130 characters, as Java counts. */
+/* Opsgenie counts UTF-16 code units, so the emoji uses two of the 130 characters. */
 static void characters_are_those_of_java(void **state UNUSED)
 {
     struct integration_case *c =
@@ -240,7 +245,7 @@ static void values_are_those_that_the_service_knows(void **state UNUSED)
     arena_free(a);
 }
 
-/* A name that came from a label is no template. */
+/* A responder name that comes from a label is not rendered again as a template. */
 static void labels_are_not_rendered(void **state UNUSED)
 {
     static const char *const pairs[] = {"teams", "a,{{ .Nothing }},{{", NULL};
@@ -281,7 +286,7 @@ static void refusals(void **state UNUSED)
         assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
     assert_sends(
         &(struct sending){"opsgenie", "{api_key: K, source: s, note: '{{ .Y }}'}", NULL, NULL},
-        CASE_RESOLVED, /* what is not sent is not rendered */
+        CASE_RESOLVED, /* Fields that the close request does not use are not rendered. */
         "POST " BY_ALIAS("close") "{\"source\":\"s\"}\n");
 }
 

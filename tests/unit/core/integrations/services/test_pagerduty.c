@@ -1,3 +1,4 @@
+/* Tests the PagerDuty integration with versions 1 and 2 of the Events API. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -74,7 +75,7 @@ static void events_of_v1(void **state UNUSED)
                     "\"details\":" DETAILS("", "0", "1", RESOLVED("1", "6bb710ed11b2b558")) "}\n");
 }
 
-/* A service key stands before a routing key. */
+/* If both are set, the service key takes precedence over the routing key. */
 static void every_option(void **state UNUSED)
 {
     assert_sends(
@@ -162,7 +163,8 @@ static void severities_are_those_that_pagerduty_knows(void **state UNUSED)
     arena_free(a);
 }
 
-/* A blank one, or an address that is none, would be refused with all of the event. */
+/* Blank required fields get defaults and invalid URLs are omitted, because PagerDuty would reject
+ * the whole event. */
 static void what_pagerduty_requires_is_there(void **state UNUSED)
 {
     struct integration_case *c = case_new(
@@ -193,8 +195,8 @@ static void assert_dropped(const char *entry, bool dropped)
     case_free(c);
 }
 
-/* The summary annotation has 60,000 bytes, of which some are left when there is no room; y has
- * more than there is room for, whatever the alerts say. */
+/* Details that repeat the 60,000-byte summary annotation are kept, because the annotation can be
+ * shortened to fit. Detail y is too large regardless of the alerts, so the details are dropped. */
 static void details_that_are_too_large_are_dropped(void **state UNUSED)
 {
     struct arena *a = arena_new(0);
@@ -213,7 +215,8 @@ static void details_that_are_too_large_are_dropped(void **state UNUSED)
     arena_free(a);
 }
 
-/* 512,000 bytes are sent, for one more the texts are shortened; the newline counts. */
+/* A body of 512,000 bytes, including the final newline, is sent unchanged. With one more byte, the
+ * strings are shortened. */
 static void the_limit_is_exact(void **state UNUSED)
 {
     struct integration_case *c = case_new("pagerduty",
@@ -249,7 +252,7 @@ static void summaries_are_cut(void **state UNUSED)
     assert_int_equal(case_build(c, case_notice(c, CASE_LONG)), 0);
     body = case_body(c);
     assert_true(str_contains(body, STR("\"payload\":{\"summary\":\"abcdefgh")));
-    /* 1023 letters, the last of which is the 9th, and the ellipsis. */
+    /* The summary is cut after 1,023 letters (at "i") and ends with an ellipsis. */
     assert_true(str_contains(body, STR("fghi…\",\"source\"")));
     case_free(c);
 }
@@ -304,7 +307,7 @@ static void refusals(void **state UNUSED)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
-    /* A client is no matter when v1 resolves. */
+    /* A v1 resolve event has no client field, so that template is not rendered. */
     assert_sends(
         &(struct sending){"pagerduty",
                           "{service_key: SK, client: '{{ .X }}', "

@@ -1,3 +1,4 @@
+/* Tests the Pushover integration: its request parameters, size limits and response handling. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -84,7 +85,7 @@ static void every_option(void **state UNUSED)
         "&user=U" END);
 }
 
-/* What stands in an HTML message is escaped, elsewhere it is not. */
+/* With `html: true`, values are HTML-escaped in the message but not in other fields. */
 static void html_is_escaped(void **state UNUSED)
 {
     static const char *const pairs[] = {"x", "<i>&", NULL};
@@ -111,7 +112,8 @@ static void texts_are_cut(void **state UNUSED)
         NULL);
 
     assert_int_equal(case_build(c, case_notice(c, CASE_LONG)), 0);
-    /* 1023, 249 and 511 letters and an ellipsis. */
+    /* The message is cut after 1,023 letters, the title after 249 and the URL after 511. Each ends
+     * with an ellipsis. */
     assert_true(str_contains(c->send.url, STR("fghi%E2%80%A6&priority=")));
     assert_true(str_contains(c->send.url, STR("lmno%E2%80%A6&token=")));
     assert_true(str_contains(c->send.url, STR("nopq%E2%80%A6&url_title=")));

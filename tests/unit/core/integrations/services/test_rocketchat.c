@@ -1,4 +1,4 @@
-/* Rocket.Chat: chat.postMessage of its REST API. */
+/* Tests the Rocket.Chat integration, which calls chat.postMessage of the REST API. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>
@@ -67,7 +67,8 @@ static void what_is_empty_is_left_out(void **state)
     assert_body(&s, CASE_FIRING, "{\"attachments\":[{}]}");
 }
 
-/* One of them would have the whole message refused. */
+/* Invalid URLs are omitted, because a single one would make Rocket.Chat reject the whole
+ * message. */
 static void what_is_no_link_is_left_out(void **state)
 {
     static const struct sending s = {
@@ -92,7 +93,8 @@ static void what_is_no_link_is_left_out(void **state)
                 "{\"avatar\":\"/avatar/bell\",\"attachments\":[{\"title\":\"t\"}]}");
 }
 
-/* Only users who may speak as another one may choose it; others are refused the whole message. */
+/* Rocket.Chat rejects a message with an avatar unless the user has the message-impersonate
+ * permission. The message is then resent without the avatar. */
 static void a_picture_that_is_not_allowed_is_left_out(void **state)
 {
     static const struct sending s = {
@@ -182,14 +184,15 @@ static void tokens_may_be_in_files_which_are_waited_for(void **state)
 
     (void)state;
     assert_sends(&token, CASE_FIRING, want);
-    assert_sends(&id, CASE_FIRING, want); /* of value and file the file wins */
+    assert_sends(&id, CASE_FIRING, want); /* The file takes precedence over the global value. */
     assert_sends(&global_token, CASE_FIRING, want);
     assert_sends(&global_id, CASE_FIRING, want);
     assert_unbuilt(&unread, -EAGAIN, "could not read f: no such file");
     assert_unbuilt(&unread_id, -EAGAIN, "could not read f: no such file");
 }
 
-/* title, the attachment's other texts, fields, actions, channel, emoji, icon_url. */
+/* Templates are rendered in this order: title, the attachment's other strings, fields, actions,
+ * channel, emoji and icon_url. */
 static void the_first_template_that_fails_is_told(void **state)
 {
     static const char *const entries[] = {

@@ -1,4 +1,4 @@
-/* Signatures of AWS's published examples: its test suite and the worked example of its manual. */
+/* Tests AWS Signature Version 4 against the examples in AWS's test suite and documentation. */
 #include "common/core/integrations/services/sigv4.h"
 
 #include "tests/lib/test.h"
@@ -83,7 +83,7 @@ static void the_suite(void **state)
                      "85d96828115b5dc0cfc3bd16ad9e210dd772bbebba041836c64533a82be05ead");
 }
 
-/* GET iam ListUsers, worked through in the manual. */
+/* The IAM ListUsers example from the AWS documentation. */
 static void the_manual(void **state)
 {
     static const struct sigv4_header headers[] = {

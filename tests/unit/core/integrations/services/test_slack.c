@@ -1,4 +1,5 @@
-/* Slack: a webhook or a bot, and messages that are changed instead of repeated. */
+/* Tests the Slack integration: posting through a webhook or as a bot, and updating a message
+ * instead of posting it again. */
 #include "tests/lib/sending.h"
 
 #include <errno.h>
@@ -90,7 +91,8 @@ static void long_texts_are_cut(void **state)
     case_free(c);
 }
 
-/* What people read says what there is, and the fault; the other texts are as they were meant. */
+/* If the template of the main text fails, a fallback lists the alerts and describes the error. The
+ * other fields are rendered normally. */
 static void a_template_that_fails_costs_its_text(void **state)
 {
     static const struct sending s = {
@@ -207,16 +209,17 @@ static void a_message_is_changed_once_it_has_been_posted(void **state)
     assert_int_equal(j.verdict, VERDICT_SENT);
     assert_int_equal(c->call.kept.n, 2);
     assert_posts(c, "https://slack.com/api/chat.update", "C024", "1503435956.000247");
-    /* The channel of an error is the one that was used. */
+    /* An error names the channel that the request was sent to. */
     j = case_answer(c, 200, "application/json", "{\"ok\":false,\"error\":\"invalid_auth\"}");
     assert_int_equal(j.verdict, VERDICT_GIVE_UP);
     assert_str_eq(j.error, "channel \"C024\": error response from Slack: invalid_auth");
-    c->call.kept = (struct labels){0}; /* the first of another incident */
+    c->call.kept = (struct labels){0}; /* Simulate the first notification of a new incident. */
     assert_posts(c, BOT, "#ops", NULL);
     case_free(c);
 }
 
-/* Alertmanager would fail for as long as the incident lasts. */
+/* If a message cannot be updated, a new one is posted. Alertmanager would keep failing until the
+ * incident is resolved. */
 static void a_message_that_cannot_be_changed_is_posted_anew(void **state)
 {
     struct label both[] = {{STR("channelId"), STR("C024")}, {STR("threadTs"), STR("1.2")}};
@@ -238,8 +241,8 @@ static void a_message_that_cannot_be_changed_is_posted_anew(void **state)
         assert_str_eq(c->send.url, BOT);
         assert_str_eq(sending_text(c, "channel"), "#ops");
         assert_false(str_contains(case_body(c), STR("\"ts\"")));
-        j = case_answer(c, 200, "application/json",
-                        body); /* which is no reason to go on for ever */
+        /* The same error for the new post is final, so there is no endless loop. */
+        j = case_answer(c, 200, "application/json", body);
         assert_int_equal(j.verdict, VERDICT_GIVE_UP);
         j = case_answer(c, 200, "application/json",
                         "{\"ok\":true,\"channel\":\"C9\",\"ts\":\"3.4\"}");
@@ -286,7 +289,7 @@ static void a_channel_that_is_being_moved_is_waited_for(void **state)
     case_free(c);
 }
 
-#define LONG_ID /* which goes into the store and to other nodes */ \
+#define LONG_ID /* Too long to be stored and replicated. */ \
     "0123456789012345678901234567890123456789012345678901234567890123456789" \
     "01234567890123456789012345678901234567890123456789012345678"
 
@@ -327,7 +330,7 @@ static void without_update_message_nothing_is_kept(void **state)
     case_free(c);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void answers(void **state)
 {
@@ -435,7 +438,8 @@ static void an_updated_message_has_its_history_in_the_thread(void **state UNUSED
     assert_posts(c, BOT, "#ops", NULL);
     assert_int_equal(answer_ok(c, "1.1"), VERDICT_NEXT);
     assert_replies(c, "1.1");
-    /* A failed copy must not repeat the message in the channel. */
+    /* If the copy in the thread fails, the notification still counts as sent, because a retry would
+     * repeat the message in the channel. */
     assert_int_equal(case_answer(c, 503, "text/plain", "busy").verdict, VERDICT_SENT);
 
     assert_posts(c, "https://slack.com/api/chat.update", "C7", "1.1");

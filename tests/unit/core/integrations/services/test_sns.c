@@ -1,4 +1,5 @@
-/* SNS: what is published, by whose keys it is signed, and what answers mean. */
+/* Tests the Amazon SNS integration: the Publish request, the credentials that sign it, and response
+ * handling. */
 #include "tests/lib/sending.h"
 
 #include "common/core/integrations/services/aws_credentials.h"
@@ -55,7 +56,7 @@ static void assert_refused(const char *entry, const char *want)
     case_free(c);
 }
 
-/* The signature was computed by Amazon's own library for Python. */
+/* The expected signature was computed with the AWS SDK for Python. */
 static void a_publication_is_signed(void **state)
 {
     struct integration_case *c =
@@ -97,7 +98,8 @@ static void forms_have_what_is_configured(void **state)
                 "MessageAttributes.entry.2.Value.StringValue=v%26&TopicArn=x&Version=2010-03-31");
 }
 
-/* Others are sent as cheaply as possible, for which they may come late. */
+/* A page by SMS is marked as Transactional, because other messages are sent as cheaply as possible
+ * and may be delayed. */
 static void a_page_to_a_phone_is_no_advertisement(void **state)
 {
     static const struct str type =
@@ -105,7 +107,7 @@ static void a_page_to_a_phone_is_no_advertisement(void **state)
                  "DataType=String&MessageAttributes.entry.1.Value."
                  "StringValue=");
     static const struct {
-        const char *entry, *value; /* NULL: none */
+        const char *entry, *value; /* value is the expected SMS type, or NULL if there is none. */
     } cases[] = {
         {"{phone_number: '+1', " SIGV4 "}", "Transactional"},
         {"{phone_number: '+1', attributes: {AWS.SNS.SMS.SMSType: Promotional}, " SIGV4 "}",
@@ -200,7 +202,8 @@ static void the_default_message_tells_the_alerts(void **state)
     case_free(c);
 }
 
-/* What changes nothing: Amazon's own client is not there, nor endpoints of STS of its kinds. */
+/* use_aws_http_client, use_fips_sts_endpoint and service_name are accepted but have no effect,
+ * because tocsin has neither the AWS HTTP client nor special STS endpoints. */
 static void options_without_effect_have_none(void **state)
 {
     static const char plain[] = "{" TOPIC ", message: m, " SIGV4 "}";
@@ -241,7 +244,8 @@ static void texts_are_cut_to_the_limits(void **state)
 
     (void)state;
     assert_true(c->call.cut);
-    assert_int_equal(field(c, "Message").n, 1600); /* where attributes do not count */
+    /* Attributes do not count toward the SMS limit. */
+    assert_int_equal(field(c, "Message").n, 1600);
     assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), "truncated");
     assert_str_eq(field(c, "MessageAttributes.entry.1.Value.StringValue"), "true");
     assert_int_equal(field(c, "Subject").n, 98 + strlen("%E2%80%A6"));
@@ -253,8 +257,8 @@ static void texts_are_cut_to_the_limits(void **state)
     assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), "absent");
     case_free(c);
 
-    /* 5 times 60,000 bytes, and a character that would be split by the limit. The attribute counts
-     * with its name and type. */
+    /* The message has 5 times 60,000 bytes and is truncated to the topic's limit. The attribute's
+     * name, type and value count toward that limit. */
     c = build("{topic_arn: x, attributes: {truncated: no}, message: '{{ range (list 1 2 3 4 5) }}"
               "{{ $.CommonAnnotations.summary }}{{ end }}', " SIGV4 "}",
               CASE_LONG);
@@ -263,7 +267,8 @@ static void texts_are_cut_to_the_limits(void **state)
     case_free(c);
 }
 
-/* A queue that gets raw messages gets none with eleven attributes. */
+/* The "truncated" attribute is not added as an eleventh one, because a queue with raw message
+ * delivery does not receive messages with more than ten attributes. */
 static void an_eleventh_attribute_is_not_added(void **state)
 {
     struct integration_case *c =
@@ -278,7 +283,8 @@ static void an_eleventh_attribute_is_not_added(void **state)
     case_free(c);
 }
 
-/* What has the id of a message of the last five minutes is dropped. */
+/* Each state of a group has its own deduplication ID, because a FIFO topic drops a message whose ID
+ * it has seen in the last five minutes. */
 static void a_fifo_topic_gets_each_state_of_a_group(void **state)
 {
     static const enum case_notice notices[] = {CASE_FIRING, CASE_FIRING, CASE_RESOLVED, CASE_TWO,
@@ -372,7 +378,7 @@ static void the_endpoint_follows_the_region_or_is_given(void **state)
                    "region not configured in sns.sigv4.region or in default credentials chain");
 }
 
-/* ---- whose keys ---- */
+/* ---- credentials ---- */
 
 static const char credentials[] = "# of ops\n"
                                   "[default]\n"
@@ -436,7 +442,7 @@ static void keys_are_looked_for_in_order(void **state)
     assert_keys("sigv4: {profile: keys, region: r}", &files, "AKKEYS r ");
 }
 
-/* As Amazon's SDKs read such files. */
+/* Quotes and comments in the shared files are parsed as in the AWS SDKs. */
 static void values_may_have_quotes_and_comments(void **state)
 {
     struct aws_environment files = {
@@ -471,7 +477,7 @@ static void missing_keys_are_told(void **state)
     arena_free(a);
 }
 
-/* ---- roles ---- */
+/* ---- assuming a role ---- */
 
 #define ASSUMED \
     "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ASIA</AccessKeyId>" \
@@ -502,18 +508,19 @@ static void a_role_is_assumed_and_remembered(void **state)
     assert_string_equal(header(c, "User-Agent"), "Alertmanager/0.34.0");
     assert_int_equal(case_answer(c, 200, "", "").verdict, VERDICT_SENT);
 
-    /* again, by the keys that are still good */
+    /* The cached credentials are reused while they are valid. */
     c->env.now.mono_ms += 13 * 60000;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_non_null(strstr(header(c, "Authorization"), "=ASIA/20260101/eu-west-1/sns/"));
-    /* withdrawn: forgotten, and the next attempt asks again */
+    /* If cached credentials are rejected, they are discarded and the retry assumes the role
+     * again. */
     assert_int_equal(case_answer(c, 403, "", "").verdict, VERDICT_RETRY);
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_non_null(strstr(header(c, "Authorization"), "/sts/"));
-    /* a refusal of fresh ones is one */
+    /* If fresh credentials are rejected, the failure is permanent. */
     assert_int_equal(case_answer(c, 200, "", ASSUMED).verdict, VERDICT_NEXT);
     assert_int_equal(case_answer(c, 403, "", "").verdict, VERDICT_GIVE_UP);
-    /* and they end */
+    /* Cached credentials expire. */
     c->env.now.mono_ms += 14 * 60000;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_non_null(strstr(header(c, "Authorization"), "/sts/"));
@@ -573,7 +580,8 @@ static void a_template_that_fails_costs_its_text(void **state)
     arena_free(a);
 }
 
-/* A page must not wait for somebody who sets a clock. */
+/* If the local clock is wrong, the request is signed again with the time that AWS reports, so that
+ * a page does not have to wait until the clock is fixed. */
 static void a_wrong_clock_is_corrected(void **state)
 {
     static const struct {

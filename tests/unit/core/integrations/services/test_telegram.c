@@ -1,4 +1,5 @@
-/* Telegram: sendMessage of a bot; the answer's body says what has become of it. */
+/* Tests the Telegram integration, which calls a bot's sendMessage method and reads the result from
+ * the response body. */
 #include "common/core/integrations/html_text.h"
 #include "tests/lib/sending.h"
 
@@ -175,7 +176,8 @@ static void files_are_waited_for_and_templates_are_not(void **state)
     assert_unbuilt(&bad, -EINVAL, NOPE);
 }
 
-/* A group that has become a supergroup: at once, and from then on. */
+/* If a group has become a supergroup, the message is resent to the new chat ID immediately, and
+ * later messages use that ID too. */
 static void a_chat_that_has_moved_is_followed(void **state)
 {
     static const char moved[] =
@@ -221,7 +223,8 @@ static void chats_that_move_in_circles_are_left(void **state)
 #define REFUSAL(words) \
     "{\"ok\":false,\"error_code\":400,\"description\":\"Bad Request: " words "\"}"
 
-/* Markup that cannot be read is refused as often as it is sent. */
+/* A message with invalid markup is resent as plain text, because Telegram would reject it on every
+ * retry. */
 static void what_cannot_be_parsed_is_sent_as_plain_text(void **state)
 {
     static const struct {
@@ -249,7 +252,7 @@ static void what_cannot_be_parsed_is_sent_as_plain_text(void **state)
         assert_int_equal(case_answer(c, 200, "application/json", "{\"ok\":true}").verdict,
                          VERDICT_SENT);
         assert_str_eq(c->call.ignored, cases[i].ignored);
-        /* It is over: there is no markup left to be left out. */
+        /* The plain-text fallback is used only once, because there is no more markup to remove. */
         assert_int_equal(case_answer(c, 400, "application/json", unparsed).verdict, VERDICT_RETRY);
         case_free(c);
     }
@@ -277,7 +280,8 @@ static void a_topic_that_is_gone_leaves_the_chat(void **state)
     }
 }
 
-/* Links are no part of the 4096 characters, but of the 32 KiB that Telegram reads. */
+/* Link targets do not count toward the limit of 4,096 characters, but they count toward the 32 KiB
+ * that Telegram reads. */
 static void markup_has_a_limit_too(void **state)
 {
     static const struct sending s = {
@@ -302,7 +306,7 @@ static void answers(void **state)
 {
     static const struct answer_row rows[] = {
         {200, "{\"ok\":true,\"result\":{\"message_id\":1}}", VERDICT_SENT},
-        {500, "{\"OK\":true}", VERDICT_SENT}, /* the status does not count */
+        {500, "{\"OK\":true}", VERDICT_SENT}, /* The HTTP status is ignored. */
         {400, "{\"ok\":false,\"error_code\":400,\"description\":\"Bad Request: chat not found\"}",
          VERDICT_RETRY, "clientError", "telegram: chat not found (400)"},
         {401, "{\"ok\":false,\"error_code\":401,\"description\":\"Unauthorized\"}", VERDICT_RETRY,
@@ -337,7 +341,8 @@ static void answers(void **state)
     assert_answers(&plain, rows, ARRAY_SIZE(rows));
 }
 
-/* Their next way is not to wait for an administrator. */
+/* A rejected page is not retried, so that the user's next contact method does not have to wait for
+ * an administrator to fix the chat. */
 static void a_page_that_is_refused_is_given_up(void **state)
 {
     static const struct {
@@ -362,7 +367,7 @@ static void a_page_that_is_refused_is_given_up(void **state)
     case_free(c);
 }
 
-/* As html/template shows a text between tags. */
+/* Escapes a string in the same way as Go's html/template does between tags. */
 static struct str escaped(struct str text, struct arena *a)
 {
     static const struct {

@@ -1,3 +1,5 @@
+/* Tests the Twilio integration: SMS messages, voice calls, and the signatures of Twilio's
+ * callbacks. */
 #include "common/base/ascii.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/services/twilio.h"
@@ -48,7 +50,7 @@ static void a_message_and_a_call(void **state)
                      cases[i].want);
 }
 
-/* The end says where to see more. */
+/* A long message is shortened in the middle, because it ends with the link to the incident. */
 static void a_long_message_loses_its_middle(void **state)
 {
     struct integration_case *c = case_new(
@@ -79,7 +81,8 @@ static void what_a_call_does_has_room(void **state)
     (void)state;
     assert_int_equal(case_build(c, notice_of(c, pairs)), 0);
     body = case_body(c);
-    for (size_t i = 0; i < body.n; i++) /* %26amp%3B is &amp; */
+    /* Count the length after URL decoding, in which each %XX is one byte. */
+    for (size_t i = 0; i < body.n; i++)
         n += body.p[i] == '%' ? (size_t)-1 : 1;
     assert_in_range(n, 2800, 4000);
     case_free(c);
@@ -180,7 +183,7 @@ static struct str many_fields(struct str before, struct arena *a)
     return arena_fmt(a, "%sDigits=1", p);
 }
 
-/* Twilio's own example: https://www.twilio.com/docs/usage/security#validating-requests */
+/* Uses the example from https://www.twilio.com/docs/usage/security#validating-requests */
 static void signatures(void **state)
 {
     static const struct twilio_config c = {.answer_url =
@@ -198,14 +201,15 @@ static void signatures(void **state)
     p.query = STR("foo=1&bar=3");
     assert_false(twilio_has_signed(&c, NULL, &p, a));
     p.query = STR("foo=1&bar=2");
-    p.body = many_fields(p.body, a); /* whose last ones nobody would look at */
+    /* A form with too many fields is rejected, because the last ones would not be verified. */
+    p.body = many_fields(p.body, a);
     assert_false(twilio_has_signed(&c, NULL, &p, a));
     p.signature = STR_EMPTY;
     assert_false(twilio_has_signed(&c, NULL, &p, a));
     arena_free(a);
 }
 
-/* Whatever port the address was given with, or none. */
+/* A signature is valid whether Twilio computed it for the URL with or without the port. */
 static void ports_may_be_signed_or_not(void **state)
 {
     static const struct {
@@ -226,7 +230,8 @@ static void ports_may_be_signed_or_not(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct twilio_config c = {.answer_url = str_from(cases[i].configured),
                                         .secret = STR_INIT("12345")};
-        struct twilio_posted p = {.body = STR("b=2&a=1&b=2")}; /* a pair counts once */
+        /* A duplicate pair is signed only once. */
+        struct twilio_posted p = {.body = STR("b=2&a=1&b=2")};
         struct arena *a = arena_new(0);
         struct buf signature CLEARED = BUF_EMPTY;
         uint8_t digest[SHA1_BYTES];
@@ -239,8 +244,8 @@ static void ports_may_be_signed_or_not(void **state)
     }
 }
 
-/* Twilio says what becomes of it. When it does not take the address for that, the page goes all the
- * same. */
+/* A page requests a delivery status callback. If Twilio rejects the callback URL, the page is
+ * resent without it. */
 static void a_page_is_followed_up_if_it_can_be(void **state)
 {
     struct integration_case *c = case_new("twilio", ACCOUNT ", answer_url: 'https://t/a'}", NULL);
@@ -269,7 +274,8 @@ static void a_page_is_followed_up_if_it_can_be(void **state)
     case_free(c);
 }
 
-/* Nobody can answer a name, whatever letters or digits it has. */
+/* An SMS from an alphanumeric sender ID does not ask for a reply, because it cannot receive one.
+ * This also applies if the ID contains digits or resembles a service SID. */
 static void a_name_asks_for_no_answer(void **state)
 {
     static const struct {

@@ -1,3 +1,4 @@
+/* Tests the VictorOps integration: its requests, size limit and response handling. */
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
@@ -92,7 +93,7 @@ static void messages_are_cut(void **state UNUSED)
         "{api_key: K, routing_key: r, state_message: '{{ .CommonAnnotations.summary }}'}", NULL);
 
     assert_int_equal(case_build(c, case_notice(c, CASE_LONG)), 0);
-    /* 20479 letters, the last of which is the 17th, and the ellipsis. */
+    /* The message is cut after 20,479 letters (at "q") and ends with an ellipsis. */
     assert_true(str_contains(case_body(c), STR("opq…\"}\n")));
     assert_true(case_body(c).n < 21000);
     case_free(c);

@@ -1,4 +1,4 @@
-/* Webex: markdown to a room, at most 7439 bytes of it. */
+/* Tests the Webex integration, which posts up to 7,439 bytes of Markdown to a room. */
 #include "tests/lib/sending.h"
 
 #include "common/core/schema/http_config.h"
@@ -47,13 +47,14 @@ static void what_has_resolved_is_sent(void **state)
     assert_str_eq(c->send.url, "https://own.example/v3");
     case_free(c);
     assert_body(&s, CASE_TWO, "{\"markdown\":\"firing\",\"roomId\":\"checkout\"}");
-    assert_body(&s, CASE_BARE, "{\"markdown\":\"firing\"}"); /* no such label, no room */
+    /* roomId is omitted because its label is missing. */
+    assert_body(&s, CASE_BARE, "{\"markdown\":\"firing\"}");
     assert_body(&summary, CASE_UNICODE,
                 "{\"markdown\":\"延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'\","
                 "\"roomId\":\"r-1\"}");
 }
 
-/* A message of so many bytes that ends as it says. */
+/* Asserts that sending `text` results in a message of n bytes that ends with `end`. */
 static void assert_cut(struct str text, size_t n, const char *end)
 {
     struct integration_case *c = case_new(summary.kind, summary.entry, NULL);
@@ -93,7 +94,7 @@ static void bytes_count_and_no_character_is_split(void **state)
     assert_cut(repeated(a, "ж", 7440), 7439, "ж…");
     assert_cut(repeated(a, "延", 7441), 7437, "延…");
     assert_cut(repeated(a, "🔥", 7440), 7439, "🔥…");
-    /* Invalid bytes count as what is sent in their place, which has three. */
+    /* An invalid byte counts as three bytes, the size of the U+FFFD that replaces it. */
     assert_cut(repeated(a, "\xff", 2479), 7437, "\xef\xbf\xbd");
     assert_cut(repeated(a, "\xff", 2480), 7437, "\xef\xbf\xbd…");
     assert_cut(repeated(a, "\xff", 9000), 7437, "\xef\xbf\xbd…");

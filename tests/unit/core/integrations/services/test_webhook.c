@@ -1,4 +1,4 @@
-/* The webhook: what is posted where, and what an answer means. */
+/* Tests the webhook integration: its URL, its body and its response handling. */
 #include "tests/lib/notice_json.h"
 #include "tests/lib/sending.h"
 #include "tests/lib/test.h"
@@ -77,7 +77,7 @@ static void a_body_tells_all_of_the_notice(void **state)
         assert_sends(&s, cases[i].notice, cases[i].want);
 }
 
-/* No alert is cut off unless max_alerts says so, and no text is. */
+/* Without max_alerts, no alerts are dropped and no strings are truncated. */
 static void what_is_large_is_sent_whole(void **state)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
@@ -98,7 +98,7 @@ static void what_is_large_is_sent_whole(void **state)
     case_free(c);
 }
 
-/* What is common, and the status, count the alerts that are left. */
+/* The status and the common labels and annotations are computed from the remaining alerts only. */
 static void max_alerts_keeps_the_first(void **state)
 {
     static const struct sending two = {"webhook", "{url: 'http://x', max_alerts: 2}", NULL, NULL};
@@ -225,7 +225,8 @@ static void a_resolve_that_looks_like_a_page_is_not_sent(void **state UNUSED)
         struct notice n = *case_notice(c, CASE_RESOLVED);
         struct notice_page page = {.event = NOTICE_RESOLVED, .dedup_key = STR("k")};
 
-        assert_int_equal(case_build(c, &n), 0); /* an edge's notification is as in Alertmanager */
+        /* An edge's resolved notification is always sent, as in Alertmanager. */
+        assert_int_equal(case_build(c, &n), 0);
         n.page = &page;
         assert_int_equal(case_build(c, &n), cases[i].sent ? 0 : 1);
         page.event = NOTICE_REOPENED;

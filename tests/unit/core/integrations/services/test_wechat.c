@@ -1,4 +1,4 @@
-/* WeChat: a token, then messages for as long as it is good. */
+/* Tests the WeChat integration, which fetches an access token and reuses it until it expires. */
 #include "tests/lib/sending.h"
 
 #define ENTRY "api_secret: 's&c', corp_id: corp, to_user: '@all', agent_id: '7'"
@@ -129,7 +129,7 @@ static void the_default_message_tells_the_alerts(void **state)
                           "Annotations:\\nSource: \\n\\n" LINK));
 }
 
-/* The service cuts longer ones, and does not say so. */
+/* The text is truncated before sending, because WeChat truncates longer messages silently. */
 static void a_text_has_at_most_2048_bytes(void **state)
 {
     struct integration_case *c =
