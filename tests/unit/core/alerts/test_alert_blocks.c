@@ -4,21 +4,22 @@
 #include "common/base/rand.h"
 #include "tests/lib/test.h"
 
-#define MOST 2000
+#define WORLD_ALERTS_MAX 2000
 
 struct world {
     struct alert_blocks blocks;
-    struct alert *v[MOST]; /* Each alert has a unique serial number as its fp. */
+    struct alert *v[WORLD_ALERTS_MAX]; /* Each alert has a unique serial number as its fp. */
     size_t n;
     uint64_t next_fp;
     struct rand rand;
 };
 
-static void change(struct world *w)
+static void random_change(struct world *w)
 {
     size_t i = w->n > 0 ? (size_t)rand_below(&w->rand, w->n) : 0;
 
-    if (w->n == 0 || (w->n < MOST && rand_chance(&w->rand, w->next_fp / 5000 % 2 ? 3000 : 7000))) {
+    if (w->n == 0 ||
+        (w->n < WORLD_ALERTS_MAX && rand_chance(&w->rand, w->next_fp / 5000 % 2 ? 3000 : 7000))) {
         w->v[w->n] = alert_blocks_add(&w->blocks);
         assert_int_equal(w->v[w->n]->fp, 0); /* A reused slot must be zeroed. */
         w->v[w->n++]->fp = ++w->next_fp;
@@ -31,20 +32,20 @@ static void change(struct world *w)
 static void walk(struct world *w)
 {
     static uint8_t seen[1000000];
-    uint64_t before[MOST], last = w->next_fp;
+    uint64_t before[WORLD_ALERTS_MAX], last = w->next_fp;
     size_t before_n = w->n, place = 0, n;
     struct alert *v[7];
 
     for (size_t i = 0; i < w->n; i++)
         before[i] = w->v[i]->fp;
-    assert_true(last + MOST < sizeof(seen));
+    assert_true(last + WORLD_ALERTS_MAX < sizeof(seen));
     memset(seen, 0, sizeof(seen));
     do {
         n = alert_blocks_next(&w->blocks, &place, v, ARRAY_SIZE(v));
         for (size_t i = 0; i < n; i++)
             assert_true(v[i]->fp > last || seen[v[i]->fp]++ == 0);
         for (uint64_t i = rand_below(&w->rand, 5); i > 0; i--)
-            change(w);
+            random_change(w);
     } while (n == ARRAY_SIZE(v));
     for (size_t i = 0; i < w->n; i++) /* Mark the alerts that still exist. */
         seen[w->v[i]->fp] |= 2;
@@ -52,7 +53,7 @@ static void walk(struct world *w)
         assert_int_not_equal(seen[before[i]], 2);
 }
 
-static void a_walk_meets_once_whatever_stays(void **state)
+static void iteration_visits_each_remaining_alert_once(void **state)
 {
     struct world w = {0};
     size_t left = 0;
@@ -62,7 +63,7 @@ static void a_walk_meets_once_whatever_stays(void **state)
     rand_seed(&w.rand, 5);
     for (size_t round = 0; round < 60; round++) {
         for (size_t i = 0; i < 500; i++)
-            change(&w);
+            random_change(&w);
         walk(&w);
     }
     while (w.n > 0)
@@ -82,7 +83,7 @@ static int64_t first_end(const struct world *w)
     return first;
 }
 
-static void the_first_end_is_that_of_the_list(void **state)
+static void earliest_end_time_matches_a_linear_scan(void **state)
 {
     struct world w = {0};
 
@@ -92,7 +93,7 @@ static void the_first_end_is_that_of_the_list(void **state)
     for (int64_t now_ms = 0; now_ms < 10000; now_ms++) {
         struct alert *a;
 
-        change(&w);
+        random_change(&w);
         for (size_t i = 0; i < 3 && w.n > 0; i++)
             alert_blocks_set_end(&w.blocks, w.v[rand_below(&w.rand, w.n)],
                                  now_ms + rand_between(&w.rand, 0, 2000));
@@ -108,8 +109,8 @@ static void the_first_end_is_that_of_the_list(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_walk_meets_once_whatever_stays),
-                                       cmocka_unit_test(the_first_end_is_that_of_the_list)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(iteration_visits_each_remaining_alert_once),
+                                       cmocka_unit_test(earliest_end_time_matches_a_linear_scan)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

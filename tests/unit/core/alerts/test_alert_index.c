@@ -7,12 +7,12 @@
 #define FPS 6000
 #define PAIRS 300
 
-static bool there[FPS + 1];
+static bool present[FPS + 1];
 
-static bool known(void *arg, uint64_t fp)
+static bool is_present(void *arg, uint64_t fp)
 {
     (void)arg;
-    return there[fp];
+    return present[fp];
 }
 
 /* Returns the hash of the alert's i-th label pair. Pair 0 is shared by all alerts, pair 1 by a few,
@@ -24,9 +24,9 @@ static uint64_t pair_of(uint64_t fp, unsigned i)
     return (n + 1) * UINT64_C(0x9e3779b97f4a7c15);
 }
 
-static void set(struct alert_index *ix, uint64_t fp, bool on)
+static void set_present(struct alert_index *ix, uint64_t fp, bool on)
 {
-    there[fp] = on;
+    present[fp] = on;
     for (unsigned i = 0; i < 3; i++)
         (on ? alert_index_add : alert_index_remove)(ix, pair_of(fp, i), fp);
 }
@@ -42,24 +42,24 @@ static void check(const struct alert_index *ix, uint64_t pair, unsigned i)
     for (size_t k = 0; k < n; k++)
         found[v[k]] = true;
     for (uint64_t fp = 1; fp <= FPS; fp++) {
-        if (there[fp] && pair_of(fp, i) == pair && !found[fp])
+        if (present[fp] && pair_of(fp, i) == pair && !found[fp])
             fail_msg("%lu is not found", fp);
     }
     assert_in_range(n, 0, 4 * FPS);
 }
 
-static void it_finds_what_is_there(void **state)
+static void index_finds_all_present_alerts(void **state)
 {
-    struct alert_index *ix = alert_index_new(known, NULL);
+    struct alert_index *ix = alert_index_new(is_present, NULL);
     struct rand r;
 
     (void)state;
-    memset(there, 0, sizeof(there));
+    memset(present, 0, sizeof(present));
     rand_seed(&r, 7);
     for (unsigned round = 0; round < 60000; round++) {
         uint64_t fp = 1 + rand_u64(&r) % FPS;
 
-        set(ix, fp, !there[fp]);
+        set_present(ix, fp, !present[fp]);
         if (round % 2000 == 0) {
             check(ix, pair_of(fp, 0), 0);
             check(ix, pair_of(fp, 1), 1);
@@ -67,8 +67,8 @@ static void it_finds_what_is_there(void **state)
         }
     }
     for (uint64_t fp = 1; fp <= FPS; fp++) {
-        if (there[fp])
-            set(ix, fp, false);
+        if (present[fp])
+            set_present(ix, fp, false);
     }
     for (unsigned i = 0; i < 3; i++) {
         const uint64_t *v;
@@ -80,14 +80,14 @@ static void it_finds_what_is_there(void **state)
     alert_index_free(ix);
 }
 
-static void a_pair_of_very_many_is_only_counted(void **state)
+static void very_common_pair_is_counted_but_not_listed(void **state)
 {
-    struct alert_index *ix = alert_index_new(known, NULL);
+    struct alert_index *ix = alert_index_new(is_present, NULL);
     const uint64_t *v;
     size_t n, before;
 
     (void)state;
-    memset(there, 0, sizeof(there));
+    memset(present, 0, sizeof(present));
     for (uint64_t i = 0; i < ALERT_INDEX_LIST_MAX; i++)
         alert_index_add(ix, 42, i);
     assert_true(alert_index_find(ix, 42, &v, &n));
@@ -107,8 +107,8 @@ static void a_pair_of_very_many_is_only_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_finds_what_is_there),
-        cmocka_unit_test(a_pair_of_very_many_is_only_counted),
+        cmocka_unit_test(index_finds_all_present_alerts),
+        cmocka_unit_test(very_common_pair_is_counted_but_not_listed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 #include "common/core/model/labels_json.h"
 #include "tests/lib/test.h"
 
-#define KEPT 40
+#define STORED 40
 
 static struct str random_text(struct rand *r, struct arena *a)
 {
@@ -24,7 +24,7 @@ static struct str random_text(struct rand *r, struct arena *a)
 
 /* Returns a random variation of s. Like the output of a template, it is usually s itself or s with
  * one part replaced. */
-static struct str like(struct rand *r, struct str s, struct arena *a)
+static struct str similar_string(struct rand *r, struct str s, struct arena *a)
 {
     size_t from = (size_t)rand_below(r, s.n + 1), to = from + (size_t)rand_below(r, s.n - from + 1);
     struct buf b = BUF_EMPTY;
@@ -39,25 +39,28 @@ static struct str like(struct rand *r, struct str s, struct arena *a)
     return buf_take(&b, a);
 }
 
-static struct labels pairs_like(struct rand *r, struct labels l, size_t least, struct arena *a)
+static struct labels similar_labels(struct rand *r, struct labels l, size_t min_n, struct arena *a)
 {
     static const char *const names[] = {"a", "alertname", "b\"", "c"};
-    size_t n = l.n >= least && rand_chance(r, 9000) ? l.n : least + rand_below(r, 5 - least);
+    size_t n = l.n >= min_n && rand_chance(r, 9000) ? l.n : min_n + rand_below(r, 5 - min_n);
     struct label *v = ARENA_ARRAY(a, struct label, n);
 
     for (size_t i = 0; i < n; i++)
-        v[i] = (struct label){str_from(names[i]), like(r, i < l.n ? l.v[i].value : STR_EMPTY, a)};
+        v[i] = (struct label){str_from(names[i]),
+                              similar_string(r, i < l.n ? l.v[i].value : STR_EMPTY, a)};
     return (struct labels){.v = v, .n = n};
 }
 
-static struct alert_words words_like(struct rand *r, const struct alert_words *w, struct arena *a)
+static struct alert_words similar_alert(struct rand *r, const struct alert_words *w,
+                                        struct arena *a)
 {
-    return (struct alert_words){.labels = pairs_like(r, w->labels, 1, a),
-                                .annotations = pairs_like(r, w->annotations, 0, a),
-                                .generator_url = like(r, w->generator_url, a)};
+    return (struct alert_words){.labels = similar_labels(r, w->labels, 1, a),
+                                .annotations = similar_labels(r, w->annotations, 0, a),
+                                .generator_url = similar_string(r, w->generator_url, a)};
 }
 
-static enum alert_likeness likeness(const struct alert_words *a, const struct alert_words *b)
+static enum alert_likeness expected_comparison(const struct alert_words *a,
+                                               const struct alert_words *b)
 {
     if (!labels_eq(a->labels, b->labels))
         return ALERT_OTHER_LABELS;
@@ -80,13 +83,14 @@ static void assert_object(struct str got, struct labels l)
     assert_str_eq(got, want.p);
 }
 
-static void assert_kept(const struct alert_text *text, const struct alert_words *w, struct arena *a)
+static void assert_round_trip(const struct alert_text *text, const struct alert_words *w,
+                              struct arena *a)
 {
     struct alert_words back = alert_text_words(text, a);
     struct alert_json json = alert_text_json(text, a);
     struct buf b CLEARED = BUF_EMPTY;
 
-    assert_int_equal(likeness(&back, w), ALERT_SAME_WORDS);
+    assert_int_equal(expected_comparison(&back, w), ALERT_SAME_WORDS);
     assert_int_equal(alert_text_compare(text, w), ALERT_SAME_WORDS);
     assert_true(labels_eq(alert_text_labels(text, a), w->labels));
     assert_true(str_eq(alert_text_label(text, STR("c")), labels_get(w->labels, STR("c"))));
@@ -100,40 +104,41 @@ static void assert_kept(const struct alert_text *text, const struct alert_words 
     assert_object(buf_str(&b), w->labels);
 }
 
-static void what_is_put_in_comes_out(void **state)
+static void stored_text_round_trips(void **state)
 {
     struct arena *arena = arena_new(0);
-    struct alert_words words[KEPT] = {0};
-    struct alert_text *kept[KEPT] = {0};
+    struct alert_words words[STORED] = {0};
+    struct alert_text *stored[STORED] = {0};
     struct alert_texts texts = {0};
-    size_t told[3] = {0};
+    size_t outcomes[3] = {0};
     struct rand r;
 
     (void)state;
     rand_seed(&r, 19);
     for (size_t round = 0; round < 6000; round++) {
-        size_t i = (size_t)rand_below(&r, KEPT), from = (size_t)rand_below(&r, KEPT);
-        struct alert_words w = words_like(&r, &words[from], arena);
+        size_t i = (size_t)rand_below(&r, STORED), from = (size_t)rand_below(&r, STORED);
+        struct alert_words w = similar_alert(&r, &words[from], arena);
 
-        if (kept[from] != NULL) {
-            assert_kept(kept[from], &words[from], arena);
-            assert_int_equal(alert_text_compare(kept[from], &w), likeness(&words[from], &w));
-            told[likeness(&words[from], &w)]++;
+        if (stored[from] != NULL) {
+            assert_round_trip(stored[from], &words[from], arena);
+            assert_int_equal(alert_text_compare(stored[from], &w),
+                             expected_comparison(&words[from], &w));
+            outcomes[expected_comparison(&words[from], &w)]++;
         }
-        alert_text_free(&texts, kept[i]);
+        alert_text_free(&texts, stored[i]);
         words[i] = w;
-        kept[i] = alert_text_new(&texts, &w);
+        stored[i] = alert_text_new(&texts, &w);
     }
-    for (size_t i = 0; i < ARRAY_SIZE(told); i++)
-        assert_true(told[i] > 50);
-    for (size_t i = 0; i < KEPT; i++)
-        alert_text_free(&texts, kept[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(outcomes); i++)
+        assert_true(outcomes[i] > 50);
+    for (size_t i = 0; i < STORED; i++)
+        alert_text_free(&texts, stored[i]);
     assert_int_equal(texts.bytes, 0);
     alert_texts_clear(&texts);
     arena_free(arena);
 }
 
-static void what_a_template_has_filled_in_is_all_that_is_kept(void **state)
+static void only_differences_from_the_pattern_are_stored(void **state)
 {
     struct label label = {STR("instance"), STR("node-17:9100")};
     struct label note = {STR("description"), STR("The disk of node-17 is 91.5% full, and grows.")};
@@ -153,8 +158,8 @@ static void what_a_template_has_filled_in_is_all_that_is_kept(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_put_in_comes_out),
-        cmocka_unit_test(what_a_template_has_filled_in_is_all_that_is_kept),
+        cmocka_unit_test(stored_text_round_trips),
+        cmocka_unit_test(only_differences_from_the_pattern_are_stored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,7 @@ static struct now at(int64_t s)
     return (struct now){.mono_ms = s * 1000, .wall_ms = T + s * 1000};
 }
 
-static void statements_merge_when_they_overlap(void **state)
+static void overlapping_updates_are_merged(void **state)
 {
     static const struct {
         const char *what;
@@ -112,7 +112,7 @@ static void statements_merge_when_they_overlap(void **state)
     }
 }
 
-static void it_ends_by_itself_on_the_monotonic_clock(void **state)
+static void alert_expires_on_the_monotonic_clock(void **state)
 {
     struct alerts *t = alerts_new(10);
     struct alert_input in = input(0, 60, true);
@@ -132,7 +132,7 @@ static void it_ends_by_itself_on_the_monotonic_clock(void **state)
 
 /* The wall clock was three hours behind and is corrected. This affects explicit end times, but not
  * timeouts. */
-static void a_clock_set_forward_brings_stated_ends_nearer(void **state)
+static void forward_clock_jump_advances_explicit_end_times(void **state)
 {
     (void)state;
     for (int timeout = 0; timeout < 2; timeout++) {
@@ -168,7 +168,7 @@ static void a_resolve_in_the_grace_period_keeps_its_own_end(void **state)
     alerts_free(t);
 }
 
-static void the_table_is_bounded(void **state)
+static void full_table_rejects_new_alerts(void **state)
 {
     struct alerts *t = alerts_new(1);
     struct alert_input in = input(0, 60, false), other = in;
@@ -226,7 +226,7 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     arena_free(arena);
 }
 
-static void it_lists_in_the_order_of_fingerprints(void **state)
+static void alerts_are_listed_in_fingerprint_order(void **state)
 {
     struct alerts *t = alerts_new(10000);
     uint64_t last = 0;
@@ -256,19 +256,21 @@ static void it_lists_in_the_order_of_fingerprints(void **state)
 
 /* Strings that need no escaping are copied in bulk, and other strings are encoded one by one. Both
  * paths must produce the same JSON. */
-static void texts_become_json(void **state)
+static void labels_and_annotations_are_encoded_as_json(void **state)
 {
     (void)state;
     static struct label labels[] = {{STR_INIT("a"), STR_INIT("x")}, {STR_INIT("bc"), STR_INIT("")}};
-    static struct label odd[] = {{STR_INIT("q\"1"), STR_INIT("a<b")},
-                                 {STR_INIT("r"), STR_INIT("\n")}};
+    static struct label needs_escaping[] = {{STR_INIT("q\"1"), STR_INIT("a<b")},
+                                            {STR_INIT("r"), STR_INIT("\n")}};
     const struct {
         struct label *labels, *annotations;
         const char *want;
     } cases[] = {
         {labels, labels, "{\"a\":\"x\",\"bc\":\"\"}{\"a\":\"x\",\"bc\":\"\"}"},
-        {labels, odd, "{\"a\":\"x\",\"bc\":\"\"}{\"q\\\"1\":\"a\\u003cb\",\"r\":\"\\n\"}"},
-        {odd, labels, "{\"q\\\"1\":\"a\\u003cb\",\"r\":\"\\n\"}{\"a\":\"x\",\"bc\":\"\"}"},
+        {labels, needs_escaping,
+         "{\"a\":\"x\",\"bc\":\"\"}{\"q\\\"1\":\"a\\u003cb\",\"r\":\"\\n\"}"},
+        {needs_escaping, labels,
+         "{\"q\\\"1\":\"a\\u003cb\",\"r\":\"\\n\"}{\"a\":\"x\",\"bc\":\"\"}"},
         {labels, NULL, "{\"a\":\"x\",\"bc\":\"\"}{}"},
     };
 
@@ -300,14 +302,14 @@ static void texts_become_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(statements_merge_when_they_overlap),
-        cmocka_unit_test(it_ends_by_itself_on_the_monotonic_clock),
-        cmocka_unit_test(a_clock_set_forward_brings_stated_ends_nearer),
+        cmocka_unit_test(overlapping_updates_are_merged),
+        cmocka_unit_test(alert_expires_on_the_monotonic_clock),
+        cmocka_unit_test(forward_clock_jump_advances_explicit_end_times),
         cmocka_unit_test(a_resolve_in_the_grace_period_keeps_its_own_end),
-        cmocka_unit_test(the_table_is_bounded),
+        cmocka_unit_test(full_table_rejects_new_alerts),
         cmocka_unit_test(alerts_of_one_rule_share_names_and_url),
-        cmocka_unit_test(it_lists_in_the_order_of_fingerprints),
-        cmocka_unit_test(texts_become_json),
+        cmocka_unit_test(alerts_are_listed_in_fingerprint_order),
+        cmocka_unit_test(labels_and_annotations_are_encoded_as_json),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

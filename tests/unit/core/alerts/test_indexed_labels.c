@@ -29,7 +29,7 @@ static struct alert *put(struct alerts *t, const struct label *v, size_t n)
     return a;
 }
 
-static void turn(struct world *w, size_t i)
+static void toggle_alert(struct world *w, size_t i)
 {
     char n[16], rack[16];
     struct label v[] = {{STR("n"), number(n, i)}, {STR("rack"), number(rack, i % RACKS)}};
@@ -39,13 +39,13 @@ static void turn(struct world *w, size_t i)
     w->v[i] = w->v[i] == NULL ? put(w->table, v, ARRAY_SIZE(v)) : NULL;
 }
 
-static void turn_some(struct world *w)
+static void toggle_random_alerts(struct world *w)
 {
     for (size_t i = 0; i < 2000; i++)
-        turn(w, (size_t)rand_below(&w->rand, ALERTS));
+        toggle_alert(w, (size_t)rand_below(&w->rand, ALERTS));
 }
 
-static bool is_filed(const struct alerts *t, struct str name)
+static bool is_indexed(const struct alerts *t, struct str name)
 {
     const uint64_t *v;
     size_t n;
@@ -67,7 +67,7 @@ static void assert_all_found(const struct world *w)
     }
 }
 
-static void a_name_is_answered_for_when_all_are_filed(void **state)
+static void lookup_succeeds_once_all_alerts_are_indexed(void **state)
 {
     static struct world w;
     size_t slices = 0, before;
@@ -76,24 +76,24 @@ static void a_name_is_answered_for_when_all_are_filed(void **state)
     w.table = alerts_new(ALERTS);
     rand_seed(&w.rand, 3);
     for (size_t i = 0; i < ALERTS; i++)
-        turn(&w, i);
+        toggle_alert(&w, i);
     before = alerts_stats(w.table).index_bytes;
-    assert_true(is_filed(w.table, STR("alertname")));
+    assert_true(is_indexed(w.table, STR("alertname")));
     assert_false(alerts_index_more(w.table));
     do {
-        assert_false(is_filed(w.table, STR("rack")));
-        turn_some(&w);
+        assert_false(is_indexed(w.table, STR("rack")));
+        toggle_random_alerts(&w);
         slices++;
     } while (alerts_index_more(w.table));
     assert_in_range(slices, 2, 4);
     assert_true(alerts_stats(w.table).index_bytes > before);
     assert_all_found(&w);
-    turn_some(&w);
+    toggle_random_alerts(&w);
     assert_all_found(&w);
     alerts_free(w.table);
 }
 
-static void mistyped_names_keep_no_other_out(void **state)
+static void unused_names_do_not_block_indexing_of_others(void **state)
 {
     struct alerts *t = alerts_new(1);
     struct label job = {STR("job"), STR("1")};
@@ -103,22 +103,22 @@ static void mistyped_names_keep_no_other_out(void **state)
     (void)state;
     (void)put(t, &job, 1);
     for (size_t i = 0; i < (size_t)3 * ALERT_LOOKUP_NAMES_MAX; i++) {
-        (void)is_filed(t, number(name, i));
+        (void)is_indexed(t, number(name, i));
         assert_false(alerts_index_more(t));
     }
-    assert_false(is_filed(t, job.name));
-    assert_false(is_filed(t, (struct str){long_name, sizeof(long_name)}));
+    assert_false(is_indexed(t, job.name));
+    assert_false(is_indexed(t, (struct str){long_name, sizeof(long_name)}));
     assert_false(alerts_index_more(t));
-    assert_true(is_filed(t, job.name));
-    assert_false(is_filed(t, (struct str){long_name, sizeof(long_name)}));
+    assert_true(is_indexed(t, job.name));
+    assert_false(is_indexed(t, (struct str){long_name, sizeof(long_name)}));
     alerts_free(t);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_name_is_answered_for_when_all_are_filed),
-        cmocka_unit_test(mistyped_names_keep_no_other_out),
+        cmocka_unit_test(lookup_succeeds_once_all_alerts_are_indexed),
+        cmocka_unit_test(unused_names_do_not_block_indexing_of_others),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,7 +30,7 @@ static int parse(const char *body, struct silence *ret, struct api_error *error)
 #define MATCHER "{\"name\":\"a\",\"value\":\"b\",\"isRegex\":false}"
 #define REST "\"startsAt\":\"2027-01-15T08:00:00Z\",\"createdBy\":\"me\",\"comment\":\"\""
 
-static void mistakes_come_in_the_frameworks_order(void **state)
+static void missing_fields_are_reported_in_alertmanager_order(void **state)
 {
     static const struct {
         const char *body;
@@ -73,7 +73,7 @@ static void mistakes_come_in_the_frameworks_order(void **state)
     }
 }
 
-static void what_cannot_be_decoded_is_400(void **state)
+static void undecodable_body_returns_400(void **state)
 {
     static const char *const cases[] = {
         "{",
@@ -101,7 +101,7 @@ static void what_cannot_be_decoded_is_400(void **state)
     }
 }
 
-static void a_silence_goes_in_and_comes_out(void **state)
+static void silence_round_trips_through_json(void **state)
 {
     struct silence_set *set = silence_set_new((struct silence_options){.retention_ms = MS_PER_H});
     struct now now = {.wall_ms = T0 + 1};
@@ -142,7 +142,7 @@ static void a_silence_goes_in_and_comes_out(void **state)
     silence_set_free(set);
 }
 
-static void the_handler_objects_to_times(void **state)
+static void invalid_time_ranges_are_rejected(void **state)
 {
     struct silence s = {.starts_wall_ms = T0, .ends_wall_ms = T0};
 
@@ -207,10 +207,11 @@ static void a_regex_must_be_valid_without_its_anchors(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(mistakes_come_in_the_frameworks_order, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_cannot_be_decoded_is_400, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_silence_goes_in_and_comes_out, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_handler_objects_to_times, setup, teardown),
+        cmocka_unit_test_setup_teardown(missing_fields_are_reported_in_alertmanager_order, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(undecodable_body_returns_400, setup, teardown),
+        cmocka_unit_test_setup_teardown(silence_round_trips_through_json, setup, teardown),
+        cmocka_unit_test_setup_teardown(invalid_time_ranges_are_rejected, setup, teardown),
         cmocka_unit_test_setup_teardown(ids_are_uuids, setup, teardown),
         cmocka_unit_test_setup_teardown(a_regex_must_be_valid_without_its_anchors, setup, teardown),
     };

@@ -2,11 +2,11 @@
 #include "common/core/api/cors.h"
 #include "tests/lib/test.h"
 
-static void only_own_pages_may_change_something(void **state)
+static void cross_origin_writes_are_rejected(void **state)
 {
     static const struct {
         const char *method, *origin, *host, *external;
-        bool refused;
+        bool rejected;
     } cases[] = {
         {"POST", "", "am:9093", "", false}, /* The client is not a browser. */
         {"POST", "http://am:9093", "am:9093", "", false},
@@ -37,7 +37,7 @@ static void only_own_pages_may_change_something(void **state)
         struct str method = str_from(cases[i].method), origin = str_from(cases[i].origin);
         struct str host = str_from(cases[i].host), external = str_from(cases[i].external);
 
-        if (cors_refuses(method, origin, host, external, false) != cases[i].refused)
+        if (cors_refuses(method, origin, host, external, false) != cases[i].rejected)
             fail_msg("%s from %s to %s", cases[i].method, cases[i].origin, cases[i].host);
         assert_false(cors_refuses(method, origin, host, external, true));
     }
@@ -46,7 +46,7 @@ static void only_own_pages_may_change_something(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_own_pages_may_change_something),
+        cmocka_unit_test(cross_origin_writes_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

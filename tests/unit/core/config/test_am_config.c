@@ -25,25 +25,25 @@ static struct am_config *parse_mode(const char *text, enum matcher_mode mode, co
 
 static struct am_config *parse(const char *text)
 {
-    const char *said;
-    struct am_config *c = parse_mode(text, MATCHER_FALLBACK, &said);
+    const char *messages;
+    struct am_config *c = parse_mode(text, MATCHER_FALLBACK, &messages);
 
     if (c == NULL)
-        fail_msg("%s", said);
+        fail_msg("%s", messages);
     return c;
 }
 
-static const char *mistakes(const char *text)
+static const char *parse_errors(const char *text)
 {
-    const char *said;
-    struct am_config *c = parse_mode(text, MATCHER_FALLBACK, &said);
+    const char *messages;
+    struct am_config *c = parse_mode(text, MATCHER_FALLBACK, &messages);
 
     if (c != NULL)
         fail_msg("taken: %s", text);
-    return said;
+    return messages;
 }
 
-static void inhibit_rules_are_read_in_all_their_forms(void **state)
+static void all_inhibit_rule_forms_are_parsed(void **state)
 {
     (void)state;
     struct am_config *c = parse(BASE ROUTE "inhibit_rules:\n"
@@ -66,7 +66,7 @@ static void inhibit_rules_are_read_in_all_their_forms(void **state)
     am_config_free(c);
 }
 
-static void routes_find_their_intervals_of_both_lists(void **state)
+static void routes_resolve_intervals_from_both_lists(void **state)
 {
     (void)state;
     struct am_config *c = parse(
@@ -93,7 +93,7 @@ static void routes_find_their_intervals_of_both_lists(void **state)
     am_config_free(c);
 }
 
-static void labels_of_routes_are_inherited(void **state)
+static void route_labels_are_inherited(void **state)
 {
     (void)state;
     struct am_config *c = parse(BASE "route:\n"
@@ -132,7 +132,7 @@ static bool only_berlin(struct str location, void *arg)
     return str_eq_c(location, "Europe/Berlin");
 }
 
-static void locations_are_somebody_elses_to_know(void **state)
+static void time_zones_are_validated_by_a_callback(void **state)
 {
     (void)state;
     struct am_config *c =
@@ -151,7 +151,7 @@ static void locations_are_somebody_elses_to_know(void **state)
     am_config_free(c);
 }
 
-static void mistakes_are_upstreams(void **state)
+static void error_messages_match_alertmanager(void **state)
 {
     (void)state;
     static const struct {
@@ -168,22 +168,22 @@ static void mistakes_are_upstreams(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(mistakes(cases[i].yaml), cases[i].want);
+        assert_string_equal(parse_errors(cases[i].yaml), cases[i].want);
 }
 
-static void the_mode_says_which_names_are_labels(void **state)
+static void matcher_mode_determines_valid_label_names(void **state)
 {
     (void)state;
-    const char *said;
+    const char *messages;
     struct am_config *c = parse(BASE "route: {receiver: a, group_by: [a-b]}\n");
 
     am_config_free(c);
     c = parse_mode(BASE "route: {receiver: a, group_by: [a-b]}\n"
                         "inhibit_rules: [{equal: [c-d]}]\n",
-                   MATCHER_CLASSIC, &said);
+                   MATCHER_CLASSIC, &messages);
     assert_null(c);
-    assert_string_equal(said, "2: invalid label name \"a-b\" in group_by list\n"
-                              "3: invalid label name \"c-d\" in equal list\n");
+    assert_string_equal(messages, "2: invalid label name \"a-b\" in group_by list\n"
+                                  "3: invalid label name \"c-d\" in equal list\n");
 }
 
 static int setup(void **state)
@@ -203,13 +203,13 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(inhibit_rules_are_read_in_all_their_forms),
-        cmocka_unit_test(routes_find_their_intervals_of_both_lists),
-        cmocka_unit_test(labels_of_routes_are_inherited),
+        cmocka_unit_test(all_inhibit_rule_forms_are_parsed),
+        cmocka_unit_test(routes_resolve_intervals_from_both_lists),
+        cmocka_unit_test(route_labels_are_inherited),
         cmocka_unit_test(templates_are_a_list_of_patterns),
-        cmocka_unit_test(locations_are_somebody_elses_to_know),
-        cmocka_unit_test(mistakes_are_upstreams),
-        cmocka_unit_test(the_mode_says_which_names_are_labels),
+        cmocka_unit_test(time_zones_are_validated_by_a_callback),
+        cmocka_unit_test(error_messages_match_alertmanager),
+        cmocka_unit_test(matcher_mode_determines_valid_label_names),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

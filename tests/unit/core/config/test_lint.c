@@ -14,18 +14,18 @@ static const char *lint_with(const char *text, struct lint_options options)
     struct config_report report;
     struct am_config *c = NULL;
     struct mistakes found;
-    const char *said;
+    const char *warning;
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) < 0)
         fail_msg("%s", config_text_mistakes(arena, &report.mistakes));
     mistakes_init(&found);
     config_lint(c, options, &found);
-    said = config_text_mistakes(arena, &found);
+    warning = config_text_mistakes(arena, &found);
     mistakes_clear(&found);
     config_report_clear(&report);
     am_config_free(c);
-    return said;
+    return warning;
 }
 
 static const char *lint(const char *text)
@@ -36,7 +36,7 @@ static const char *lint(const char *text)
 #define BASE "receivers: [{name: a}]\n"
 #define ROUTE BASE "route: {receiver: a}\n"
 
-static void a_usual_configuration_is_praised(void **state)
+static void typical_configuration_has_no_warnings(void **state)
 {
     (void)state;
     assert_string_equal(lint("receivers: [{name: a}, {name: b}]\n"
@@ -60,12 +60,12 @@ static void a_usual_configuration_is_praised(void **state)
                         "");
 }
 
-static void labels_that_both_sides_can_lack(void **state)
+static void warns_if_both_sides_can_lack_the_equal_labels(void **state)
 {
     (void)state;
     static const struct {
         const char *source, *target;
-        bool trap;
+        bool warns;
     } cases[] = {
         {"x=y", "z=y", true},
         {"job=y", "z=y", false},
@@ -81,18 +81,20 @@ static void labels_that_both_sides_can_lack(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *said = lint(arena_fmt(arena,
-                                          ROUTE "inhibit_rules:\n- {source_matchers: [%s], "
-                                                "target_matchers: [%s], equal: [job, instance]}\n",
-                                          cases[i].source, cases[i].target)
-                                    .p);
+        const char *warning =
+            lint(arena_fmt(arena,
+                           ROUTE "inhibit_rules:\n- {source_matchers: [%s], "
+                                 "target_matchers: [%s], equal: [job, instance]}\n",
+                           cases[i].source, cases[i].target)
+                     .p);
 
-        if (cases[i].trap != (strstr(said, "4: two alerts that have none of the labels") == said))
-            fail_msg("%s, %s: %s", cases[i].source, cases[i].target, said);
+        if (cases[i].warns !=
+            (strstr(warning, "4: two alerts that have none of the labels") == warning))
+            fail_msg("%s, %s: %s", cases[i].source, cases[i].target, warning);
     }
 }
 
-static void repeats_that_fit_no_interval(void **state)
+static void warns_if_repeat_is_not_a_multiple_of_group_interval(void **state)
 {
     (void)state;
     assert_string_equal(lint(BASE "route:\n"
@@ -108,7 +110,7 @@ static void repeats_that_fit_no_interval(void **state)
                         "repeated after 7m\n");
 }
 
-static void routes_behind_those_that_take_all_of_theirs(void **state)
+static void warns_about_shadowed_routes(void **state)
 {
     (void)state;
     static const struct {
@@ -129,20 +131,20 @@ static void routes_behind_those_that_take_all_of_theirs(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *said = lint(arena_fmt(arena,
-                                          BASE "route:\n  receiver: a\n  routes:\n"
-                                               "  - {matchers: [other=one]}\n  - %s\n  - %s\n",
-                                          cases[i].earlier, cases[i].later)
-                                    .p);
-        bool found = strcmp(said, "7: the route on line 6 takes everything that this one would "
-                                  "match, and does not continue\n") == 0;
+        const char *warning = lint(arena_fmt(arena,
+                                             BASE "route:\n  receiver: a\n  routes:\n"
+                                                  "  - {matchers: [other=one]}\n  - %s\n  - %s\n",
+                                             cases[i].earlier, cases[i].later)
+                                       .p);
+        bool found = strcmp(warning, "7: the route on line 6 takes everything that this one would "
+                                     "match, and does not continue\n") == 0;
 
         if (found != cases[i].shadowed)
-            fail_msg("%s, %s: %s", cases[i].earlier, cases[i].later, said);
+            fail_msg("%s, %s: %s", cases[i].earlier, cases[i].later, warning);
     }
 }
 
-static void siblings_with_equal_keys(void **state)
+static void warns_about_siblings_with_equal_group_keys(void **state)
 {
     (void)state;
     assert_string_equal(lint(BASE "route:\n"
@@ -165,7 +167,7 @@ static void siblings_with_equal_keys(void **state)
 
 /* Returns the lint warnings for a receiver "a" with the given integration, or "" if there are
  * none. */
-static const char *lint_entry(const char *kind, const char *entry)
+static const char *lint_integration(const char *kind, const char *entry)
 {
     return lint(arena_fmt(arena,
                           "route: {receiver: a}\n"
@@ -175,11 +177,11 @@ static const char *lint_entry(const char *kind, const char *entry)
                     .p);
 }
 
-static void webhooks_to_who_reads_none(void **state)
+static void warns_about_webhooks_to_incompatible_services(void **state)
 {
     static const struct {
         /* The expected warning, in which * stands for any text. NULL if no warning is expected. */
-        const char *entry, *said;
+        const char *entry, *warning;
     } cases[] = {
         {"{url: 'https://discord.com/api/webhooks/1/x'}", "discord.com* use discord_configs"},
         {"{url: 'https://hooks.slack.com/services/T/B/x'}", "hooks.slack.com* use slack_configs"},
@@ -195,36 +197,36 @@ static void webhooks_to_who_reads_none(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *said = lint_entry("webhook", cases[i].entry);
-        const char *end = cases[i].said != NULL ? strchr(cases[i].said, '*') : NULL;
+        const char *warning = lint_integration("webhook", cases[i].entry);
+        const char *end = cases[i].warning != NULL ? strchr(cases[i].warning, '*') : NULL;
 
         if (end == NULL) {
-            assert_string_equal(said, "");
+            assert_string_equal(warning, "");
             continue;
         }
-        assert_non_null(strstr(said, end + 1));
-        assert_non_null(
-            strstr(said, arena_fmt(arena, "%.*s", (int)(end - cases[i].said), cases[i].said).p));
+        assert_non_null(strstr(warning, end + 1));
+        assert_non_null(strstr(
+            warning, arena_fmt(arena, "%.*s", (int)(end - cases[i].warning), cases[i].warning).p));
     }
 }
 
-static void receivers_that_nobody_hears(void **state)
+static void warns_about_receivers_that_cannot_deliver(void **state)
 {
     (void)state;
     assert_string_equal(
-        lint_entry("pagerduty", "{routing_key: '$(PD_KEY)'}, {routing_key: '$x'}"),
+        lint_integration("pagerduty", "{routing_key: '$(PD_KEY)'}, {routing_key: '$x'}"),
         "3: receiver \"a\": pagerduty[0]: routing_key is a variable that nobody has "
         "replaced: it is sent as it stands\n");
     assert_string_equal(
-        lint_entry("msteams", "{webhook_url: 'http://x'}, {webhook_url: 'http://y'}"),
+        lint_integration("msteams", "{webhook_url: 'http://x'}, {webhook_url: 'http://y'}"),
         "3: receiver \"a\" has msteams_configs: Microsoft has ended the connectors "
         "that they post to, use msteamsv2_configs\n");
 }
 
-static void matchers_that_are_hardly_meant(void **state)
+static void warns_about_suspicious_matchers(void **state)
 {
     static const struct {
-        const char *matcher, *said;
+        const char *matcher, *warning;
     } cases[] = {
         {"alertname=\"*\"", "alertname=\"*\" compares with this very text; for an expression write "
                             "alertname=~\".*\""},
@@ -250,13 +252,13 @@ static void matchers_that_are_hardly_meant(void **state)
                       cases[i].matcher)
                 .p;
         const char *want =
-            cases[i].said != NULL ? arena_fmt(arena, "5: %s\n", cases[i].said).p : "";
+            cases[i].warning != NULL ? arena_fmt(arena, "5: %s\n", cases[i].warning).p : "";
 
         assert_string_equal(lint(text), want);
     }
 }
 
-static void what_nobody_reaches(void **state)
+static void warns_about_unreachable_receivers(void **state)
 {
     (void)state;
     static const char text[] = "receivers:\n- name: a\n- name: b\nroute: {receiver: a}\n";
@@ -275,10 +277,10 @@ static void what_nobody_reaches(void **state)
                         "does not continue\n");
 }
 
-static void intervals_that_never_hold(void **state)
+static void warns_about_intervals_that_never_match(void **state)
 {
     (void)state;
-    const char *said =
+    const char *warning =
         lint(ROUTE "time_intervals:\n"
                    "- name: february\n"
                    "  time_intervals: [{months: [february], days_of_month: ['30']}]\n"
@@ -286,7 +288,7 @@ static void intervals_that_never_hold(void **state)
                    "- {name: empty, time_intervals: [{times: []}]}\n"
                    "- {name: always, time_intervals: [{}]}\n");
 
-    assert_string_equal(said,
+    assert_string_equal(warning,
                         "4: the time interval \"february\" never holds: routes active in it only "
                         "are always muted\n"
                         "6: the time interval \"none\" never holds: routes active in it only are "
@@ -295,7 +297,7 @@ static void intervals_that_never_hold(void **state)
                         "always muted\n");
 }
 
-static void routes_that_were_active_in_years_past(void **state)
+static void warns_about_routes_active_only_in_past_years(void **state)
 {
     (void)state;
     static const char text[] =
@@ -317,7 +319,7 @@ static void routes_that_were_active_in_years_past(void **state)
 }
 
 /* This test would take hours if the linter compared every pair of sibling routes. */
-static void thousands_of_siblings_are_looked_at(void **state)
+static void thousands_of_siblings_are_checked_quickly(void **state)
 {
     (void)state;
     struct buf b;
@@ -347,10 +349,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void names_that_no_label_has(void **state)
+static void warns_about_unlikely_label_names(void **state)
 {
     static const struct {
-        const char *names, *meant; /* meant is the suggested list, or NULL if there is none. */
+        const char *names, *suggestion; /* meant is the suggested list, or NULL if there is none. */
     } cases[] = {
         {"a, b", "a, b"}, {"alertname cluster", "alertname, cluster"},
         {"a|b", "a, b"},  {"alertname ", "alertname"},
@@ -368,18 +370,18 @@ static void names_that_no_label_has(void **state)
                                             "target_matchers: [a=c], equal: [\"%s\"]}]\n",
                                       cases[i].names)
                                 .p;
-        const char *says = "hardly any alert has a label named";
+        const char *expected = "hardly any alert has a label named";
 
-        if (cases[i].meant != NULL)
-            says = arena_fmt(arena, "; write [%s]", cases[i].meant).p;
-        if (strstr(lint(group), says) == NULL ||
-            (strcmp(cases[i].names, "*") != 0 && strstr(lint(equal), says) == NULL))
+        if (cases[i].suggestion != NULL)
+            expected = arena_fmt(arena, "; write [%s]", cases[i].suggestion).p;
+        if (strstr(lint(group), expected) == NULL ||
+            (strcmp(cases[i].names, "*") != 0 && strstr(lint(equal), expected) == NULL))
             fail_msg("%s: %s%s", cases[i].names, lint(group), lint(equal));
     }
     assert_string_equal(lint(BASE "route: {receiver: a, group_by: [a.b, c-d/e, 'ü', _f]}\n"), "");
 }
 
-static void routes_that_ask_for_two_values_of_a_label(void **state)
+static void warns_about_contradictory_matchers(void **state)
 {
     (void)state;
     assert_string_equal(lint(BASE "route:\n"
@@ -401,20 +403,20 @@ static void routes_that_ask_for_two_values_of_a_label(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(routes_that_ask_for_two_values_of_a_label),
-        cmocka_unit_test(names_that_no_label_has),
-        cmocka_unit_test(a_usual_configuration_is_praised),
-        cmocka_unit_test(labels_that_both_sides_can_lack),
-        cmocka_unit_test(repeats_that_fit_no_interval),
-        cmocka_unit_test(routes_behind_those_that_take_all_of_theirs),
-        cmocka_unit_test(siblings_with_equal_keys),
-        cmocka_unit_test(webhooks_to_who_reads_none),
-        cmocka_unit_test(receivers_that_nobody_hears),
-        cmocka_unit_test(matchers_that_are_hardly_meant),
-        cmocka_unit_test(what_nobody_reaches),
-        cmocka_unit_test(intervals_that_never_hold),
-        cmocka_unit_test(routes_that_were_active_in_years_past),
-        cmocka_unit_test(thousands_of_siblings_are_looked_at),
+        cmocka_unit_test(warns_about_contradictory_matchers),
+        cmocka_unit_test(warns_about_unlikely_label_names),
+        cmocka_unit_test(typical_configuration_has_no_warnings),
+        cmocka_unit_test(warns_if_both_sides_can_lack_the_equal_labels),
+        cmocka_unit_test(warns_if_repeat_is_not_a_multiple_of_group_interval),
+        cmocka_unit_test(warns_about_shadowed_routes),
+        cmocka_unit_test(warns_about_siblings_with_equal_group_keys),
+        cmocka_unit_test(warns_about_webhooks_to_incompatible_services),
+        cmocka_unit_test(warns_about_receivers_that_cannot_deliver),
+        cmocka_unit_test(warns_about_suspicious_matchers),
+        cmocka_unit_test(warns_about_unreachable_receivers),
+        cmocka_unit_test(warns_about_intervals_that_never_match),
+        cmocka_unit_test(warns_about_routes_active_only_in_past_years),
+        cmocka_unit_test(thousands_of_siblings_are_checked_quickly),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

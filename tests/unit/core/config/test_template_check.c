@@ -11,7 +11,7 @@ static size_t texts_max;
 
 /* Returns the template errors in the configuration `text`. `file` is the content of a template file
  * that is loaded with it. */
-static const char *faults_with(const char *file, const char *text)
+static const char *template_errors_with_file(const char *file, const char *text)
 {
     const struct template_file files = {.name = STR("own.tmpl"), .text = str_from(file)};
     struct config_report report;
@@ -19,7 +19,7 @@ static const char *faults_with(const char *file, const char *text)
     struct template_subject s = {.now = {.wall_ms = 1797724800000}, .text = str_from(text)};
     struct template_set *set;
     struct mistakes found;
-    const char *said;
+    const char *errors;
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(s.text, MATCHER_FALLBACK, &c, &report) < 0)
@@ -32,12 +32,12 @@ static const char *faults_with(const char *file, const char *text)
     s.templates = set;
     s.texts_max = texts_max;
     template_faults_find(&s, &found);
-    said = config_text_mistakes(arena, &found);
+    errors = config_text_mistakes(arena, &found);
     mistakes_clear(&found);
     template_set_free(set);
     config_report_clear(&report);
     am_config_free(c);
-    return said;
+    return errors;
 }
 
 #define ROUTE "route: {receiver: r}\n"
@@ -48,43 +48,44 @@ static const char *faults_with(const char *file, const char *text)
 
 #define NO_FIELD "executing \"\" at <.No>: can't evaluate field No in type *template.Data\n"
 
-static const char *faults(const char *text)
+static const char *template_errors(const char *text)
 {
-    return faults_with("", text);
+    return template_errors_with_file("", text);
 }
 
 /* The default templates of every integration type render without errors. */
-static void the_defaults_are_fine(void **state)
+static void default_templates_have_no_errors(void **state)
 {
     (void)state;
     assert_string_equal(
-        faults(ROUTE
-               "receivers:\n"
-               "- name: r\n"
-               "  discord_configs: [{webhook_url: 'http://x/'}]\n"
-               "  email_configs: [{to: a@x, from: b@x, smarthost: 'x:25'}]\n"
-               "  incidentio_configs: [{url: 'http://x/', alert_source_token: t}]\n"
-               "  jira_configs: [{api_url: 'http://x/', project: P, issue_type: Bug, http_config: "
-               "{basic_auth: {username: u, password: p}}}]\n"
-               "  mattermost_configs: [{webhook_url: 'http://x/'}]\n"
-               "  msteams_configs: [{webhook_url: 'http://x/'}]\n"
-               "  msteamsv2_configs: [{webhook_url: 'http://x/'}]\n"
-               "  opsgenie_configs: [{api_key: k}]\n"
-               "  pagerduty_configs: [{routing_key: k}]\n"
-               "  pushover_configs: [{user_key: u, token: t}]\n"
-               "  rocketchat_configs: [{token: t, token_id: i, channel: c}]\n"
-               "  slack_configs: [{api_url: 'http://x/'}]\n"
-               "  sns_configs: [{topic_arn: 'arn:aws:sns:eu-west-1:1:t', sigv4: {region: "
-               "eu-west-1}}]\n"
-               "  telegram_configs: [{bot_token: t, chat_id: 1}]\n"
-               "  victorops_configs: [{api_key: k, routing_key: r}]\n"
-               "  webex_configs: [{room_id: r, http_config: {authorization: {credentials: c}}}]\n"
-               "  webhook_configs: [{url: 'http://x/'}]\n"
-               "  wechat_configs: [{api_secret: s, corp_id: c}]\n"),
+        template_errors(
+            ROUTE
+            "receivers:\n"
+            "- name: r\n"
+            "  discord_configs: [{webhook_url: 'http://x/'}]\n"
+            "  email_configs: [{to: a@x, from: b@x, smarthost: 'x:25'}]\n"
+            "  incidentio_configs: [{url: 'http://x/', alert_source_token: t}]\n"
+            "  jira_configs: [{api_url: 'http://x/', project: P, issue_type: Bug, http_config: "
+            "{basic_auth: {username: u, password: p}}}]\n"
+            "  mattermost_configs: [{webhook_url: 'http://x/'}]\n"
+            "  msteams_configs: [{webhook_url: 'http://x/'}]\n"
+            "  msteamsv2_configs: [{webhook_url: 'http://x/'}]\n"
+            "  opsgenie_configs: [{api_key: k}]\n"
+            "  pagerduty_configs: [{routing_key: k}]\n"
+            "  pushover_configs: [{user_key: u, token: t}]\n"
+            "  rocketchat_configs: [{token: t, token_id: i, channel: c}]\n"
+            "  slack_configs: [{api_url: 'http://x/'}]\n"
+            "  sns_configs: [{topic_arn: 'arn:aws:sns:eu-west-1:1:t', sigv4: {region: "
+            "eu-west-1}}]\n"
+            "  telegram_configs: [{bot_token: t, chat_id: 1}]\n"
+            "  victorops_configs: [{api_key: k, routing_key: r}]\n"
+            "  webex_configs: [{room_id: r, http_config: {authorization: {credentials: c}}}]\n"
+            "  webhook_configs: [{url: 'http://x/'}]\n"
+            "  wechat_configs: [{api_secret: s, corp_id: c}]\n"),
         "");
 }
 
-static void what_always_fails_is_found_in_its_line(void **state)
+static void unconditional_errors_are_reported_with_their_line(void **state)
 {
     static const char *const cases[][2] = {
         {"{{ template \"chat.text\" . }}", ": template: :1:3: executing \"\" at <template>: "
@@ -104,26 +105,27 @@ static void what_always_fails_is_found_in_its_line(void **state)
         const char *text = arena_fmt(arena, SLACK("%s"), cases[i][0]).p;
         const char *want = arena_fmt(arena, AT "%s", cases[i][1]).p;
 
-        assert_string_equal(faults(text), want);
+        assert_string_equal(template_errors(text), want);
     }
 }
 
-static void what_fails_for_some_alerts_is_found(void **state)
+static void errors_that_depend_on_the_alerts_are_reported(void **state)
 {
     (void)state;
     assert_string_equal(
-        faults(SLACK("{{ (index .Alerts.Firing 0).Labels.job }}") "    send_resolved: true\n"),
+        template_errors(
+            SLACK("{{ (index .Alerts.Firing 0).Labels.job }}") "    send_resolved: true\n"),
         AT " once all alerts have ended: template: :1:4: executing \"\" at <index>: error calling "
            "index: index out of range: 0\n");
-    assert_string_equal(faults(SLACK("{{ (index .Alerts.Firing 0).Labels.job }}")), "");
-    assert_string_equal(faults(SLACK("{{ (index .CommonLabels.SortedPairs 0).Value }}")),
+    assert_string_equal(template_errors(SLACK("{{ (index .Alerts.Firing 0).Labels.job }}")), "");
+    assert_string_equal(template_errors(SLACK("{{ (index .CommonLabels.SortedPairs 0).Value }}")),
                         AT " for alerts without common labels: template: :1:4: executing \"\" at "
                            "<index>: error calling index: index out of range: "
                            "0\n");
 }
 
 /* Label values are unknown at check time, so errors that depend on a value are not reported. */
-static void labels_may_say_what_a_function_wants(void **state)
+static void errors_that_depend_on_label_values_are_not_reported(void **state)
 {
     static const char *const fine[] = {
         "{{ slice .CommonLabels.commit 0 8 }}",
@@ -136,29 +138,29 @@ static void labels_may_say_what_a_function_wants(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(fine); i++)
-        assert_string_equal(faults(arena_fmt(arena, SLACK("%s"), fine[i]).p), "");
+        assert_string_equal(template_errors(arena_fmt(arena, SLACK("%s"), fine[i]).p), "");
 }
 
-static void texts_of_every_shape_are_tried(void **state)
+static void templates_in_all_field_types_are_checked(void **state)
 {
     (void)state;
     assert_string_equal(
-        faults(ROUTE
-               "receivers:\n"
-               "- name: r\n"
-               "  webhook_configs:\n"
-               "  - url: 'http://x/{{ .No }}'\n"
-               "    payload:\n"
-               "      a: [{b: '{{ .No }}'}]\n"
-               "  email_configs:\n"
-               "  - {to: a@x, from: b@x, smarthost: 'x:25',\n"
-               "     headers: {Subject: '{{ .No }}'},\n"
-               "     html: '<a href={{ if .No }}>'}\n"
-               "  jira_configs:\n"
-               "  - {api_url: 'http://x/', project: P, issue_type: Bug,\n"
-               "     summary: {template: '{{ .No }}'}, fields: {x: '{{ .No }}'}}\n"
-               "  telegram_configs:\n"
-               "  - {bot_token: t, chat_id: 1, parse_mode: '', message: '<a {{ .Status }}'}\n"),
+        template_errors(
+            ROUTE "receivers:\n"
+                  "- name: r\n"
+                  "  webhook_configs:\n"
+                  "  - url: 'http://x/{{ .No }}'\n"
+                  "    payload:\n"
+                  "      a: [{b: '{{ .No }}'}]\n"
+                  "  email_configs:\n"
+                  "  - {to: a@x, from: b@x, smarthost: 'x:25',\n"
+                  "     headers: {Subject: '{{ .No }}'},\n"
+                  "     html: '<a href={{ if .No }}>'}\n"
+                  "  jira_configs:\n"
+                  "  - {api_url: 'http://x/', project: P, issue_type: Bug,\n"
+                  "     summary: {template: '{{ .No }}'}, fields: {x: '{{ .No }}'}}\n"
+                  "  telegram_configs:\n"
+                  "  - {bot_token: t, chat_id: 1, parse_mode: '', message: '<a {{ .Status }}'}\n"),
         "5: receiver \"r\": webhook[0]: url: template: :1:12: " NO_FIELD
         "7: receiver \"r\": webhook[0]: payload: template: :1:3: " NO_FIELD
         "10: receiver \"r\": email[0]: headers: template: :1:3: " NO_FIELD
@@ -167,22 +169,22 @@ static void texts_of_every_shape_are_tried(void **state)
         "14: receiver \"r\": jira[0]: fields: template: :1:3: " NO_FIELD);
 }
 
-static void labels_of_routes_are_tried(void **state)
+static void route_label_templates_are_checked(void **state)
 {
     (void)state;
     assert_string_equal(
-        faults("receivers: [{name: r}]\n"
-               "route:\n"
-               "  receiver: r\n"
-               "  labels: {channel: '#{{ .CommonLabels.team }}'}\n"
-               "  routes:\n"
-               "  - labels: {page: '{{ routeLabels \"channel\" }}', x: '{{ .No }}'}\n"),
+        template_errors("receivers: [{name: r}]\n"
+                        "route:\n"
+                        "  receiver: r\n"
+                        "  labels: {channel: '#{{ .CommonLabels.team }}'}\n"
+                        "  routes:\n"
+                        "  - labels: {page: '{{ routeLabels \"channel\" }}', x: '{{ .No }}'}\n"),
         "6: the route's label x: template: :1:3: " NO_FIELD);
 }
 
 /* A template that many receivers share is rendered once, but its error is reported for each
  * receiver. */
-static void many_receivers_take_no_time(void **state)
+static void thousands_of_receivers_are_checked_quickly(void **state)
 {
     struct buf b;
 
@@ -193,35 +195,36 @@ static void many_receivers_take_no_time(void **state)
         buf_add_fmt(&b,
                     "- {name: r%d, slack_configs: [{api_url: 'http://x/%d', text: '{{ .No }}'}]}\n",
                     i, i);
-    assert_true(
-        str_contains(str_from(faults(b.p)), STR("102: receiver \"r99\": slack[0]: text: ")));
+    assert_true(str_contains(str_from(template_errors(b.p)),
+                             STR("102: receiver \"r99\": slack[0]: text: ")));
     buf_clear(&b);
 }
 
-static void a_daemon_tries_no_more_than_it_has_time_for(void **state)
+static void number_of_checked_templates_can_be_limited(void **state)
 {
-    const char *said;
+    const char *errors;
 
     (void)state;
     texts_max = 1;
-    said = faults(
+    errors = template_errors(
         ROUTE "receivers:\n"
               "- name: r\n"
               "  webhook_configs: [{url: 'http://x/{{ .No }}'}, {url: 'http://y/{{ .No }}'}]\n");
     texts_max = 0;
-    assert_string_equal(said,
+    assert_string_equal(errors,
                         "0: only the first 1 templates have been tried: check-config tries all\n"
                         "4: receiver \"r\": webhook[0]: url: template: :1:12: " NO_FIELD);
 }
 
-static void files_of_templates_count(void **state)
+static void definitions_from_template_files_are_checked(void **state)
 {
     (void)state;
+    assert_string_equal(template_errors_with_file("{{ define \"t\" }}{{ .Status }}{{ end }}",
+                                                  SLACK("{{ template \"t\" . }}")),
+                        "");
     assert_string_equal(
-        faults_with("{{ define \"t\" }}{{ .Status }}{{ end }}", SLACK("{{ template \"t\" . }}")),
-        "");
-    assert_string_equal(
-        faults_with("{{ define \"t\" }}{{ .No }}{{ end }}", SLACK("{{ template \"t\" . }}")),
+        template_errors_with_file("{{ define \"t\" }}{{ .No }}{{ end }}",
+                                  SLACK("{{ template \"t\" . }}")),
         AT ": template: own.tmpl:1:19: executing \"t\" at <.No>: can't evaluate field No in type "
            "*template.Data\n");
 }
@@ -229,15 +232,15 @@ static void files_of_templates_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_defaults_are_fine),
-        cmocka_unit_test(what_always_fails_is_found_in_its_line),
-        cmocka_unit_test(what_fails_for_some_alerts_is_found),
-        cmocka_unit_test(labels_may_say_what_a_function_wants),
-        cmocka_unit_test(texts_of_every_shape_are_tried),
-        cmocka_unit_test(labels_of_routes_are_tried),
-        cmocka_unit_test(many_receivers_take_no_time),
-        cmocka_unit_test(a_daemon_tries_no_more_than_it_has_time_for),
-        cmocka_unit_test(files_of_templates_count),
+        cmocka_unit_test(default_templates_have_no_errors),
+        cmocka_unit_test(unconditional_errors_are_reported_with_their_line),
+        cmocka_unit_test(errors_that_depend_on_the_alerts_are_reported),
+        cmocka_unit_test(errors_that_depend_on_label_values_are_not_reported),
+        cmocka_unit_test(templates_in_all_field_types_are_checked),
+        cmocka_unit_test(route_label_templates_are_checked),
+        cmocka_unit_test(thousands_of_receivers_are_checked_quickly),
+        cmocka_unit_test(number_of_checked_templates_can_be_limited),
+        cmocka_unit_test(definitions_from_template_files_are_checked),
     };
     int r;
 

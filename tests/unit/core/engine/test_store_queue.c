@@ -2,7 +2,7 @@
 #include "common/core/engine/store_queue.h"
 #include "tests/lib/test.h"
 
-static void success_speaks_for_all_before_it(void **state)
+static void success_completes_all_earlier_transactions(void **state)
 {
     struct store_queue q = {0};
 
@@ -20,7 +20,7 @@ static void success_speaks_for_all_before_it(void **state)
     store_queue_clear(&q);
 }
 
-static void a_refusal_speaks_for_itself(void **state)
+static void rejection_removes_only_that_transaction(void **state)
 {
     struct store_queue q = {0};
 
@@ -38,7 +38,7 @@ static void a_refusal_speaks_for_itself(void **state)
 }
 
 /* Completed transactions use no memory. */
-static void it_stays_small(void **state)
+static void memory_use_stays_small(void **state)
 {
     struct store_queue q = {0};
 
@@ -57,9 +57,9 @@ static void it_stays_small(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(success_speaks_for_all_before_it),
-        cmocka_unit_test(a_refusal_speaks_for_itself),
-        cmocka_unit_test(it_stays_small),
+        cmocka_unit_test(success_completes_all_earlier_transactions),
+        cmocka_unit_test(rejection_removes_only_that_transaction),
+        cmocka_unit_test(memory_use_stays_small),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

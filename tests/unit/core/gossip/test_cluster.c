@@ -7,7 +7,7 @@
 
 static const int sizes[] = {2, 3, 5, 12, 32};
 
-static void test_all_see_all_alive_and_stay_so(void **state)
+static void test_healthy_cluster_converges_and_stays_stable(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
@@ -66,7 +66,7 @@ static void test_a_killed_node_is_declared_dead_in_time(void **state)
     }
 }
 
-static int by_size(const void *a, const void *b)
+static int compare_i64(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
 
@@ -75,7 +75,7 @@ static int by_size(const void *a, const void *b)
 
 /* Kills the last `killed` nodes of a three-node cluster at a random time. Returns how long it takes
  * until every survivor has detected all deaths. */
-static int64_t seen_in_ms(uint64_t seed, int killed)
+static int64_t detection_time_ms(uint64_t seed, int killed)
 {
     struct gossip_net *net = gossip_net_new(seed, 3, NULL, false);
     int64_t began, took;
@@ -95,7 +95,7 @@ static int64_t seen_in_ms(uint64_t seed, int killed)
 /* Whenever a node dies, detection takes at most one probe round, one failed probe and the suspicion
  * timeout. This limits how long a notification waits for a dead peer. With two dead nodes, no peer
  * helps with indirect probes, so probing takes longer. */
-static void test_deaths_among_three_are_seen_in_bounded_time(void **state)
+static void test_three_node_cluster_detects_deaths_in_time(void **state)
 {
     static const struct {
         int killed;
@@ -108,8 +108,8 @@ static void test_deaths_among_three_are_seen_in_bounded_time(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         for (uint64_t k = 0; k < ARRAY_SIZE(ms); k++)
-            ms[k] = seen_in_ms(k + 1, cases[i].killed);
-        qsort(ms, ARRAY_SIZE(ms), sizeof(ms[0]), by_size);
+            ms[k] = detection_time_ms(k + 1, cases[i].killed);
+        qsort(ms, ARRAY_SIZE(ms), sizeof(ms[0]), compare_i64);
         print_message("%d of 3 killed: seen within %d ms, in 99 %% of all cases %d, in half %d\n",
                       cases[i].killed, (int)ms[ARRAY_SIZE(ms) - 1],
                       (int)ms[ARRAY_SIZE(ms) * 99 / 100], (int)ms[ARRAY_SIZE(ms) / 2]);
@@ -117,7 +117,7 @@ static void test_deaths_among_three_are_seen_in_bounded_time(void **state)
     }
 }
 
-static void test_a_short_pause_is_refuted_by_all(void **state)
+static void test_briefly_paused_node_refutes_the_suspicion(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -137,7 +137,7 @@ static void test_a_short_pause_is_refuted_by_all(void **state)
     }
 }
 
-static void test_whoever_was_paused_long_accuses_nobody_and_comes_back(void **state)
+static void test_long_paused_node_rejoins_without_accusing_peers(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -158,7 +158,7 @@ static void test_whoever_was_paused_long_accuses_nobody_and_comes_back(void **st
     }
 }
 
-static void split(struct gossip_net *net, int first)
+static void partition_at(struct gossip_net *net, int first)
 {
     for (int i = 0; i < net->n; i++)
         net->v[i].side = i >= first;
@@ -166,20 +166,20 @@ static void split(struct gossip_net *net, int first)
 
 /* Nodes that consider each other dead do not exchange messages on their own, so the caller must
  * retry lost peers. One successful join reconnects the whole cluster. */
-static void test_a_partition_heals_by_one_join(void **state)
+static void test_one_join_reconnects_a_partition(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct gossip_net *net = gossip_net_new(seed, 10, NULL, false);
 
         gossip_net_run(net, 10000);
-        split(net, 4);
+        partition_at(net, 4);
         gossip_net_run(net, 28000);
         assert_int_equal(net->false_deaths, 0);
         assert_true(net->deaths > 0);
         /* This only counts pairs on the same side of the partition. */
         assert_int_equal(gossip_net_strangers(net), 0);
-        split(net, 10);
+        partition_at(net, 10);
         assert_true(gossip_net_strangers(net) > 0);
         gossip_net_join(net, 1, 6);
         gossip_net_run(net, 15000);
@@ -188,21 +188,21 @@ static void test_a_partition_heals_by_one_join(void **state)
     }
 }
 
-static void test_one_join_heals_even_when_all_is_forgotten(void **state)
+static void test_one_join_reconnects_after_dead_peers_are_removed(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
         struct gossip_net *net = gossip_net_new(seed, 10, NULL, false);
 
         gossip_net_run(net, 10000);
-        split(net, 5);
+        partition_at(net, 5);
         gossip_net_run(net, 150000);
         for (int i = 5; i < 10; i++) {
             assert_false(gossip_net_sees(net, 0, i, GOSSIP_ALIVE));
             assert_true(gossip_find(net->v[0].g, str_from(gossip_net_name(i))) ==
                         NULL); /* The dead node has been removed. */
         }
-        split(net, 10);
+        partition_at(net, 10);
         gossip_net_join(net, 7, 2);
         gossip_net_run(net, 15000);
         for (int k = 0; k < 9 && gossip_net_strangers(net) > 0;
@@ -213,7 +213,7 @@ static void test_one_join_heals_even_when_all_is_forgotten(void **state)
     }
 }
 
-static void test_with_reconnection_meshes_form_and_heal_by_themselves(void **state)
+static void test_discovery_forms_and_reconnects_the_cluster(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -227,10 +227,10 @@ static void test_with_reconnection_meshes_form_and_heal_by_themselves(void **sta
         assert_int_equal(gossip_net_strangers(net), 0);
         for (int i = 0; i < net->n; i++)
             assert_true(discovery_ready(net->v[i].discovery));
-        split(net, 3);
+        partition_at(net, 3);
         gossip_net_run(net, 30000 + 60000 * (int64_t)(seed % 3));
         assert_true(net->deaths > 0);
-        split(net, 9);
+        partition_at(net, 9);
         gossip_net_run(net, 40000);
         assert_int_equal(gossip_net_strangers(net), 0);
         for (int i = 0; i < net->n; i++)
@@ -239,7 +239,7 @@ static void test_with_reconnection_meshes_form_and_heal_by_themselves(void **sta
     }
 }
 
-static void test_lost_datagrams_kill_nobody(void **state)
+static void test_packet_loss_causes_no_false_deaths(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
@@ -256,28 +256,28 @@ static void test_lost_datagrams_kill_nobody(void **state)
 /* Packets from node 0 to node 1 are lost, and the two cannot connect to each other. Indirect probes
  * keep both alive, and node 0's state reaches node 1 through the third node long before the next
  * regular exchange. */
-static void test_a_cut_in_one_direction_delays_states_by_seconds(void **state)
+static void test_one_way_partition_delays_state_only_by_seconds(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct gossip_net *net = gossip_net_new(seed, 3, NULL, false);
-        uint64_t news;
+        uint64_t update;
 
         gossip_net_run(net, 10000);
         net->v[0].cut_to = BIT(1);
         gossip_net_run(net, 10000);
         for (int k = 0; k < 3; k++) {
-            net->v[0].state |= news = UINT64_C(256) << k;
-            net->v[2].state |= news; /* Node 2 has received the update from node 0. */
+            net->v[0].state |= update = UINT64_C(256) << k;
+            net->v[2].state |= update; /* Node 2 has received the update from node 0. */
             gossip_net_run(net, 10000);
-            assert_true((net->v[1].state & news) != 0);
+            assert_true((net->v[1].state & update) != 0);
         }
         assert_int_equal(net->deaths, 0);
         gossip_net_free(net);
     }
 }
 
-static void test_a_node_without_udp_is_kept_by_tcp_pings(void **state)
+static void test_tcp_pings_keep_a_node_without_udp_alive(void **state)
 {
     struct gossip_net *net = gossip_net_new(7, 4, NULL, false);
     unsigned sent = 0;
@@ -293,7 +293,7 @@ static void test_a_node_without_udp_is_kept_by_tcp_pings(void **state)
     gossip_net_free(net);
 }
 
-static void test_whoever_leaves_is_gone_at_once(void **state)
+static void test_leaving_node_is_marked_left_without_suspicion(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
@@ -313,7 +313,7 @@ static void test_whoever_leaves_is_gone_at_once(void **state)
     }
 }
 
-static void test_a_node_restarted_under_its_name_outbids_its_past(void **state)
+static void test_restarted_node_rejoins_with_a_higher_incarnation(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
@@ -345,7 +345,7 @@ static void broadcast(struct gossip_net *net, int from, char first, size_t n)
     gossip_net_carry_out(net, from, &out);
 }
 
-static void test_broadcasts_of_any_size_reach_all(void **state)
+static void test_broadcasts_of_any_size_are_delivered(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
@@ -369,7 +369,7 @@ static void test_broadcasts_of_any_size_reach_all(void **state)
     }
 }
 
-static void test_states_are_exchanged_by_all(void **state)
+static void test_state_exchanges_reach_all_nodes(void **state)
 {
     struct gossip_net *net = gossip_net_new(3, 8, NULL, false);
 
@@ -383,14 +383,14 @@ static void test_states_are_exchanged_by_all(void **state)
 /* Verifies that the checks in gossip_net detect a broken cluster. With timeouts shorter than the
  * network latency, live nodes are suspected and declared dead. After a partition that the checks do
  * not know about, some live nodes do not see each other. */
-static void test_the_judges_see_a_cluster_that_is_wrong(void **state)
+static void test_checks_detect_a_broken_cluster(void **state)
 {
-    static const struct gossip_timing impatient = {.probe_interval_ms = 30,
-                                                   .probe_timeout_ms = 5,
-                                                   .suspicion_mult = 1,
-                                                   .suspicion_max_mult = 1,
-                                                   .awareness_max = 1};
-    struct gossip_net *net = gossip_net_new(5, 8, &impatient, true);
+    static const struct gossip_timing short_timeouts = {.probe_interval_ms = 30,
+                                                        .probe_timeout_ms = 5,
+                                                        .suspicion_mult = 1,
+                                                        .suspicion_max_mult = 1,
+                                                        .awareness_max = 1};
+    struct gossip_net *net = gossip_net_new(5, 8, &short_timeouts, true);
 
     (void)state;
     net->hopeless = true;
@@ -403,7 +403,7 @@ static void test_the_judges_see_a_cluster_that_is_wrong(void **state)
 
     net = gossip_net_new(5, 8, NULL, false);
     gossip_net_run(net, 10000);
-    split(net, 4);
+    partition_at(net, 4);
     gossip_net_run(net, 30000);
     for (int i = 0; i < 8; i++)
         net->v[i].side = 0;
@@ -411,7 +411,7 @@ static void test_the_judges_see_a_cluster_that_is_wrong(void **state)
     gossip_net_free(net);
 }
 
-static void test_equal_seeds_make_equal_runs(void **state)
+static void test_same_seed_gives_the_same_run(void **state)
 {
     unsigned packets[2];
 
@@ -432,23 +432,23 @@ static void test_equal_seeds_make_equal_runs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_see_all_alive_and_stay_so),
+        cmocka_unit_test(test_healthy_cluster_converges_and_stays_stable),
         cmocka_unit_test(test_a_killed_node_is_declared_dead_in_time),
-        cmocka_unit_test(test_deaths_among_three_are_seen_in_bounded_time),
-        cmocka_unit_test(test_a_short_pause_is_refuted_by_all),
-        cmocka_unit_test(test_whoever_was_paused_long_accuses_nobody_and_comes_back),
-        cmocka_unit_test(test_a_partition_heals_by_one_join),
-        cmocka_unit_test(test_one_join_heals_even_when_all_is_forgotten),
-        cmocka_unit_test(test_with_reconnection_meshes_form_and_heal_by_themselves),
-        cmocka_unit_test(test_lost_datagrams_kill_nobody),
-        cmocka_unit_test(test_a_cut_in_one_direction_delays_states_by_seconds),
-        cmocka_unit_test(test_a_node_without_udp_is_kept_by_tcp_pings),
-        cmocka_unit_test(test_whoever_leaves_is_gone_at_once),
-        cmocka_unit_test(test_a_node_restarted_under_its_name_outbids_its_past),
-        cmocka_unit_test(test_broadcasts_of_any_size_reach_all),
-        cmocka_unit_test(test_states_are_exchanged_by_all),
-        cmocka_unit_test(test_the_judges_see_a_cluster_that_is_wrong),
-        cmocka_unit_test(test_equal_seeds_make_equal_runs),
+        cmocka_unit_test(test_three_node_cluster_detects_deaths_in_time),
+        cmocka_unit_test(test_briefly_paused_node_refutes_the_suspicion),
+        cmocka_unit_test(test_long_paused_node_rejoins_without_accusing_peers),
+        cmocka_unit_test(test_one_join_reconnects_a_partition),
+        cmocka_unit_test(test_one_join_reconnects_after_dead_peers_are_removed),
+        cmocka_unit_test(test_discovery_forms_and_reconnects_the_cluster),
+        cmocka_unit_test(test_packet_loss_causes_no_false_deaths),
+        cmocka_unit_test(test_one_way_partition_delays_state_only_by_seconds),
+        cmocka_unit_test(test_tcp_pings_keep_a_node_without_udp_alive),
+        cmocka_unit_test(test_leaving_node_is_marked_left_without_suspicion),
+        cmocka_unit_test(test_restarted_node_rejoins_with_a_higher_incarnation),
+        cmocka_unit_test(test_broadcasts_of_any_size_are_delivered),
+        cmocka_unit_test(test_state_exchanges_reach_all_nodes),
+        cmocka_unit_test(test_checks_detect_a_broken_cluster),
+        cmocka_unit_test(test_same_seed_gives_the_same_run),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

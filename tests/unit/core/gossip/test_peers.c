@@ -3,7 +3,7 @@
 
 #include "common/core/gossip/gossip_metrics.h"
 
-static size_t joins(const struct solo *s)
+static size_t count_joins(const struct solo *s)
 {
     size_t n = 0;
 
@@ -14,7 +14,7 @@ static size_t joins(const struct solo *s)
 
 /* Forwards the pending gossip events to discovery, as the cluster driver does, and clears the
  * output. */
-static void send(struct discovery *p, struct solo *s)
+static void forward_events(struct discovery *p, struct solo *s)
 {
     for (size_t i = 0; i < s->out.events_n; i++)
         discovery_event(p, s->now, &s->out.events[i]);
@@ -27,7 +27,7 @@ static void fail_all_joins(struct discovery *p, struct solo *s)
 
     for (size_t i = 0; i < n; i++)
         gossip_conn_closed(s->g, s->now, s->out.ops[i].id, STR("refused"), &s->out);
-    send(p, s);
+    forward_events(p, s);
 }
 
 static void test_configured_peers_are_joined_until_they_are_peers(void **state)
@@ -40,33 +40,33 @@ static void test_configured_peers_are_joined_until_they_are_peers(void **state)
     assert_true(discovery_tick(p, s->now, s->g, &s->out));
     assert_false(discovery_tick(p, s->now, s->g, &s->out));
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 2); /* The node skips its own address. */
+    assert_int_equal(count_joins(s), 2); /* The node skips its own address. */
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 2); /* Joins in progress are not repeated. */
+    assert_int_equal(count_joins(s), 2); /* Joins in progress are not repeated. */
     fail_all_joins(p, s);
     assert_int_equal(discovery_stats(p).refreshes_failed, 2);
     assert_int_equal(discovery_stats(p).failed, 2);
     hear_alive(s, 2, 1);
-    send(p, s);
+    forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 15000;
     assert_true(discovery_tick(p, s->now, s->g, &s->out));
-    assert_int_equal(joins(s), 1); /* A reconnection attempt is due. */
+    assert_int_equal(count_joins(s), 1); /* A reconnection attempt is due. */
     fail_all_joins(p, s);
     assert_int_equal(discovery_stats(p).reconnections_failed, 1);
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
     /* The known peer is joined too, because no state exchange has succeeded yet. */
-    assert_int_equal(joins(s), 2);
+    assert_int_equal(count_joins(s), 2);
     discovery_event(p, s->now, &(struct gossip_event){.kind = GOSSIP_JOIN_OK, .address = v[1]});
     fail_all_joins(p, s);
     discovery_resolved(p, s->now, s->g, v, 3, &s->out);
-    assert_int_equal(joins(s), 1);
+    assert_int_equal(count_joins(s), 1);
     assert_true(gossip_address_eq(&s->out.ops[0].to, &v[2]));
     discovery_free(p);
     done(s);
 }
 
-static void test_whoever_has_gone_is_tried_until_it_is_back_or_given_up(void **state)
+static void test_lost_peer_is_retried_until_it_returns_or_times_out(void **state)
 {
     struct solo *s = solo();
     struct discovery *p =
@@ -76,29 +76,29 @@ static void test_whoever_has_gone_is_tried_until_it_is_back_or_given_up(void **s
     with_peers(s, 3);
     hear(s, WIRE_DEAD, STR("n2"), 1, "n4");
     hear(s, WIRE_DEAD, STR("n3"), 1, "n3"); /* A peer that left gracefully is also retried. */
-    send(p, s);
+    forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
     for (int i = 1; i <= 6; i++) {
         s->now.mono_ms = T0 + 10000 * i;
         (void)discovery_tick(p, s->now, s->g, &s->out);
-        assert_int_equal(joins(s), i <= 3 ? 2 : 1);
+        assert_int_equal(count_joins(s), i <= 3 ? 2 : 1);
         fail_all_joins(p, s);
         if (i == 3) {
             hear_alive(s, 3, 2);
-            send(p, s);
+            forward_events(p, s);
         }
     }
     assert_int_equal(discovery_stats(p).given_up, 0);
     s->now.mono_ms = T0 + 70001;
     (void)discovery_tick(p, s->now, s->g, &s->out);
-    assert_int_equal(joins(s), 0);
+    assert_int_equal(count_joins(s), 0);
     assert_int_equal(discovery_stats(p).given_up, 1);
     assert_int_equal(discovery_stats(p).failed, 0);
     discovery_free(p);
     done(s);
 }
 
-static void test_a_new_name_at_an_old_address_ends_the_search(void **state)
+static void test_new_peer_at_the_same_address_stops_reconnection(void **state)
 {
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
@@ -107,17 +107,17 @@ static void test_a_new_name_at_an_old_address_ends_the_search(void **state)
     with_peers(s, 1);
     hear_alive_at(s, STR("again"), 1, address_of(2), STR_EMPTY);
     hear(s, WIRE_DEAD, STR("n2"), 1, "again");
-    send(p, s);
+    forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 10000;
     (void)discovery_tick(p, s->now, s->g, &s->out);
-    assert_int_equal(joins(s), 0);
+    assert_int_equal(count_joins(s), 0);
     assert_int_equal(discovery_stats(p).failed, 0);
     discovery_free(p);
     done(s);
 }
 
-static void test_an_old_address_is_not_tried_when_its_peer_is_elsewhere(void **state)
+static void test_old_address_of_a_moved_peer_is_not_retried(void **state)
 {
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
@@ -126,20 +126,20 @@ static void test_an_old_address_is_not_tried_when_its_peer_is_elsewhere(void **s
     with_peers(s, 2);
     hear(s, WIRE_DEAD, STR("n2"), 1, "n3");
     hear(s, WIRE_DEAD, STR("n3"), 1, "me");
-    send(p, s);
+    forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
     hear_alive_at(s, STR("n2"), 1, address_of(77), STR_EMPTY);
-    send(p, s);
+    forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 10000;
     (void)discovery_tick(p, s->now, s->g, &s->out);
-    assert_int_equal(joins(s), 1);
+    assert_int_equal(count_joins(s), 1);
     assert_int_equal(s->out.ops[0].to.bytes[3], 3);
     discovery_free(p);
     done(s);
 }
 
-static void test_the_list_is_bounded(void **state)
+static void test_list_of_failed_peers_is_limited(void **state)
 {
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
@@ -158,7 +158,7 @@ static void test_the_list_is_bounded(void **state)
     done(s);
 }
 
-static void test_settled_means_the_same_number_for_a_while(void **state)
+static void test_settling_waits_for_a_stable_peer_count(void **state)
 {
     static const struct {
         int64_t joins_until_ms; /* A new peer joins every second until this time. */
@@ -184,7 +184,7 @@ static void test_settled_means_the_same_number_for_a_while(void **state)
 }
 
 /* Alertmanager peers do not count toward the expected number of nodes. */
-static void test_settled_means_that_those_expected_are_there(void **state)
+static void test_settling_waits_for_the_expected_nodes(void **state)
 {
     static const struct {
         size_t expected;
@@ -215,7 +215,7 @@ static void test_settled_means_that_those_expected_are_there(void **state)
 
 /* Settling waits for slow name resolution and slow peers, because those peers may know which
  * notifications have been sent in the meantime. */
-static void test_settled_means_that_configured_peers_were_asked(void **state)
+static void test_settling_waits_for_joins_to_configured_peers(void **state)
 {
     static const struct {
         int64_t resolved_ms, answered_ms, ready_ms;
@@ -253,7 +253,7 @@ static void test_settled_means_that_configured_peers_were_asked(void **state)
 /* Settling is delayed if no other node is found, because the DNS server may still be starting. A
  * join may also reach only the local node, because the host's name can resolve to an address other
  * than the advertised one. */
-static void test_settled_means_that_another_was_looked_for(void **state)
+static void test_settling_is_delayed_if_no_other_node_is_found(void **state)
 {
     static const struct {
         uint8_t found; /* Last byte of the resolved address, or 0 if none. */
@@ -278,7 +278,7 @@ static void test_settled_means_that_another_was_looked_for(void **state)
                 size_t n = cases[i].found != 0 && t >= cases[i].found_ms;
 
                 discovery_resolved(p, s->now, s->g, &a, n, &s->out);
-                if (joins(s) > 0)
+                if (count_joins(s) > 0)
                     discovery_event(p, s->now,
                                     &(struct gossip_event){.kind = cases[i].answer, .address = a});
             }
@@ -294,7 +294,7 @@ static void test_settled_means_that_another_was_looked_for(void **state)
 /* Settling is delayed while peers have this node's name at another address, because they may not
  * yet have noticed that the previous instance is gone. The delay is limited, because another live
  * machine may have the same name. */
-static void test_settled_means_that_we_are_heard(void **state)
+static void test_settling_waits_until_peers_accept_this_node(void **state)
 {
     static const struct {
         enum gossip_event_kind first, then;
@@ -315,7 +315,7 @@ static void test_settled_means_that_we_are_heard(void **state)
             if (discovery_tick(p, s->now, s->g, &s->out)) {
                 forget(s);
                 discovery_resolved(p, s->now, s->g, &a, 1, &s->out);
-                if (joins(s) > 0)
+                if (count_joins(s) > 0)
                     discovery_event(
                         p, s->now,
                         &(struct gossip_event){.kind = t == 0 ? cases[i].first : cases[i].then,
@@ -329,16 +329,16 @@ static void test_settled_means_that_we_are_heard(void **state)
     }
 }
 
-static void test_who_is_alone_settles_after_a_standstill_only(void **state)
+static void test_standalone_node_needs_to_settle_only_after_a_pause(void **state)
 {
-    static const struct gossip_event stood_still = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){.alone = true}, s->now);
 
     (void)state;
     assert_true(discovery_ready(p));
     /* A pause is only reported if other nodes have joined. */
-    discovery_event(p, s->now, &stood_still);
+    discovery_event(p, s->now, &paused);
     for (int64_t t = 0; t <= 10000; t += 500) {
         assert_false(discovery_ready(p));
         s->now.mono_ms = T0 + t;
@@ -349,9 +349,9 @@ static void test_who_is_alone_settles_after_a_standstill_only(void **state)
     done(s);
 }
 
-static void test_after_a_standstill_it_settles_again(void **state)
+static void test_cluster_settles_again_after_a_pause(void **state)
 {
-    static const struct gossip_event stood_still = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
     (void)state;
     for (int waits = 0; waits < 2; waits++) {
         struct solo *s = solo();
@@ -364,7 +364,7 @@ static void test_after_a_standstill_it_settles_again(void **state)
         }
         assert_true(discovery_ready(p));
         discovery_expect(p, 3); /* Missing expected nodes do not delay settling after a pause. */
-        discovery_event(p, s->now, &stood_still);
+        discovery_event(p, s->now, &paused);
         assert_int_equal(discovery_ready(p), !waits);
         for (int64_t t = 0; t <= 10000; t += 500) {
             s->now.mono_ms = T0 + 10000 + t;
@@ -376,9 +376,9 @@ static void test_after_a_standstill_it_settles_again(void **state)
     }
 }
 
-static void test_standstills_without_end_hold_nothing_up_for_ever(void **state)
+static void test_repeated_pauses_do_not_block_settling_forever(void **state)
 {
-    static const struct gossip_event stood_still = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
 
@@ -387,7 +387,7 @@ static void test_standstills_without_end_hold_nothing_up_for_ever(void **state)
         s->now.mono_ms = T0 + t;
         (void)discovery_tick(p, s->now, s->g, &s->out);
         assert_false(discovery_ready(p));
-        discovery_event(p, s->now, &stood_still);
+        discovery_event(p, s->now, &paused);
     }
     s->now.mono_ms = T0 + MS_PER_MIN;
     (void)discovery_tick(p, s->now, s->g, &s->out);
@@ -396,7 +396,7 @@ static void test_standstills_without_end_hold_nothing_up_for_ever(void **state)
     done(s);
 }
 
-static void test_metrics_send_what_happened(void **state)
+static void test_metrics_reflect_cluster_events(void **state)
 {
     static const char *const lines[] = {
         "alertmanager_cluster_members 3\n",
@@ -427,7 +427,7 @@ static void test_metrics_send_what_happened(void **state)
     hear(s, WIRE_DEAD, STR("n2"), 1, "n3");
     hear_packet(s, 3, &user);
     gossip_packet(s->g, s->now, &from, STR("\xff"), &s->out);
-    send(p, s);
+    forward_events(p, s);
     buf_init(&b, 0);
     metrics_init(&m, &b);
     gossip_metrics(&m, s->g, p, s->arena);
@@ -443,19 +443,19 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_configured_peers_are_joined_until_they_are_peers),
-        cmocka_unit_test(test_whoever_has_gone_is_tried_until_it_is_back_or_given_up),
-        cmocka_unit_test(test_a_new_name_at_an_old_address_ends_the_search),
-        cmocka_unit_test(test_an_old_address_is_not_tried_when_its_peer_is_elsewhere),
-        cmocka_unit_test(test_the_list_is_bounded),
-        cmocka_unit_test(test_metrics_send_what_happened),
-        cmocka_unit_test(test_after_a_standstill_it_settles_again),
-        cmocka_unit_test(test_standstills_without_end_hold_nothing_up_for_ever),
-        cmocka_unit_test(test_settled_means_the_same_number_for_a_while),
-        cmocka_unit_test(test_settled_means_that_those_expected_are_there),
-        cmocka_unit_test(test_settled_means_that_configured_peers_were_asked),
-        cmocka_unit_test(test_settled_means_that_another_was_looked_for),
-        cmocka_unit_test(test_settled_means_that_we_are_heard),
-        cmocka_unit_test(test_who_is_alone_settles_after_a_standstill_only),
+        cmocka_unit_test(test_lost_peer_is_retried_until_it_returns_or_times_out),
+        cmocka_unit_test(test_new_peer_at_the_same_address_stops_reconnection),
+        cmocka_unit_test(test_old_address_of_a_moved_peer_is_not_retried),
+        cmocka_unit_test(test_list_of_failed_peers_is_limited),
+        cmocka_unit_test(test_metrics_reflect_cluster_events),
+        cmocka_unit_test(test_cluster_settles_again_after_a_pause),
+        cmocka_unit_test(test_repeated_pauses_do_not_block_settling_forever),
+        cmocka_unit_test(test_settling_waits_for_a_stable_peer_count),
+        cmocka_unit_test(test_settling_waits_for_the_expected_nodes),
+        cmocka_unit_test(test_settling_waits_for_joins_to_configured_peers),
+        cmocka_unit_test(test_settling_is_delayed_if_no_other_node_is_found),
+        cmocka_unit_test(test_settling_waits_until_peers_accept_this_node),
+        cmocka_unit_test(test_standalone_node_needs_to_settle_only_after_a_pause),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,7 +33,7 @@ static void test_formulas_agree_with_memberlist(void **state)
 
 /* Application messages have a higher transmit limit, because with memberlist's limit one message in
  * ten misses a node in an eight-node cluster. */
-static void test_what_users_send_is_sent_often_enough_for_all(void **state)
+static void test_application_messages_have_a_higher_transmit_limit(void **state)
 {
     static const struct {
         unsigned mult;
@@ -52,7 +52,7 @@ static void test_what_users_send_is_sent_often_enough_for_all(void **state)
 
 /* ---- alive messages ---- */
 
-static void test_alive_is_news_by_its_incarnation(void **state)
+static void test_alive_message_needs_a_higher_incarnation(void **state)
 {
     struct solo *s = solo();
 
@@ -73,7 +73,7 @@ static void test_alive_is_news_by_its_incarnation(void **state)
     done(s);
 }
 
-static void test_impossible_nodes_are_refused(void **state)
+static void test_invalid_node_names_and_addresses_are_rejected(void **state)
 {
     static const uint8_t v6_multicast[16] = {0xff, 2};
     struct gossip_address a = address_of(2), none = {0};
@@ -105,7 +105,7 @@ static void test_impossible_nodes_are_refused(void **state)
     done(s);
 }
 
-static void test_versions_that_cannot_be_are_refused(void **state)
+static void test_invalid_protocol_versions_are_rejected(void **state)
 {
     static const struct {
         uint8_t v[6];
@@ -133,7 +133,7 @@ static void test_versions_that_cannot_be_are_refused(void **state)
     done(s);
 }
 
-static void test_peers_are_bounded(void **state)
+static void test_number_of_peers_is_limited(void **state)
 {
     struct gossip_options o = options();
     struct solo *s;
@@ -148,7 +148,7 @@ static void test_peers_are_bounded(void **state)
     done(s);
 }
 
-static void test_a_name_belongs_to_its_first_address_until_it_has_gone(void **state)
+static void test_name_keeps_its_address_until_the_peer_is_gone(void **state)
 {
     struct solo *s = solo();
     struct gossip_address other = address_of(77), mapped = {.n = 16, .port = 9094};
@@ -226,7 +226,7 @@ static void test_confirmations_shorten_a_suspicion(void **state)
     }
 }
 
-static void test_a_suspect_refutes_by_a_higher_incarnation_only(void **state)
+static void test_refutation_needs_a_higher_incarnation(void **state)
 {
     struct solo *s = solo();
 
@@ -246,7 +246,7 @@ static void test_a_suspect_refutes_by_a_higher_incarnation_only(void **state)
     done(s);
 }
 
-static void test_dead_and_left_differ_by_who_says_so(void **state)
+static void test_dead_message_from_the_peer_itself_means_left(void **state)
 {
     struct solo *s = solo();
 
@@ -271,7 +271,7 @@ static void test_dead_and_left_differ_by_who_says_so(void **state)
     done(s);
 }
 
-static void test_accusations_of_ourselves_are_outbid(void **state)
+static void test_node_refutes_accusations_against_itself(void **state)
 {
     struct gossip_options o = options();
     struct solo *s = solo_with(o);
@@ -324,9 +324,9 @@ static void test_incarnations_far_ahead_are_ignored(void **state)
 /* The refutation of the highest accepted incarnation must be accepted even by a node that missed
  * the accusation or does not know the accused. The accused must also be able to refute again after
  * a restart. */
-static void test_the_utmost_accusation_can_be_refuted(void **state)
+static void test_accusation_with_highest_incarnation_can_be_refuted(void **state)
 {
-    const uint32_t utmost = 1 + (UINT32_C(1) << 20);
+    const uint32_t highest = 1 + (UINT32_C(1) << 20);
 
     (void)state;
     for (int known = 0; known < 2; known++) {
@@ -334,10 +334,10 @@ static void test_the_utmost_accusation_can_be_refuted(void **state)
 
         if (known)
             with_peers(s, 1);
-        hear_alive(s, 2, utmost + 1);
-        assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, utmost + 1);
-        hear(s, WIRE_SUSPECT, STR("me"), known ? utmost : utmost + 1, "x");
-        assert_int_equal(gossip_self(s->g)->incarnation, known ? utmost + 1 : utmost + 2);
+        hear_alive(s, 2, highest + 1);
+        assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, highest + 1);
+        hear(s, WIRE_SUSPECT, STR("me"), known ? highest : highest + 1, "x");
+        assert_int_equal(gossip_self(s->g)->incarnation, known ? highest + 1 : highest + 2);
         done(s);
     }
 }
@@ -360,7 +360,7 @@ static struct wire_message next_probe(struct solo *s, struct gossip_address *to)
     }
 }
 
-static void test_an_answered_probe_is_the_end_of_it(void **state)
+static void test_ack_completes_a_probe(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ack = {.type = WIRE_ACK};
@@ -382,7 +382,7 @@ static void test_an_answered_probe_is_the_end_of_it(void **state)
     done(s);
 }
 
-static void test_without_an_ack_others_and_tcp_are_tried_then_it_is_suspected(void **state)
+static void test_indirect_and_tcp_probes_precede_suspicion(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ask;
@@ -423,7 +423,7 @@ static void test_without_an_ack_others_and_tcp_are_tried_then_it_is_suspected(vo
 
 /* If the TCP connection is refused, nothing is listening on the target host. The probe then waits
  * only briefly for an indirect ack. */
-static void test_a_refused_probe_ends_early(void **state)
+static void test_refused_connection_ends_a_probe_early(void **state)
 {
     (void)state;
     for (int helped = 0; helped < 2; helped++) {
@@ -475,7 +475,7 @@ static void test_health_follows_probes_and_nacks(void **state)
     }
 }
 
-static void test_poor_health_stretches_the_probe(void **state)
+static void test_poor_health_extends_the_probe_timeout(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ack = {.type = WIRE_ACK};
@@ -499,7 +499,7 @@ static void test_poor_health_stretches_the_probe(void **state)
     done(s);
 }
 
-static void test_a_tcp_ping_saves_the_probed(void **state)
+static void test_successful_tcp_ping_prevents_suspicion(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ack = {.type = WIRE_ACK};
@@ -531,7 +531,7 @@ static void test_a_tcp_ping_saves_the_probed(void **state)
     done(s);
 }
 
-static void test_a_suspect_is_sent_so_when_it_is_probed(void **state)
+static void test_probe_of_a_suspect_carries_the_suspicion(void **state)
 {
     struct solo *s = solo();
     struct packet p;
@@ -553,7 +553,7 @@ static void test_a_suspect_is_sent_so_when_it_is_probed(void **state)
     done(s);
 }
 
-static void test_pings_are_answered_to_their_source_if_it_is_who_it_says(void **state)
+static void test_ack_goes_to_the_claimed_source_only_if_it_is_a_peer(void **state)
 {
     static const struct {
         const char *node;
@@ -598,7 +598,7 @@ static void test_pings_are_answered_to_their_source_if_it_is_who_it_says(void **
     }
 }
 
-static void ask_for(struct solo *s, struct str node, uint8_t target, bool nack)
+static void request_indirect_ping(struct solo *s, struct str node, uint8_t target, bool nack)
 {
     struct gossip_address t = address_of(target), source = address_of(3);
     struct wire_message m = {
@@ -615,7 +615,7 @@ static void ask_for(struct solo *s, struct str node, uint8_t target, bool nack)
     hear_packet(s, 3, &m);
 }
 
-static void test_we_probe_for_others_but_peers_only(void **state)
+static void test_indirect_probes_only_target_known_peers(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ack = {.type = WIRE_ACK};
@@ -623,7 +623,7 @@ static void test_we_probe_for_others_but_peers_only(void **state)
 
     (void)state;
     with_peers(s, 3);
-    ask_for(s, STR("n2"), 2, true);
+    request_indirect_ping(s, STR("n2"), 2, true);
     ping = sent(s, WIRE_PING, 0, &to);
     assert_int_equal(to.bytes[3], 2);
     assert_int_not_equal(ping.ping.seq, 900);
@@ -636,9 +636,9 @@ static void test_we_probe_for_others_but_peers_only(void **state)
     assert_int_equal(to.bytes[3], 3);
 
     forget(s);
-    ask_for(s, STR("n2"), 2, false);
-    ask_for(s, STR("n2"), 66, true);       /* A known peer at the wrong address. */
-    ask_for(s, STR("stranger"), 66, true); /* An unknown node. */
+    request_indirect_ping(s, STR("n2"), 2, false);
+    request_indirect_ping(s, STR("n2"), 66, true);       /* A known peer at the wrong address. */
+    request_indirect_ping(s, STR("stranger"), 66, true); /* An unknown node. */
     assert_int_equal(gossip_stats(s->g).refused[GOSSIP_NOT_A_PEER], 2);
     s->now.mono_ms += 400; /* Stay within the local node's own probe interval. */
     done(s);
@@ -646,7 +646,7 @@ static void test_we_probe_for_others_but_peers_only(void **state)
 
 /* The requester of an indirect probe waits 500 ms, so the nack is sent after 400 ms. A nack sent at
  * the deadline would arrive too late and worsen the requester's health score. */
-static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
+static void test_nack_is_sent_early_and_an_ack_may_still_follow(void **state)
 {
     struct solo *s = solo();
     struct wire_message ping, ack = {.type = WIRE_ACK};
@@ -654,7 +654,7 @@ static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
 
     (void)state;
     with_peers(s, 3);
-    ask_for(s, STR("n2"), 2, true);
+    request_indirect_ping(s, STR("n2"), 2, true);
     ping = sent(s, WIRE_PING, 0, NULL);
     forget(s);
     run_to(s, s->now.mono_ms + 399);
@@ -671,7 +671,7 @@ static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
     assert_int_equal(to.bytes[3], 3);
 
     forget(s);
-    ask_for(s, STR("n2"), 2, true);
+    request_indirect_ping(s, STR("n2"), 2, true);
     ping = sent(s, WIRE_PING, 0, NULL);
     run_to(s, s->now.mono_ms + 500);
     forget(s);
@@ -681,7 +681,7 @@ static void test_a_nack_leaves_in_time_and_an_ack_may_still_follow(void **state)
     done(s);
 }
 
-static void test_a_standstill_is_not_held_against_others(void **state)
+static void test_local_pause_does_not_mark_peers_dead(void **state)
 {
     struct solo *s = solo();
 
@@ -701,12 +701,12 @@ static void test_a_standstill_is_not_held_against_others(void **state)
     done(s);
 }
 
-static void test_a_long_standstill_is_said_and_asks_for_news(void **state)
+static void test_long_pause_is_reported_and_starts_a_state_exchange(void **state)
 {
     static const struct {
         size_t peers;
         int64_t stopped_ms;
-        bool said;
+        bool reported;
     } cases[] = {{2, 3000, false}, {2, 5300, true}, {0, 60000, false}};
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -718,9 +718,9 @@ static void test_a_long_standstill_is_said_and_asks_for_news(void **state)
         forget(s);
         s->now.mono_ms += cases[i].stopped_ms;
         gossip_tick(s->g, s->now, &s->out);
-        assert_int_equal(events(s, GOSSIP_STOOD_STILL), cases[i].said);
+        assert_int_equal(events(s, GOSSIP_STOOD_STILL), cases[i].reported);
         /* The node connects to a peer to catch up. */
-        assert_int_equal(s->out.ops_n > 0, cases[i].said);
+        assert_int_equal(s->out.ops_n > 0, cases[i].reported);
         done(s);
     }
 }
@@ -729,30 +729,30 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_formulas_agree_with_memberlist),
-        cmocka_unit_test(test_what_users_send_is_sent_often_enough_for_all),
-        cmocka_unit_test(test_alive_is_news_by_its_incarnation),
-        cmocka_unit_test(test_impossible_nodes_are_refused),
-        cmocka_unit_test(test_versions_that_cannot_be_are_refused),
-        cmocka_unit_test(test_peers_are_bounded),
-        cmocka_unit_test(test_a_name_belongs_to_its_first_address_until_it_has_gone),
+        cmocka_unit_test(test_application_messages_have_a_higher_transmit_limit),
+        cmocka_unit_test(test_alive_message_needs_a_higher_incarnation),
+        cmocka_unit_test(test_invalid_node_names_and_addresses_are_rejected),
+        cmocka_unit_test(test_invalid_protocol_versions_are_rejected),
+        cmocka_unit_test(test_number_of_peers_is_limited),
+        cmocka_unit_test(test_name_keeps_its_address_until_the_peer_is_gone),
         cmocka_unit_test(test_confirmations_shorten_a_suspicion),
-        cmocka_unit_test(test_a_suspect_refutes_by_a_higher_incarnation_only),
-        cmocka_unit_test(test_dead_and_left_differ_by_who_says_so),
-        cmocka_unit_test(test_accusations_of_ourselves_are_outbid),
+        cmocka_unit_test(test_refutation_needs_a_higher_incarnation),
+        cmocka_unit_test(test_dead_message_from_the_peer_itself_means_left),
+        cmocka_unit_test(test_node_refutes_accusations_against_itself),
         cmocka_unit_test(test_incarnations_far_ahead_are_ignored),
-        cmocka_unit_test(test_the_utmost_accusation_can_be_refuted),
-        cmocka_unit_test(test_an_answered_probe_is_the_end_of_it),
-        cmocka_unit_test(test_without_an_ack_others_and_tcp_are_tried_then_it_is_suspected),
-        cmocka_unit_test(test_a_refused_probe_ends_early),
+        cmocka_unit_test(test_accusation_with_highest_incarnation_can_be_refuted),
+        cmocka_unit_test(test_ack_completes_a_probe),
+        cmocka_unit_test(test_indirect_and_tcp_probes_precede_suspicion),
+        cmocka_unit_test(test_refused_connection_ends_a_probe_early),
         cmocka_unit_test(test_health_follows_probes_and_nacks),
-        cmocka_unit_test(test_poor_health_stretches_the_probe),
-        cmocka_unit_test(test_a_tcp_ping_saves_the_probed),
-        cmocka_unit_test(test_a_suspect_is_sent_so_when_it_is_probed),
-        cmocka_unit_test(test_pings_are_answered_to_their_source_if_it_is_who_it_says),
-        cmocka_unit_test(test_we_probe_for_others_but_peers_only),
-        cmocka_unit_test(test_a_nack_leaves_in_time_and_an_ack_may_still_follow),
-        cmocka_unit_test(test_a_standstill_is_not_held_against_others),
-        cmocka_unit_test(test_a_long_standstill_is_said_and_asks_for_news),
+        cmocka_unit_test(test_poor_health_extends_the_probe_timeout),
+        cmocka_unit_test(test_successful_tcp_ping_prevents_suspicion),
+        cmocka_unit_test(test_probe_of_a_suspect_carries_the_suspicion),
+        cmocka_unit_test(test_ack_goes_to_the_claimed_source_only_if_it_is_a_peer),
+        cmocka_unit_test(test_indirect_probes_only_target_known_peers),
+        cmocka_unit_test(test_nack_is_sent_early_and_an_ack_may_still_follow),
+        cmocka_unit_test(test_local_pause_does_not_mark_peers_dead),
+        cmocka_unit_test(test_long_pause_is_reported_and_starts_a_state_exchange),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

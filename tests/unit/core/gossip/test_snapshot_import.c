@@ -26,7 +26,7 @@ static void add_entry(struct buf *b, const char *group_key)
 
 /* Imports all silences and returns one line per record, containing its ID, or "!" and the error if
  * the record is invalid. */
-static const char *walk(struct str records, size_t base)
+static const char *import_all(struct str records, size_t base)
 {
     struct import im = {.records = records, .base = base};
     struct silence s;
@@ -48,13 +48,13 @@ static const char *walk(struct str records, size_t base)
     return text;
 }
 
-static void a_bad_record_does_not_touch_its_neighbours(void **state)
+static void invalid_record_does_not_affect_its_neighbors(void **state)
 {
     struct buf b;
 
     (void)state;
     buf_init(&b, 0);
-    assert_string_equal(walk(buf_str(&b), 0), "");
+    assert_string_equal(import_all(buf_str(&b), 0), "");
     add_silence(&b, "one");
     buf_add_str(&b, STR("\x03\x0a\x01\x0a")); /* A silence that is truncated inside a field. */
     buf_add_char(&b, '\0');                   /* An empty record. */
@@ -62,7 +62,7 @@ static void a_bad_record_does_not_touch_its_neighbours(void **state)
 
     size_t first = b.n;
 
-    assert_string_equal(walk(buf_str(&b), 1000),
+    assert_string_equal(import_all(buf_str(&b), 1000),
                         arena_fmt(arena,
                                   "one\n"
                                   "!silence: at byte %zu: the message ends within a number\n"
@@ -73,7 +73,7 @@ static void a_bad_record_does_not_touch_its_neighbours(void **state)
     buf_clear(&b);
 }
 
-static void a_broken_length_ends_the_file(void **state)
+static void corrupt_length_ends_the_import(void **state)
 {
     struct buf b;
 
@@ -84,7 +84,7 @@ static void a_broken_length_ends_the_file(void **state)
     size_t first = b.n;
 
     buf_add_str(&b, STR("\x05xyz"));
-    assert_string_equal(walk(buf_str(&b), 0),
+    assert_string_equal(import_all(buf_str(&b), 0),
                         arena_fmt(arena,
                                   "one\n!at byte %zu: a length beyond the end of the message: the "
                                   "remaining 4 bytes cannot be read\n",
@@ -92,11 +92,11 @@ static void a_broken_length_ends_the_file(void **state)
                             .p);
     b.n = first;
     buf_add_str(&b, STR("\x81\x80\x80\x02")); /* A length of 4 MiB + 1. */
-    assert_non_null(strstr(walk(buf_str(&b), 0), "a message longer than is taken"));
+    assert_non_null(strstr(import_all(buf_str(&b), 0), "a message longer than is taken"));
     buf_clear(&b);
 }
 
-static void entries_are_walked_alike(void **state)
+static void notification_log_entries_are_imported(void **state)
 {
     struct import im;
     struct nflog_record e;
@@ -119,7 +119,7 @@ static void entries_are_walked_alike(void **state)
     buf_clear(&b);
 }
 
-static void pieces_are_whole_records(void **state)
+static void chunks_contain_whole_records(void **state)
 {
     size_t ends[10], at = 0;
     struct buf b;
@@ -165,10 +165,10 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_bad_record_does_not_touch_its_neighbours),
-        cmocka_unit_test(a_broken_length_ends_the_file),
-        cmocka_unit_test(entries_are_walked_alike),
-        cmocka_unit_test(pieces_are_whole_records),
+        cmocka_unit_test(invalid_record_does_not_affect_its_neighbors),
+        cmocka_unit_test(corrupt_length_ends_the_import),
+        cmocka_unit_test(notification_log_entries_are_imported),
+        cmocka_unit_test(chunks_contain_whole_records),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -6,7 +6,7 @@
 
 /* ---- gossip and broadcasts ---- */
 
-static void test_news_are_sent_as_often_as_the_limit_says(void **state)
+static void test_updates_are_sent_up_to_the_transmit_limit(void **state)
 {
     struct solo *s = solo();
     size_t n, reached = 0;
@@ -23,7 +23,7 @@ static void test_news_are_sent_as_often_as_the_limit_says(void **state)
     done(s);
 }
 
-static void test_the_dead_are_sent_for_a_while_the_left_are_not(void **state)
+static void test_gossip_goes_to_dead_peers_but_not_to_peers_that_left(void **state)
 {
     struct solo *s = solo();
     struct gossip_address to;
@@ -49,7 +49,7 @@ static void test_the_dead_are_sent_for_a_while_the_left_are_not(void **state)
     done(s);
 }
 
-static void test_broadcasts_for_ours_reach_ours_only(void **state)
+static void test_tocsin_only_broadcasts_skip_alertmanager_peers(void **state)
 {
     struct solo *s = solo();
     struct gossip_address to;
@@ -72,7 +72,7 @@ static void test_broadcasts_for_ours_reach_ours_only(void **state)
     done(s);
 }
 
-static void test_long_broadcasts_go_a_few_at_a_time_over_conns(void **state)
+static void test_large_broadcasts_use_a_limited_number_of_connections(void **state)
 {
     struct gossip_options o = options();
     struct solo *s;
@@ -106,7 +106,7 @@ static void test_long_broadcasts_go_a_few_at_a_time_over_conns(void **state)
     done(s);
 }
 
-static uint64_t dialled(struct solo *s)
+static uint64_t first_dialed_conn(struct solo *s)
 {
     for (size_t i = 0; i < s->out.ops_n; i++)
         if (s->out.ops[i].what == GOSSIP_CONN_OPEN)
@@ -116,7 +116,7 @@ static uint64_t dialled(struct solo *s)
 
 /* A peer that has read a message closes the connection cleanly, so a reset means that the message
  * must be resent. */
-static void test_a_message_that_was_not_read_is_sent_again(void **state)
+static void test_message_is_resent_after_a_connection_reset(void **state)
 {
     struct solo *s = solo();
     uint64_t first, again;
@@ -126,14 +126,14 @@ static void test_a_message_that_was_not_read_is_sent_again(void **state)
     for (int refused = 0; refused <= 2; refused++) {
         forget(s);
         assert_true(gossip_send(s->g, s->now, STR("n2"), STR("message"), &s->out));
-        first = dialled(s);
+        first = first_dialed_conn(s);
         gossip_conn_opened(s->g, s->now, first, &s->out);
         forget(s);
         gossip_conn_closed(s->g, s->now, first, refused > 0 ? STR("reset") : STR_EMPTY, &s->out);
         run_answering(s, s->now.mono_ms + 900);
         forget(s);
         run_to(s, s->now.mono_ms + 100);
-        again = dialled(s);
+        again = first_dialed_conn(s);
         assert_int_equal(again != 0, refused > 0);
         gossip_conn_opened(s->g, s->now, again, &s->out);
         gossip_conn_closed(s->g, s->now, again, refused > 1 ? STR("reset") : STR_EMPTY, &s->out);
@@ -142,18 +142,18 @@ static void test_a_message_that_was_not_read_is_sent_again(void **state)
     done(s);
 }
 
-static void test_a_message_to_one_that_was_not_reached_is_sent_again(void **state)
+static void test_message_is_resent_after_a_failed_connect(void **state)
 {
     struct solo *s = solo();
 
     (void)state;
     with_peers(s, 1);
     assert_true(gossip_send(s->g, s->now, STR("n2"), STR("message"), &s->out));
-    gossip_conn_closed(s->g, s->now, dialled(s), STR("refused"), &s->out);
+    gossip_conn_closed(s->g, s->now, first_dialed_conn(s), STR("refused"), &s->out);
     assert_int_equal(events(s, GOSSIP_UNDELIVERED), 0);
     run_answering(s, s->now.mono_ms + 900);
     run_to(s, s->now.mono_ms + 100);
-    gossip_conn_closed(s->g, s->now, dialled(s), STR("refused again"), &s->out);
+    gossip_conn_closed(s->g, s->now, first_dialed_conn(s), STR("refused again"), &s->out);
     assert_int_equal(events(s, GOSSIP_UNDELIVERED), 1);
     for (size_t i = 0; i < s->out.events_n; i++) {
         if (s->out.events[i].kind != GOSSIP_UNDELIVERED)
@@ -166,7 +166,7 @@ static void test_a_message_to_one_that_was_not_reached_is_sent_again(void **stat
 
 /* After a timeout the connection is closed cleanly, not reset, so that a paused peer can still read
  * the message when it resumes. */
-static void test_a_conn_to_one_that_stands_still_is_not_broken(void **state)
+static void test_connection_to_a_paused_peer_is_closed_cleanly(void **state)
 {
     struct solo *s = solo();
     bool closed = false;
@@ -175,17 +175,18 @@ static void test_a_conn_to_one_that_stands_still_is_not_broken(void **state)
     with_peers(s, 1);
     forget(s);
     assert_true(gossip_send(s->g, s->now, STR("n2"), STR("message"), &s->out));
-    gossip_conn_opened(s->g, s->now, dialled(s), &s->out);
+    gossip_conn_opened(s->g, s->now, first_dialed_conn(s), &s->out);
     run_to(s, s->now.mono_ms + 10000);
     assert_int_equal(events(s, GOSSIP_UNDELIVERED), 1);
     for (size_t i = 0; i < s->out.ops_n; i++)
-        closed |= s->out.ops[i].id == dialled(s) && s->out.ops[i].what == GOSSIP_CONN_CLOSE;
+        closed |=
+            s->out.ops[i].id == first_dialed_conn(s) && s->out.ops[i].what == GOSSIP_CONN_CLOSE;
     assert_true(closed);
     done(s);
 }
 
 /* Every queued message reaches both peers, even if the queue does not fit in one packet. */
-static void test_what_waits_for_a_packet_goes_to_each_peer(void **state)
+static void test_queued_broadcasts_reach_every_peer(void **state)
 {
     char text[300];
 
@@ -257,7 +258,7 @@ static struct wire_record record(struct solo *s, const char *who, uint8_t last, 
         .versions = {.p = (const char *)solo_versions, .n = sizeof(solo_versions)}};
 }
 
-static struct str exchange_of(struct solo *s, const struct wire_record *records, uint32_t n)
+static struct str push_pull_message(struct solo *s, const struct wire_record *records, uint32_t n)
 {
     struct wire_push_pull head = {.join = true, .nodes = n, .user_state = 5};
     struct str text;
@@ -271,7 +272,7 @@ static struct str exchange_of(struct solo *s, const struct wire_record *records,
     return text;
 }
 
-static void test_an_exchange_is_answered_with_what_was_known_before(void **state)
+static void test_exchange_response_has_the_state_before_the_merge(void **state)
 {
     struct solo *s = solo();
     struct gossip_address from = address_of(9);
@@ -286,7 +287,8 @@ static void test_an_exchange_is_answered_with_what_was_known_before(void **state
     with_peers(s, 3);
     id = gossip_accept(s->g, s->now, &from);
     assert_true(id != 0);
-    gossip_conn_bytes(s->g, s->now, id, exchange_of(s, records, ARRAY_SIZE(records)), &s->out);
+    gossip_conn_bytes(s->g, s->now, id, push_pull_message(s, records, ARRAY_SIZE(records)),
+                      &s->out);
     m = answer(s, &r);
     assert_int_equal(m.type, WIRE_PUSH_PULL);
     assert_true(m.head.join);
@@ -308,7 +310,7 @@ static void test_an_exchange_is_answered_with_what_was_known_before(void **state
     done(s);
 }
 
-static void test_one_bad_version_spoils_an_exchange(void **state)
+static void test_one_invalid_version_rejects_the_whole_exchange(void **state)
 {
     static const struct {
         uint8_t v[6];
@@ -327,7 +329,7 @@ static void test_one_bad_version_spoils_an_exchange(void **state)
         uint64_t id = gossip_accept(s->g, s->now, &from);
 
         records[1].versions = (struct str){.p = (const char *)cases[i].v, .n = cases[i].n};
-        gossip_conn_bytes(s->g, s->now, id, exchange_of(s, records, 2), &s->out);
+        gossip_conn_bytes(s->g, s->now, id, push_pull_message(s, records, 2), &s->out);
         assert_int_equal(answer(s, &r).type, WIRE_PUSH_PULL); /* The node responds anyway. */
         conn_reader_clear(&r);
         assert_null(gossip_find(s->g, STR("n5")));
@@ -337,7 +339,7 @@ static void test_one_bad_version_spoils_an_exchange(void **state)
     }
 }
 
-static void test_a_join_says_how_it_ended(void **state)
+static void test_join_reports_its_result(void **state)
 {
     static const struct {
         const char *answer; /* NULL if the peer does not respond. */
@@ -381,13 +383,14 @@ static void test_a_join_says_how_it_ended(void **state)
     gossip_join(s->g, s->now, &to, &s->out);
     gossip_conn_opened(s->g, s->now, s->out.ops[0].id, &s->out);
     gossip_conn_bytes(s->g, s->now, s->out.ops[0].id,
-                      exchange_of(s, (struct wire_record[]){record(s, "n2", 2, 0, 1)}, 1), &s->out);
+                      push_pull_message(s, (struct wire_record[]){record(s, "n2", 2, 0, 1)}, 1),
+                      &s->out);
     assert_int_equal(events(s, GOSSIP_JOIN_OK), 1);
     assert_int_equal(events(s, GOSSIP_JOINED), 1);
     done(s);
 }
 
-static void test_what_is_said_goes_to_each_of_ours_at_once(void **state)
+static void test_send_all_reaches_every_tocsin_peer_immediately(void **state)
 {
     struct solo *s = solo();
 
@@ -409,7 +412,7 @@ static void test_what_is_said_goes_to_each_of_ours_at_once(void **state)
     done(s);
 }
 
-static void test_whoever_pings_one_that_was_sent_nothing_is_asked(void **state)
+static void test_node_without_state_joins_the_sender_of_a_ping(void **state)
 {
     struct wire_message ping = {.type = WIRE_PING, .ping = {.seq = 7, .node = STR("before")}};
     struct solo *s = solo();
@@ -431,7 +434,8 @@ static void test_whoever_pings_one_that_was_sent_nothing_is_asked(void **state)
     assert_int_equal(s->out.ops_n, 1);
     gossip_conn_opened(s->g, s->now, s->out.ops[0].id, &s->out);
     gossip_conn_bytes(s->g, s->now, s->out.ops[0].id,
-                      exchange_of(s, (struct wire_record[]){record(s, "n2", 2, 0, 1)}, 1), &s->out);
+                      push_pull_message(s, (struct wire_record[]){record(s, "n2", 2, 0, 1)}, 1),
+                      &s->out);
     assert_int_equal(events(s, GOSSIP_JOIN_OK), 1);
     forget(s);
     s->now.mono_ms += 4000;
@@ -445,7 +449,7 @@ static void test_whoever_pings_one_that_was_sent_nothing_is_asked(void **state)
     done(s);
 }
 
-static void test_conns_are_bounded_in_number_and_time(void **state)
+static void test_connections_are_limited_in_number_and_duration(void **state)
 {
     struct gossip_options o = options();
     struct solo *s;
@@ -474,7 +478,7 @@ static void test_conns_are_bounded_in_number_and_time(void **state)
     done(s);
 }
 
-static void test_what_cannot_be_read_at_all_is_answered_by_an_error(void **state)
+static void test_unreadable_stream_gets_an_error_response(void **state)
 {
     struct solo *s = solo();
     struct gossip_address from = address_of(9);
@@ -522,7 +526,7 @@ static void test_a_label_keeps_clusters_apart(void **state)
 
 /* ---- leaving ---- */
 
-static void test_leaving_is_sent_and_not_taken_back(void **state)
+static void test_leave_is_announced_and_never_refuted(void **state)
 {
     struct gossip_options o = options();
     struct solo *s = solo_with(o);
@@ -552,7 +556,7 @@ static void test_leaving_is_sent_and_not_taken_back(void **state)
 
 /* ---- options and the broadcast queue ---- */
 
-static void test_options_that_cannot_be_are_refused(void **state)
+static void test_invalid_options_are_rejected(void **state)
 {
     struct gossip_options good = options(), o;
     char long_text[600] = "";
@@ -577,7 +581,7 @@ static size_t fill(struct broadcasts *b, struct arena *a, size_t budget, struct 
     return broadcasts_fill(b, &budget, 2, 1, 3, a, ret, 255);
 }
 
-static void test_the_least_sent_longest_newest_goes_first(void **state)
+static void test_queue_prefers_least_sent_then_longest_then_newest(void **state)
 {
     struct arena *a = arena_new(0);
     struct broadcasts *b = broadcasts_new(4);
@@ -617,26 +621,26 @@ static void test_the_least_sent_longest_newest_goes_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_news_are_sent_as_often_as_the_limit_says),
-        cmocka_unit_test(test_the_dead_are_sent_for_a_while_the_left_are_not),
-        cmocka_unit_test(test_broadcasts_for_ours_reach_ours_only),
-        cmocka_unit_test(test_long_broadcasts_go_a_few_at_a_time_over_conns),
-        cmocka_unit_test(test_a_message_that_was_not_read_is_sent_again),
-        cmocka_unit_test(test_a_message_to_one_that_was_not_reached_is_sent_again),
-        cmocka_unit_test(test_a_conn_to_one_that_stands_still_is_not_broken),
-        cmocka_unit_test(test_what_waits_for_a_packet_goes_to_each_peer),
+        cmocka_unit_test(test_updates_are_sent_up_to_the_transmit_limit),
+        cmocka_unit_test(test_gossip_goes_to_dead_peers_but_not_to_peers_that_left),
+        cmocka_unit_test(test_tocsin_only_broadcasts_skip_alertmanager_peers),
+        cmocka_unit_test(test_large_broadcasts_use_a_limited_number_of_connections),
+        cmocka_unit_test(test_message_is_resent_after_a_connection_reset),
+        cmocka_unit_test(test_message_is_resent_after_a_failed_connect),
+        cmocka_unit_test(test_connection_to_a_paused_peer_is_closed_cleanly),
+        cmocka_unit_test(test_queued_broadcasts_reach_every_peer),
         cmocka_unit_test(test_packets_are_filled_to_their_budget),
-        cmocka_unit_test(test_an_exchange_is_answered_with_what_was_known_before),
-        cmocka_unit_test(test_one_bad_version_spoils_an_exchange),
-        cmocka_unit_test(test_a_join_says_how_it_ended),
-        cmocka_unit_test(test_what_is_said_goes_to_each_of_ours_at_once),
-        cmocka_unit_test(test_whoever_pings_one_that_was_sent_nothing_is_asked),
-        cmocka_unit_test(test_conns_are_bounded_in_number_and_time),
-        cmocka_unit_test(test_what_cannot_be_read_at_all_is_answered_by_an_error),
+        cmocka_unit_test(test_exchange_response_has_the_state_before_the_merge),
+        cmocka_unit_test(test_one_invalid_version_rejects_the_whole_exchange),
+        cmocka_unit_test(test_join_reports_its_result),
+        cmocka_unit_test(test_send_all_reaches_every_tocsin_peer_immediately),
+        cmocka_unit_test(test_node_without_state_joins_the_sender_of_a_ping),
+        cmocka_unit_test(test_connections_are_limited_in_number_and_duration),
+        cmocka_unit_test(test_unreadable_stream_gets_an_error_response),
         cmocka_unit_test(test_a_label_keeps_clusters_apart),
-        cmocka_unit_test(test_leaving_is_sent_and_not_taken_back),
-        cmocka_unit_test(test_options_that_cannot_be_are_refused),
-        cmocka_unit_test(test_the_least_sent_longest_newest_goes_first),
+        cmocka_unit_test(test_leave_is_announced_and_never_refuted),
+        cmocka_unit_test(test_invalid_options_are_rejected),
+        cmocka_unit_test(test_queue_prefers_least_sent_then_longest_then_newest),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,7 +57,7 @@ static void assert_proxies(struct integration_case *c, const struct kind *k, con
     case_free(c);
 }
 
-static void each_request_goes_by_http_config(void **state)
+static void every_request_uses_http_config(void **state)
 {
     static const char global[] = "{http_config: {proxy_url: 'http://global:1'}}";
     struct arena *a = arena_new(0);
@@ -77,7 +77,7 @@ static void each_request_goes_by_http_config(void **state)
 }
 
 /* Webex requires its own http_config with an authorization, so the global one never applies. */
-static void webex_goes_by_its_own(void **state)
+static void webex_uses_its_own_http_config(void **state)
 {
     static const struct kind webex = {"webex", NULL, true};
 
@@ -106,7 +106,7 @@ static void assert_send_resolved(const char *kind, const char *entry, bool fallb
     arena_free(a);
 }
 
-static void send_resolved_has_a_default_of_the_kind(void **state)
+static void send_resolved_default_depends_on_the_integration(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
@@ -118,7 +118,7 @@ static void send_resolved_has_a_default_of_the_kind(void **state)
 
 /* If the connection closes in the middle of a response, the status code is enough for integrations
  * that do not need the body. */
-static void an_answer_that_breaks_off_may_be_enough(void **state)
+static void truncated_response_counts_if_the_body_is_not_needed(void **state)
 {
     static const struct {
         const char *kind, *entry, *body;
@@ -164,10 +164,10 @@ static void an_answer_that_breaks_off_may_be_enough(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_request_goes_by_http_config),
-        cmocka_unit_test(webex_goes_by_its_own),
-        cmocka_unit_test(send_resolved_has_a_default_of_the_kind),
-        cmocka_unit_test(an_answer_that_breaks_off_may_be_enough),
+        cmocka_unit_test(every_request_uses_http_config),
+        cmocka_unit_test(webex_uses_its_own_http_config),
+        cmocka_unit_test(send_resolved_default_depends_on_the_integration),
+        cmocka_unit_test(truncated_response_counts_if_the_body_is_not_needed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -130,7 +130,7 @@ static struct json_object *parse_body(const struct integration_case *c)
     return o;
 }
 
-static void assert_url_is_whole(struct str url)
+static void assert_url_is_escaped(struct str url)
 {
     for (size_t i = 0; i < url.n; i++)
         assert_true((uint8_t)url.p[i] > 0x20 && (uint8_t)url.p[i] < 0x7f);
@@ -139,12 +139,12 @@ static void assert_url_is_whole(struct str url)
 
 /* Returns a notice whose label x contains the piece. Form 0 is the piece alone, 1 puts it at the
  * end, 2 puts it at the start, and 3 puts it twice in the middle. */
-static const struct notice *hostile(struct integration_case *c, const char *piece, size_t form)
+static const struct notice *hostile_notice(struct integration_case *c, const char *piece,
+                                           size_t form)
 {
-    const char *before = form == 1 || form == 3 ? "a" : "", *behind = form >= 2 ? "z" : "";
+    const char *before = form == 1 || form == 3 ? "a" : "", *after = form >= 2 ? "z" : "";
     const char *pairs[] = {
-        "x", arena_fmt(c->arena, "%s%s%s%s", before, piece, form == 3 ? piece : "", behind).p,
-        NULL};
+        "x", arena_fmt(c->arena, "%s%s%s%s", before, piece, form == 3 ? piece : "", after).p, NULL};
 
     return notice_of(c, pairs);
 }
@@ -170,7 +170,7 @@ static void requests_keep_their_shape(void **state UNUSED)
         struct str first, second = STR_EMPTY, url;
         bool jira = strcmp(texts[i].kind, "jira") == 0;
 
-        assert_int_equal(case_build(c, hostile(c, "harmless", 0)), 0);
+        assert_int_equal(case_build(c, hostile_notice(c, "harmless", 0)), 0);
         first = shape_of(c);
         url = url_authority(c->send.url);
         if (jira) {
@@ -178,9 +178,9 @@ static void requests_keep_their_shape(void **state UNUSED)
             second = shape_of(c);
         }
         for (size_t k = 0; k < ARRAY_SIZE(pieces) * 4; k++) {
-            if (case_build(c, hostile(c, pieces[k / 4], k % 4)) != 0)
+            if (case_build(c, hostile_notice(c, pieces[k / 4], k % 4)) != 0)
                 fail_msg("%s: %s", texts[i].kind, c->err.text);
-            assert_url_is_whole(c->send.url);
+            assert_url_is_escaped(c->send.url);
             assert_true(str_eq(url_authority(c->send.url), url));
             if (!str_eq(shape_of(c), first))
                 fail_msg("%s %s: " STR_FMT, texts[i].kind, pieces[k / 4], STR_ARG(case_body(c)));
@@ -193,13 +193,13 @@ static void requests_keep_their_shape(void **state UNUSED)
     }
 }
 
-static void values_are_json_whatever_they_say(void **state UNUSED)
+static void payloads_and_details_are_always_valid_json(void **state UNUSED)
 {
     for (size_t i = 0; i < ARRAY_SIZE(values); i++) {
         struct integration_case *c = case_new(values[i].kind, values[i].entry, NULL);
 
         for (size_t k = 0; k < ARRAY_SIZE(pieces) * 4; k++) {
-            if (case_build(c, hostile(c, pieces[k / 4], k % 4)) != 0)
+            if (case_build(c, hostile_notice(c, pieces[k / 4], k % 4)) != 0)
                 fail_msg("%s: %s", values[i].kind, c->err.text);
             if (strcmp(values[i].kind, "jira") == 0)
                 assert_int_equal(case_answer(c, 200, "", "{}").verdict, VERDICT_NEXT);
@@ -210,7 +210,7 @@ static void values_are_json_whatever_they_say(void **state UNUSED)
 }
 
 /* The quoted project name in a Jira query never contains an unescaped quote. */
-static void queries_keep_their_quotes(void **state UNUSED)
+static void jira_queries_stay_correctly_quoted(void **state UNUSED)
 {
     static const struct str head = STR_INIT("statusCategory != Done and project=\"");
     static const struct str tail = STR_INIT("\" and labels=\"ALERT{" SENDING_HASH
@@ -222,7 +222,7 @@ static void queries_keep_their_quotes(void **state UNUSED)
         struct json_object *o;
         struct str jql = STR_EMPTY, middle;
 
-        assert_int_equal(case_build(c, hostile(c, pieces[k / 4], k % 4)), 0);
+        assert_int_equal(case_build(c, hostile_notice(c, pieces[k / 4], k % 4)), 0);
         o = parse_body(c);
         assert_int_equal(json_get_str(o, "jql", &jql, NULL), 0);
         assert_true(str_starts(jql, head) && str_ends(jql, tail));
@@ -238,7 +238,7 @@ static void queries_keep_their_quotes(void **state UNUSED)
 }
 
 /* A Pushover request has exactly the expected parameters, each of them once. */
-static void parameters_stay_apart(void **state UNUSED)
+static void pushover_parameters_cannot_be_injected(void **state UNUSED)
 {
     static const char *const names[] = {
         "device=", "expire=", "html=",  "message=", "priority=",  "retry=",
@@ -254,8 +254,8 @@ static void parameters_stay_apart(void **state UNUSED)
         struct str rest, piece;
         size_t n = 0;
 
-        assert_int_equal(case_build(c, hostile(c, pieces[k / 4], k % 4)), 0);
-        assert_url_is_whole(c->send.url);
+        assert_int_equal(case_build(c, hostile_notice(c, pieces[k / 4], k % 4)), 0);
+        assert_url_is_escaped(c->send.url);
         assert_true(str_starts(c->send.url, STR("https://api.pushover.net/1/messages.json?")));
         rest = str_sub(c->send.url, str_find_char(c->send.url, '?') + 1, c->send.url.n);
         for (; str_split(&rest, '&', &piece); n++)
@@ -269,7 +269,7 @@ static void parameters_stay_apart(void **state UNUSED)
 }
 
 /* A hostile value reaches the service unchanged in fields where it cannot affect the structure. */
-static void texts_arrive_whole(void **state UNUSED)
+static void hostile_values_arrive_unchanged(void **state UNUSED)
 {
 #define EVIL "'{{ .CommonAnnotations.evil }}'"
 #define FIXED "details: {firing: 1, resolved: 1, num_firing: 1, num_resolved: 1}"
@@ -305,10 +305,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_keep_their_shape),
-        cmocka_unit_test(values_are_json_whatever_they_say),
-        cmocka_unit_test(queries_keep_their_quotes),
-        cmocka_unit_test(parameters_stay_apart),
-        cmocka_unit_test(texts_arrive_whole),
+        cmocka_unit_test(payloads_and_details_are_always_valid_json),
+        cmocka_unit_test(jira_queries_stay_correctly_quoted),
+        cmocka_unit_test(pushover_parameters_cannot_be_injected),
+        cmocka_unit_test(hostile_values_arrive_unchanged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 #include "common/core/integrations/html_text.h"
 #include "tests/lib/test.h"
 
-static void what_is_seen_counts(void **state UNUSED)
+static void only_visible_text_is_counted(void **state UNUSED)
 {
     static const struct {
         const char *html;
@@ -27,7 +27,7 @@ static void what_is_seen_counts(void **state UNUSED)
     }
 }
 
-static void tags_are_closed_and_nothing_is_split(void **state UNUSED)
+static void truncation_closes_tags_and_splits_no_characters(void **state UNUSED)
 {
     static const struct {
         const char *html;
@@ -52,8 +52,8 @@ static void tags_are_closed_and_nothing_is_split(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_seen_counts),
-        cmocka_unit_test(tags_are_closed_and_nothing_is_split),
+        cmocka_unit_test(only_visible_text_is_counted),
+        cmocka_unit_test(truncation_closes_tags_and_splits_no_characters),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

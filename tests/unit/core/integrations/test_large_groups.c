@@ -6,7 +6,7 @@
 
 /* Returns a notice with ALERTS alerts, of which only the last one is firing. Each has a summary of
  * summary_bytes bytes. */
-static const struct notice *crowd(struct integration_case *c, size_t summary_bytes)
+static const struct notice *large_group(struct integration_case *c, size_t summary_bytes)
 {
     struct notice *n = ARENA_NEW(c->arena, struct notice);
     struct notice_alert *v = ARENA_ARRAY(c->arena, struct notice_alert, ALERTS);
@@ -26,12 +26,12 @@ static const struct notice *crowd(struct integration_case *c, size_t summary_byt
     return n;
 }
 
-static struct integration_case *built(const char *kind, const char *entry, const char *global,
-                                      size_t summary_bytes)
+static struct integration_case *build_large_group(const char *kind, const char *entry,
+                                                  const char *global, size_t summary_bytes)
 {
     struct integration_case *c = case_new(kind, entry, global);
 
-    if (case_build(c, crowd(c, summary_bytes)) != 0)
+    if (case_build(c, large_group(c, summary_bytes)) != 0)
         fail_msg("%s: %s", kind, c->err.text);
     return c;
 }
@@ -51,7 +51,8 @@ static void a_template_is_given_fewer_alerts(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct integration_case *c = built(cases[i].kind, cases[i].entry, cases[i].global, 20000);
+        struct integration_case *c =
+            build_large_group(cases[i].kind, cases[i].entry, cases[i].global, 20000);
 
         if (c->call.left_out == 0 || c->call.left_out >= ALERTS)
             fail_msg("%s: %zu", cases[i].kind, c->call.left_out);
@@ -61,7 +62,7 @@ static void a_template_is_given_fewer_alerts(void **state UNUSED)
 }
 
 /* The channel is set correctly even though it is rendered after the text that is too large. */
-static void slack_is_told_where_it_belongs(void **state UNUSED)
+static void slack_keeps_its_channel_when_alerts_are_dropped(void **state UNUSED)
 {
     static const char entry[] =
         "{api_url: 'https://slack.com/api/chat.postMessage', "
@@ -71,7 +72,7 @@ static void slack_is_told_where_it_belongs(void **state UNUSED)
     struct integration_case *c = case_new("slack", entry, NULL);
 
     c->call.kept = (struct labels){both, 2};
-    assert_int_equal(case_build(c, crowd(c, 20000)), 0);
+    assert_int_equal(case_build(c, large_group(c, 20000)), 0);
     assert_str_eq(sending_text(c, "channel"), "C024");
     left_out = c->call.left_out;
     assert_true(left_out > 0);
@@ -84,11 +85,11 @@ static void slack_is_told_where_it_belongs(void **state UNUSED)
     case_free(c);
 }
 
-static void of_a_single_alert_the_texts_are_cut(void **state UNUSED)
+static void fields_of_a_single_oversized_alert_are_truncated(void **state UNUSED)
 {
     static const char entry[] = "{api_url: 'http://x', title: t, "
                                 "text: '{{ range .Alerts }}{{ .Annotations.summary }}!{{ end }}'}";
-    struct integration_case *c = built("slack", entry, NULL, MIB(17));
+    struct integration_case *c = build_large_group("slack", entry, NULL, MIB(17));
     struct str text = sending_text(c, "attachments/0/text");
 
     assert_str_eq(sending_text(c, "attachments/0/title"), "t");
@@ -99,9 +100,9 @@ static void of_a_single_alert_the_texts_are_cut(void **state UNUSED)
     case_free(c);
 }
 
-static void a_webhook_says_how_many_are_missing(void **state UNUSED)
+static void webhook_reports_the_number_of_omitted_alerts(void **state UNUSED)
 {
-    struct integration_case *c = built("webhook", "{url: 'http://x'}", NULL, KIB(64));
+    struct integration_case *c = build_large_group("webhook", "{url: 'http://x'}", NULL, KIB(64));
 
     assert_int_equal(c->call.left_out, 100);
     assert_true(str_ends(case_body(c), STR("\"truncatedAlerts\":100}\n")));
@@ -114,7 +115,7 @@ static void a_webhook_says_how_many_are_missing(void **state UNUSED)
 
 static void pagerduty_counts_all_alerts(void **state UNUSED)
 {
-    struct integration_case *c = built("pagerduty", "{routing_key: k}", NULL, 20000);
+    struct integration_case *c = build_large_group("pagerduty", "{routing_key: k}", NULL, 20000);
 
     assert_true(str_contains(case_body(c), STR("\"event_action\":\"trigger\"")));
     assert_true(str_contains(case_body(c), STR("\"num_firing\":1,\"num_resolved\":1099,")));
@@ -124,10 +125,10 @@ static void pagerduty_counts_all_alerts(void **state UNUSED)
 
 /* The group must be reported as firing even if only resolved alerts fit. Otherwise the service
  * would resolve an incident that is still firing. */
-static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
+static void group_stays_firing_if_only_resolved_alerts_fit(void **state UNUSED)
 {
     static const struct {
-        const char *kind, *entry, *says;
+        const char *kind, *entry, *want;
     } cases[] = {
         {"webhook", "{url: 'http://x'}", "{\"receiver\":\"team\",\"status\":\"firing\""},
         {"incidentio", "{url: 'http://x', alert_source_token: t}",
@@ -139,7 +140,7 @@ static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct integration_case *c = case_new(cases[i].kind, cases[i].entry, NULL);
-        struct notice n = *crowd(c, 1);
+        struct notice n = *large_group(c, 1);
         size_t *order = ARENA_ARRAY(c->arena, size_t, ALERTS);
 
         for (size_t k = 0; k < ALERTS; k++)
@@ -148,7 +149,7 @@ static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
         assert_int_equal(case_build(c, &n), 0);
         assert_int_equal(case_answer(c, 413, "text/plain", "").verdict, VERDICT_NEXT);
         assert_true(c->call.left_out > 0);
-        if (!str_contains(case_body(c), str_from(cases[i].says)))
+        if (!str_contains(case_body(c), str_from(cases[i].want)))
             fail_msg("%s: %.200s", cases[i].kind, case_body(c).p);
         case_free(c);
     }
@@ -156,9 +157,9 @@ static void a_group_is_not_over_when_only_ends_have_room(void **state UNUSED)
 
 /* A retry starts with the number of alerts that fit before, because building the full message again
  * would be as expensive as the first attempt. */
-static void a_further_attempt_begins_with_what_had_room(void **state UNUSED)
+static void retry_starts_with_the_reduced_alert_count(void **state UNUSED)
 {
-    struct integration_case *c = built("webhook", "{url: 'http://x'}", NULL, KIB(64));
+    struct integration_case *c = build_large_group("webhook", "{url: 'http://x'}", NULL, KIB(64));
     size_t first = arena_bytes(c->call.arena);
 
     arena_reset(c->call.arena);
@@ -169,11 +170,11 @@ static void a_further_attempt_begins_with_what_had_room(void **state UNUSED)
     case_free(c);
 }
 
-static void what_fails_otherwise_is_not_tried_with_fewer(void **state UNUSED)
+static void other_errors_are_not_retried_with_fewer_alerts(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x/{{ .Nothing }}'}", NULL);
 
-    assert_int_equal(case_build(c, crowd(c, 1)), -EINVAL);
+    assert_int_equal(case_build(c, large_group(c, 1)), -EINVAL);
     assert_int_equal(c->call.left_out, 0);
     case_free(c);
 }
@@ -182,13 +183,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_template_is_given_fewer_alerts),
-        cmocka_unit_test(slack_is_told_where_it_belongs),
-        cmocka_unit_test(of_a_single_alert_the_texts_are_cut),
-        cmocka_unit_test(a_webhook_says_how_many_are_missing),
+        cmocka_unit_test(slack_keeps_its_channel_when_alerts_are_dropped),
+        cmocka_unit_test(fields_of_a_single_oversized_alert_are_truncated),
+        cmocka_unit_test(webhook_reports_the_number_of_omitted_alerts),
         cmocka_unit_test(pagerduty_counts_all_alerts),
-        cmocka_unit_test(a_group_is_not_over_when_only_ends_have_room),
-        cmocka_unit_test(a_further_attempt_begins_with_what_had_room),
-        cmocka_unit_test(what_fails_otherwise_is_not_tried_with_fewer),
+        cmocka_unit_test(group_stays_firing_if_only_resolved_alerts_fit),
+        cmocka_unit_test(retry_starts_with_the_reduced_alert_count),
+        cmocka_unit_test(other_errors_are_not_retried_with_fewer_alerts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

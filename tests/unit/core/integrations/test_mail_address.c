@@ -24,7 +24,7 @@ static void assert_list(const char *text, size_t text_n, const char *want)
     arena_free(a);
 }
 
-static void lists_are_read_as_go_reads_them(void **state)
+static void address_lists_are_parsed_as_in_go(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -91,7 +91,7 @@ static void lists_are_read_as_go_reads_them(void **state)
 }
 
 /* An address that could break out of the SMTP command MAIL FROM:<…> is rejected. */
-static void no_address_leaves_its_place(void **state)
+static void addresses_cannot_inject_smtp_commands(void **state)
 {
     static const char *const hostile[] = {"a@x\r\nRCPT TO:<b@y>",
                                           "a\r\n@x",
@@ -120,8 +120,8 @@ static void no_address_leaves_its_place(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lists_are_read_as_go_reads_them),
-        cmocka_unit_test(no_address_leaves_its_place),
+        cmocka_unit_test(address_lists_are_parsed_as_in_go),
+        cmocka_unit_test(addresses_cannot_inject_smtp_commands),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,8 +16,8 @@ static const struct notice *notice_with(struct integration_case *c, struct str t
     return n;
 }
 
-static int put(struct integration_case *c, const struct yaml_node *value, struct str text,
-               enum message_keys keys, struct str *ret)
+static int render_json(struct integration_case *c, const struct yaml_node *value, struct str text,
+                       enum message_keys keys, struct str *ret)
 {
     struct json_writer w;
     struct message m;
@@ -54,14 +54,14 @@ static void assert_value(const char *yaml, enum message_keys keys, const char *w
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     struct str got;
 
-    if (put(c, parse(c, yaml), STR("t"), keys, &got) < 0)
+    if (render_json(c, parse(c, yaml), STR("t"), keys, &got) < 0)
         fail_msg("%s: %s", yaml, c->err.text);
     if (!str_eq_c(got, want))
         fail_msg("%s\ngot  " STR_FMT "\nwant %s", yaml, STR_ARG(got), want);
     case_free(c);
 }
 
-static void values_of_the_configuration(void **state UNUSED)
+static void config_values_are_converted_to_json(void **state UNUSED)
 {
     static const struct {
         const char *yaml, *want;
@@ -96,9 +96,9 @@ static void values_of_the_configuration(void **state UNUSED)
 }
 
 /* Annotation values, and the JSON that results when a template outputs them. */
-static const struct reading {
+static const struct parse_case {
     const char *text, *want; /* want is NULL if the text is expected to stay a string. */
-} readings[] = {
+} parse_cases[] = {
     {"plain words", NULL},
     {"007", "7"},
     {"1e3", "1000"},
@@ -169,26 +169,26 @@ static const struct reading {
     {"[a] \x01", "\"[a] \\u0001\""},
 };
 
-static void rendered_texts_are_read_as_yaml(void **state UNUSED)
+static void rendered_strings_are_parsed_as_yaml(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     struct yaml_node *value = parse(c, "'{{ .CommonAnnotations.text }}'");
 
-    for (size_t i = 0; i < ARRAY_SIZE(readings); i++) {
-        struct str got, text = str_from(readings[i].text);
+    for (size_t i = 0; i < ARRAY_SIZE(parse_cases); i++) {
+        struct str got, text = str_from(parse_cases[i].text);
         struct json_writer w;
         struct buf want;
 
         buf_init(&want, 0);
         json_writer_init(&w, &want);
-        if (readings[i].want != NULL)
-            buf_add_str(&want, str_from(readings[i].want));
+        if (parse_cases[i].want != NULL)
+            buf_add_str(&want, str_from(parse_cases[i].want));
         else
             json_add_str(&w, text);
-        if (put(c, value, text, MESSAGE_KEYS_RENDERED, &got) < 0)
-            fail_msg("%s: %s", readings[i].text, c->err.text);
+        if (render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got) < 0)
+            fail_msg("%s: %s", parse_cases[i].text, c->err.text);
         if (!str_eq(got, buf_str(&want)))
-            fail_msg("%s\ngot  " STR_FMT "\nwant %s", readings[i].text, STR_ARG(got), want.p);
+            fail_msg("%s\ngot  " STR_FMT "\nwant %s", parse_cases[i].text, STR_ARG(got), want.p);
         buf_clear(&want);
     }
     case_free(c);
@@ -209,23 +209,23 @@ static struct str repeat(struct integration_case *c, const char *what, size_t n)
 
 /* Go's YAML parser reads its input in chunks, so an invalid character far after the root node is
  * never seen. */
-static void what_lies_far_behind_is_not_looked_at(void **state UNUSED)
+static void input_far_after_the_root_node_is_ignored(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     struct yaml_node *value = parse(c, "'{{ .CommonAnnotations.text }}'");
     struct str tail = repeat(c, "word ", 120), got;
 
-    assert_int_equal(put(c, value,
-                         arena_fmt(c->arena, "[a]\nb #\nc # " STR_FMT "\x01", STR_ARG(tail)),
-                         MESSAGE_KEYS_RENDERED, &got),
-                     0);
+    assert_int_equal(
+        render_json(c, value, arena_fmt(c->arena, "[a]\nb #\nc # " STR_FMT "\x01", STR_ARG(tail)),
+                    MESSAGE_KEYS_RENDERED, &got),
+        0);
     assert_str_eq(got, "[\"a\"]");
     case_free(c);
 }
 
 /* Rendered text that exceeds the limits on depth or node count stays a string, so the message
  * remains valid. */
-static void bounds_leave_a_text(void **state UNUSED)
+static void yaml_over_the_limits_stays_a_string(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     struct yaml_node *value = parse(c, "[[['{{ .CommonAnnotations.text }}']]]");
@@ -233,27 +233,27 @@ static void bounds_leave_a_text(void **state UNUSED)
 
     text = arena_fmt(c->arena, STR_FMT STR_FMT, STR_ARG(repeat(c, "[", 60)),
                      STR_ARG(repeat(c, "]", 60)));
-    assert_int_equal(put(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
+    assert_int_equal(render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
     assert_str_eq(got, arena_fmt(c->arena, "[[[" STR_FMT "]]]", STR_ARG(text)).p);
     text = arena_fmt(c->arena, STR_FMT STR_FMT, STR_ARG(repeat(c, "[", 61)),
                      STR_ARG(repeat(c, "]", 61)));
-    assert_int_equal(put(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
+    assert_int_equal(render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
     assert_str_eq(got, arena_fmt(c->arena, "[[[\"" STR_FMT "\"]]]", STR_ARG(text)).p);
     text = arena_fmt(c->arena, "[" STR_FMT "]", STR_ARG(repeat(c, "x,", YAML_LOOSE_NODES_MAX - 1)));
-    assert_int_equal(put(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
+    assert_int_equal(render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
     assert_true(str_starts(got, STR("[[[[\"x\",\"x\"")));
     text = arena_fmt(c->arena, "[" STR_FMT "]", STR_ARG(repeat(c, "x,", YAML_LOOSE_NODES_MAX)));
-    assert_int_equal(put(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
+    assert_int_equal(render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
     assert_true(str_starts(got, STR("[[[\"[x,x,")));
     text = STR("{a: &a [x,x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a],"
                "c: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c,*c],"
                "e: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d,*d], f: [*e,*e,*e,*e,*e,*e,*e,*e,*e,*e]}");
-    assert_int_equal(put(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
+    assert_int_equal(render_json(c, value, text, MESSAGE_KEYS_RENDERED, &got), 0);
     assert_true(str_starts(got, STR("[[[\"{a: \\u0026a [x,")));
     case_free(c);
 }
 
-static void failures(void **state UNUSED)
+static void template_errors_and_non_finite_numbers_fail(void **state UNUSED)
 {
     static const struct {
         const char *yaml, *error;
@@ -275,21 +275,23 @@ static void failures(void **state UNUSED)
     struct str got;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        assert_int_equal(put(c, parse(c, cases[i].yaml), STR("t"), MESSAGE_KEYS_RENDERED, &got),
-                         cases[i].code);
+        assert_int_equal(
+            render_json(c, parse(c, cases[i].yaml), STR("t"), MESSAGE_KEYS_RENDERED, &got),
+            cases[i].code);
         assert_string_equal(c->err.text, cases[i].error);
     }
     case_free(c);
 }
 
-static void a_message_that_grows_too_large_ends(void **state UNUSED)
+static void oversized_message_fails(void **state UNUSED)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     struct yaml_node *value =
         parse(c, "['{{ .CommonAnnotations.text }}', '{{ .CommonAnnotations.text }}', 1]");
     struct str got;
 
-    assert_int_equal(put(c, value, repeat(c, "x", 600000), MESSAGE_KEYS_RENDERED, &got), -E2BIG);
+    assert_int_equal(render_json(c, value, repeat(c, "x", 600000), MESSAGE_KEYS_RENDERED, &got),
+                     -E2BIG);
     assert_string_equal(c->err.text, "the message is larger than 1048576 bytes");
     case_free(c);
 }
@@ -297,12 +299,12 @@ static void a_message_that_grows_too_large_ends(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_of_the_configuration),
-        cmocka_unit_test(rendered_texts_are_read_as_yaml),
-        cmocka_unit_test(what_lies_far_behind_is_not_looked_at),
-        cmocka_unit_test(bounds_leave_a_text),
-        cmocka_unit_test(failures),
-        cmocka_unit_test(a_message_that_grows_too_large_ends),
+        cmocka_unit_test(config_values_are_converted_to_json),
+        cmocka_unit_test(rendered_strings_are_parsed_as_yaml),
+        cmocka_unit_test(input_far_after_the_root_node_is_ignored),
+        cmocka_unit_test(yaml_over_the_limits_stays_a_string),
+        cmocka_unit_test(template_errors_and_non_finite_numbers_fail),
+        cmocka_unit_test(oversized_message_fails),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
         arena_free(a); \
     } while (0)
 
-static void paths_grow(void **state UNUSED)
+static void appended_paths_are_escaped(void **state UNUSED)
 {
     CHECK(url_append(a, STR("https://x/api/"), STR("v2/alerts")), "https://x/api/v2/alerts");
     CHECK(url_append(a, STR("https://x"), STR("v2")), "https://x/v2");
@@ -39,7 +39,7 @@ static void queries_are_sorted(void **state UNUSED)
           "https://x/?k=&q=%C3%A9+%2B");
 }
 
-static void parts_are_found(void **state UNUSED)
+static void authority_and_path_are_extracted(void **state UNUSED)
 {
     assert_str_eq(url_authority(STR("https://u:p@x.atlassian.net/a@b")), "x.atlassian.net");
     assert_str_eq(url_authority(STR("https://x:8080?y@z")), "x:8080");
@@ -47,7 +47,7 @@ static void parts_are_found(void **state UNUSED)
     assert_str_eq(url_path(STR("https://x")), "");
 }
 
-static void segments_have_no_slash(void **state UNUSED)
+static void slashes_in_a_segment_are_escaped(void **state UNUSED)
 {
     CHECK(url_segment(a, STR("../A-1?x#%")), "..%2FA-1%3Fx%23%25");
 }
@@ -55,11 +55,11 @@ static void segments_have_no_slash(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_grow),
+        cmocka_unit_test(appended_paths_are_escaped),
         cmocka_unit_test(paths_are_joined_and_cleaned),
         cmocka_unit_test(queries_are_sorted),
-        cmocka_unit_test(parts_are_found),
-        cmocka_unit_test(segments_have_no_slash),
+        cmocka_unit_test(authority_and_path_are_extracted),
+        cmocka_unit_test(slashes_in_a_segment_are_escaped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,7 +31,7 @@ static struct notice_page page_of(enum notice_event event)
  * replacement by another page, a reassignment and a resolution. */
 static const struct {
     const char *kind, *entry;
-    const char *says[NOTICE_RESOLVED + 1];
+    const char *want[NOTICE_RESOLVED + 1];
 } rows[] = {
 #define PAGERDUTY(key, type, what) "\"" key "\":\"" PAGE_KEY "\",\"" type "\":\"" what "\""
 #define V2(what) PAGERDUTY("dedup_key", "event_action", what)
@@ -39,7 +39,7 @@ static const struct {
 #define VICTOROPS(type) "\"entity_id\":\"" PAGE_KEY "\",\"message_type\":\"" type "\""
 #define OPSGENIE(what) \
     "POST https://api.opsgenie.com/v2/alerts/" PAGE_KEY "/" what "?identifierType=alias\n"
-#define CALLED_OFF "/receipts/cancel_by_tag/a844be45d77a7a480646b82b-"
+#define CANCEL_PATH "/receipts/cancel_by_tag/a844be45d77a7a480646b82b-"
 #define TITLE(text) "\"title\":\"" text "HighLatency at ams1\""
     {"pagerduty",
      "{routing_key: k}",
@@ -64,7 +64,7 @@ static const struct {
      {"\"Attention\"", "\"Warning\"", "\"Warning\"", "\"Warning\"", "\"Good\""}},
     {"pushover",
      "{user_key: u, token: t}",
-     {"priority=2", CALLED_OFF, CALLED_OFF, CALLED_OFF, CALLED_OFF}},
+     {"priority=2", CANCEL_PATH, CANCEL_PATH, CANCEL_PATH, CANCEL_PATH}},
     {"twilio",
      "{account_sid: a, secret: s, to: '+49170', from: x}",
      {"Body=web%3A+HighLatency+at+ams1%0ALatency+is+high",
@@ -76,7 +76,7 @@ static const struct {
       "\"event\":\"reassigned\"", "\"key\":\"" PAGE_KEY "\""}},
 };
 
-static void each_service_hears_in_its_own_terms(void **state)
+static void each_event_maps_to_the_matching_service_action(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -91,8 +91,8 @@ static void each_service_hears_in_its_own_terms(void **state)
             n.resolved = event > NOTICE_ACKNOWLEDGED;
             assert_int_equal(case_build(c, &n), 0);
             request = case_request(c);
-            if (strstr(request, rows[i].says[event]) == NULL)
-                fail_msg("%s is not in %s", rows[i].says[event], request);
+            if (strstr(request, rows[i].want[event]) == NULL)
+                fail_msg("%s is not in %s", rows[i].want[event], request);
             case_free(c);
         }
     }
@@ -100,7 +100,7 @@ static void each_service_hears_in_its_own_terms(void **state)
 
 /* An acknowledgement first cancels the repeating emergency notification, so that the phone stops
  * ringing. The follow-up message is sent afterward. */
-static void pushover_is_called_off_first(void **state)
+static void pushover_emergency_is_canceled_before_the_follow_up(void **state)
 {
     struct integration_case *c = case_new("pushover", "{user_key: u, token: t}", NULL);
     struct notice n = *case_notice(c, CASE_FIRING);
@@ -159,7 +159,7 @@ static void follow_ups_use_the_address_of_the_page(void **state)
     }
 }
 
-static void the_notice_that_it_is_firing_again_is_no_emergency(void **state)
+static void firing_again_notice_is_not_an_emergency(void **state)
 {
     struct integration_case *c = case_new("pushover", "{user_key: u, token: t}", NULL);
     struct notice n = *case_notice(c, CASE_FIRING);
@@ -178,7 +178,7 @@ static void the_notice_that_it_is_firing_again_is_no_emergency(void **state)
 
 /* The request names the user who acknowledged, because Opsgenie would otherwise attribute the
  * action to tocsin. */
-static void opsgenie_hears_who_it_was(void **state)
+static void opsgenie_ack_includes_the_user_and_comment(void **state)
 {
     struct integration_case *c = case_new("opsgenie", "{api_key: k}", NULL);
     struct notice n = *case_notice(c, CASE_FIRING);
@@ -193,10 +193,10 @@ static void opsgenie_hears_who_it_was(void **state)
 }
 
 /* A page fills in the service's native fields, such as severity, source and details. */
-static void a_page_is_told_in_the_terms_of_the_service(void **state)
+static void page_fills_in_the_native_fields_of_the_service(void **state)
 {
     static const struct {
-        const char *kind, *entry, *says[4];
+        const char *kind, *entry, *want[4];
     } cases[] = {
         {"pagerduty",
          "{routing_key: k}",
@@ -233,16 +233,16 @@ static void a_page_is_told_in_the_terms_of_the_service(void **state)
         n.page = &page;
         assert_int_equal(case_build(c, &n), 0);
         request = case_request(c);
-        for (size_t k = 0; k < ARRAY_SIZE(cases[i].says) && cases[i].says[k] != NULL; k++) {
-            if (strstr(request, cases[i].says[k]) == NULL)
-                fail_msg("%s is not in %s", cases[i].says[k], request);
+        for (size_t k = 0; k < ARRAY_SIZE(cases[i].want) && cases[i].want[k] != NULL; k++) {
+            if (strstr(request, cases[i].want[k]) == NULL)
+                fail_msg("%s is not in %s", cases[i].want[k], request);
         }
         case_free(c);
     }
 }
 
 /* If the user configures the text, no default fields or buttons are added. */
-static void a_page_with_its_own_text_has_no_fields(void **state)
+static void page_with_custom_text_has_no_default_fields(void **state)
 {
     struct integration_case *c = case_new("slack", "{api_url: 'http://s/', text: mine}", NULL);
     struct notice n = *case_notice(c, CASE_FIRING);
@@ -259,13 +259,13 @@ static void a_page_with_its_own_text_has_no_fields(void **state)
 
 /* A page is rejected if its address uses a contact that the user does not have, because it would
  * otherwise go to the receiver's default destination. */
-static void a_page_for_somebody_without_that_contact_is_refused(void **state)
+static void page_is_rejected_if_the_user_lacks_the_contact(void **state)
 {
     static const struct label email[] = {{STR_INIT("email"), STR_INIT("ann@example.org")}};
     static const struct user ann = {STR_INIT("ann"), {email, 1}};
     static const struct {
         const char *kind, *entry;
-        bool leaves;
+        bool is_sent;
     } cases[] = {
         {"slack", "{api_url: 'http://s/', channel: '{{ .User.slack }}'}", false},
         {"slack", "{api_url: 'http://s/', channel: '#x', text: 'Call {{ .User.phone }}'}", true},
@@ -290,7 +290,7 @@ static void a_page_for_somebody_without_that_contact_is_refused(void **state)
         n.page = &page;
         n.user = &ann;
         r = case_build(c, &n);
-        if ((r == 0) != cases[i].leaves)
+        if ((r == 0) != cases[i].is_sent)
             fail_msg("%s: %d %s", cases[i].entry, r, c->err.text);
         if (r < 0 && strstr(c->err.text, "user ann has no contact ") == NULL)
             fail_msg("%s: %s", cases[i].entry, c->err.text);
@@ -301,14 +301,14 @@ static void a_page_for_somebody_without_that_contact_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_service_hears_in_its_own_terms),
-        cmocka_unit_test(pushover_is_called_off_first),
+        cmocka_unit_test(each_event_maps_to_the_matching_service_action),
+        cmocka_unit_test(pushover_emergency_is_canceled_before_the_follow_up),
         cmocka_unit_test(follow_ups_use_the_address_of_the_page),
-        cmocka_unit_test(the_notice_that_it_is_firing_again_is_no_emergency),
-        cmocka_unit_test(opsgenie_hears_who_it_was),
-        cmocka_unit_test(a_page_is_told_in_the_terms_of_the_service),
-        cmocka_unit_test(a_page_with_its_own_text_has_no_fields),
-        cmocka_unit_test(a_page_for_somebody_without_that_contact_is_refused),
+        cmocka_unit_test(firing_again_notice_is_not_an_emergency),
+        cmocka_unit_test(opsgenie_ack_includes_the_user_and_comment),
+        cmocka_unit_test(page_fills_in_the_native_fields_of_the_service),
+        cmocka_unit_test(page_with_custom_text_has_no_default_fields),
+        cmocka_unit_test(page_is_rejected_if_the_user_lacks_the_contact),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

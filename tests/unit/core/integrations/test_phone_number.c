@@ -2,7 +2,7 @@
 #include "common/core/integrations/phone_number.h"
 #include "tests/lib/test.h"
 
-static void numbers_are_as_services_want_them(void **state)
+static void numbers_are_normalized(void **state)
 {
     static const struct {
         const char *written, *want;
@@ -39,7 +39,7 @@ static void numbers_are_as_services_want_them(void **state)
     arena_free(a);
 }
 
-static void numbers_that_cannot_be_dialed_are_named(void **state)
+static void numbers_that_cannot_be_dialed_are_reported(void **state)
 {
     static const struct {
         const char *written, *error;
@@ -75,8 +75,8 @@ static void numbers_that_cannot_be_dialed_are_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_are_as_services_want_them),
-        cmocka_unit_test(numbers_that_cannot_be_dialed_are_named),
+        cmocka_unit_test(numbers_are_normalized),
+        cmocka_unit_test(numbers_that_cannot_be_dialed_are_reported),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static const struct sending chats[] = {
 };
 
 /* Returns a notice with n firing alerts for the pods of one deployment. */
-static const struct notice *pods(struct integration_case *c, size_t n)
+static const struct notice *pod_alerts(struct integration_case *c, size_t n)
 {
     struct notice *ret = ARENA_NEW(c->arena, struct notice);
     struct notice_alert *v = ARENA_ARRAY(c->arena, struct notice_alert, n);
@@ -57,21 +57,21 @@ static size_t count(struct str text, const char *what)
 }
 
 /* Asserts that the message contains only complete alerts and states how many were omitted. */
-static void assert_says_what_it_leaves_out(struct integration_case *c)
+static void assert_reports_omitted_alerts(struct integration_case *c)
 {
     struct str body = case_body(c);
     char missing[64];
-    size_t told = count(body, "pod = checkout-");
+    size_t listed = count(body, "pod = checkout-");
 
     (void)snprintf(missing, sizeof(missing), "\\n\\n… and %zu more alerts\"", c->call.left_out);
-    assert_int_equal(told + c->call.left_out, ALERTS);
+    assert_int_equal(listed + c->call.left_out, ALERTS);
     assert_int_equal(count(body, "Source: http://prometheus.example.org/graph?g0.expr=latency"),
-                     told);
+                     listed);
     assert_int_equal(count(body, missing), 1);
     assert_false(c->call.cut);
 }
 
-static void every_integration_has_a_row(void **state)
+static void every_integration_has_service_limits(void **state)
 {
     size_t n;
     const struct integration *const *all = integrations_all(&n);
@@ -82,12 +82,12 @@ static void every_integration_has_a_row(void **state)
     assert_string_equal(service_find("another")->name, "");
 }
 
-static void a_list_has_as_many_alerts_as_the_service_takes(void **state)
+static void alert_list_fills_the_size_limit_of_the_service(void **state)
 {
     static const struct {
         const char *kind, *text;
         /* The service's size limit, and the minimum size that the message must reach. */
-        size_t room, used;
+        size_t limit, min_size;
     } cases[] = {
         {"discord", "embeds/0/description", 4096, 3600},
         {"telegram", "text", 4096, 3600},
@@ -106,20 +106,20 @@ static void a_list_has_as_many_alerts_as_the_service_takes(void **state)
             if (strcmp(cases[i].kind, chats[k].kind) != 0)
                 continue;
             c = case_new(chats[k].kind, chats[k].entry, NULL);
-            assert_int_equal(case_build(c, pods(c, ALERTS)), 0);
+            assert_int_equal(case_build(c, pod_alerts(c, ALERTS)), 0);
             n = cases[i].text != NULL ? sending_text(c, cases[i].text).n : case_body(c).n;
-            if (n > cases[i].room + 2 || n < cases[i].used)
+            if (n > cases[i].limit + 2 || n < cases[i].min_size)
                 fail_msg("%s: %zu", cases[i].kind, n);
-            assert_says_what_it_leaves_out(c);
+            assert_reports_omitted_alerts(c);
             case_free(c);
         }
     }
 }
 
-static void one_long_text_does_not_take_the_room_of_all(void **state)
+static void one_long_annotation_does_not_displace_other_alerts(void **state)
 {
     struct integration_case *c = case_new("discord", chats[0].entry, NULL);
-    struct notice n = *pods(c, 5);
+    struct notice n = *pod_alerts(c, 5);
     struct notice_alert *v = ARENA_ARRAY(c->arena, struct notice_alert, 5);
     char trace[6000];
     struct label description = {STR("description"), {trace, sizeof(trace)}};
@@ -137,7 +137,7 @@ static void one_long_text_does_not_take_the_room_of_all(void **state)
     case_free(c);
 }
 
-static void what_would_be_refused_for_being_empty_is_the_title(void **state)
+static void empty_required_text_falls_back_to_the_title(void **state)
 {
     static const struct {
         struct sending s;
@@ -168,14 +168,14 @@ static void what_would_be_refused_for_being_empty_is_the_title(void **state)
 
 /* A long text that does not list alerts is truncated, because dropping alerts would not shorten
  * it. */
-static void a_long_text_that_lists_nothing_is_cut_and_of_all_alerts(void **state)
+static void long_text_without_an_alert_list_is_truncated(void **state)
 {
     struct integration_case *c = case_new(
         "discord",
         "{webhook_url: 'https://d/', message: '{{ len .Alerts }} {{ .CommonAnnotations.summary "
         "}}'}",
         NULL);
-    struct notice n = *pods(c, ALERTS);
+    struct notice n = *pod_alerts(c, ALERTS);
     char story[6000];
     struct label summary = {STR("summary"), {story, sizeof(story)}};
 
@@ -191,12 +191,12 @@ static void a_long_text_that_lists_nothing_is_cut_and_of_all_alerts(void **state
 }
 
 /* The title counts all alerts, including those omitted from the list. */
-static void other_texts_are_of_all_alerts(void **state)
+static void title_counts_omitted_alerts(void **state)
 {
     struct integration_case *c = case_new("msteamsv2", "{webhook_url: 'https://t/'}", NULL);
 
     (void)state;
-    assert_int_equal(case_build(c, pods(c, ALERTS)), 0);
+    assert_int_equal(case_build(c, pod_alerts(c, ALERTS)), 0);
     assert_str_eq(sending_text(c, "attachments/0/content/body/0/text"),
                   "[FIRING:500] HighLatency (checkout)");
     case_free(c);
@@ -204,14 +204,14 @@ static void other_texts_are_of_all_alerts(void **state)
 
 /* The message shrinks within one attempt until the service stops rejecting its size. A retry starts
  * with the reduced size. */
-static void a_refusal_for_size_is_answered_by_a_smaller_message(void **state)
+static void status_413_causes_a_smaller_message(void **state)
 {
     (void)state;
     for (size_t k = 0; k < ARRAY_SIZE(chats); k++) {
         struct integration_case *c = case_new(chats[k].kind, chats[k].entry, NULL);
         size_t before, left_out;
 
-        assert_int_equal(case_build(c, pods(c, 40)), 0);
+        assert_int_equal(case_build(c, pod_alerts(c, 40)), 0);
         do {
             before = case_body(c).n;
             assert_int_equal(case_answer(c, 413, "text/plain", "too large").verdict, VERDICT_NEXT);
@@ -238,21 +238,21 @@ static const struct sending *chat(const char *kind)
     return &chats[i];
 }
 
-static void a_refusal_for_size_may_break_off(void **state)
+static void truncated_413_response_also_causes_a_smaller_message(void **state)
 {
     struct integration_case *c = case_new("webhook", "{url: 'https://w/'}", NULL);
     struct engine_delivery d = {.outcome = SEND_AMBIGUOUS, .status = 413, .retry_after_ms = -1};
     struct engine_send next;
 
     (void)state;
-    assert_int_equal(case_build(c, pods(c, 2)), 0);
+    assert_int_equal(case_build(c, pod_alerts(c, 2)), 0);
     assert_int_equal(integration_judge(c->to->integration, &c->call, &d, &next).verdict,
                      VERDICT_NEXT);
     assert_true(str_ends(next.body, STR("\"truncatedAlerts\":1}\n")));
     case_free(c);
 }
 
-static void what_passes_is_tried_again(void **state)
+static void temporary_errors_are_retried(void **state)
 {
 #define SLOW_DOWN \
     "{\"success\":false,\"error\":\"Error, too many requests. Please slow down. You must wait 47 " \
@@ -277,8 +277,8 @@ static void what_passes_is_tried_again(void **state)
     assert_answers(chat("slack"), slack, ARRAY_SIZE(slack));
 }
 
-static struct judgement refused_for_now(struct integration_case *c, int64_t retry_after_ms,
-                                        const char *body)
+static struct judgement respond_429(struct integration_case *c, int64_t retry_after_ms,
+                                    const char *body)
 {
     struct engine_delivery d = {.outcome = SEND_ANSWERED,
                                 .status = 429,
@@ -291,7 +291,7 @@ static struct judgement refused_for_now(struct integration_case *c, int64_t retr
 
 /* For URLs without an API version, Discord sends Retry-After in milliseconds, which would be read
  * as seconds. The delay is therefore taken from the body. */
-static void discord_says_in_its_body_how_long_to_wait(void **state)
+static void discord_retry_delay_is_read_from_the_body(void **state)
 {
     static const struct {
         int64_t retry_after_ms;
@@ -311,7 +311,7 @@ static void discord_says_in_its_body_how_long_to_wait(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct judgement j = refused_for_now(c, cases[i].retry_after_ms, cases[i].body);
+        struct judgement j = respond_429(c, cases[i].retry_after_ms, cases[i].body);
 
         assert_int_equal(j.verdict, VERDICT_RETRY);
         assert_int_equal(j.delay_ms, cases[i].want_ms);
@@ -319,7 +319,7 @@ static void discord_says_in_its_body_how_long_to_wait(void **state)
     case_free(c);
 }
 
-static void those_who_wait_come_back_one_after_the_other(void **state)
+static void retry_delays_are_jittered(void **state)
 {
     struct integration_case *c = sending_built(chat("discord"), CASE_FIRING);
     struct rand r;
@@ -329,7 +329,7 @@ static void those_who_wait_come_back_one_after_the_other(void **state)
     rand_seed(&r, 1);
     c->env.rand = &r;
     for (int i = 0; i < 100; i++) {
-        int64_t ms = refused_for_now(c, -1, "{\"retry_after\": 2.0}").delay_ms;
+        int64_t ms = respond_429(c, -1, "{\"retry_after\": 2.0}").delay_ms;
 
         earliest = min_i64(earliest, ms);
         latest = max_i64(latest, ms);
@@ -342,7 +342,7 @@ static void those_who_wait_come_back_one_after_the_other(void **state)
 /* A request without a session may be redirected to a login page that returns 200, which is not a
  * delivery. A redirect to other content counts as delivered, because Google Apps Script, for
  * example, responds to every message with a redirect. */
-static void a_redirect_to_a_web_page_is_no_delivery(void **state)
+static void redirect_to_a_web_page_is_not_a_delivery(void **state)
 {
     static const struct {
         bool elsewhere;
@@ -388,18 +388,18 @@ static void a_redirect_to_a_web_page_is_no_delivery(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_integration_has_a_row),
-        cmocka_unit_test(a_list_has_as_many_alerts_as_the_service_takes),
-        cmocka_unit_test(one_long_text_does_not_take_the_room_of_all),
-        cmocka_unit_test(a_long_text_that_lists_nothing_is_cut_and_of_all_alerts),
-        cmocka_unit_test(what_would_be_refused_for_being_empty_is_the_title),
-        cmocka_unit_test(other_texts_are_of_all_alerts),
-        cmocka_unit_test(a_refusal_for_size_is_answered_by_a_smaller_message),
-        cmocka_unit_test(a_refusal_for_size_may_break_off),
-        cmocka_unit_test(what_passes_is_tried_again),
-        cmocka_unit_test(discord_says_in_its_body_how_long_to_wait),
-        cmocka_unit_test(those_who_wait_come_back_one_after_the_other),
-        cmocka_unit_test(a_redirect_to_a_web_page_is_no_delivery),
+        cmocka_unit_test(every_integration_has_service_limits),
+        cmocka_unit_test(alert_list_fills_the_size_limit_of_the_service),
+        cmocka_unit_test(one_long_annotation_does_not_displace_other_alerts),
+        cmocka_unit_test(long_text_without_an_alert_list_is_truncated),
+        cmocka_unit_test(empty_required_text_falls_back_to_the_title),
+        cmocka_unit_test(title_counts_omitted_alerts),
+        cmocka_unit_test(status_413_causes_a_smaller_message),
+        cmocka_unit_test(truncated_413_response_also_causes_a_smaller_message),
+        cmocka_unit_test(temporary_errors_are_retried),
+        cmocka_unit_test(discord_retry_delay_is_read_from_the_body),
+        cmocka_unit_test(retry_delays_are_jittered),
+        cmocka_unit_test(redirect_to_a_web_page_is_not_a_delivery),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static const struct {
      {IDENTITY_EDGE, "site", "group", "edge"}},
 };
 
-static void reads_the_four_forms(void **state UNUSED)
+static void parses_and_formats_all_four_uri_forms(void **state UNUSED)
 {
     for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
         struct identity id;
@@ -35,7 +35,7 @@ static void reads_the_four_forms(void **state UNUSED)
     }
 }
 
-static void refuses_everything_else(void **state UNUSED)
+static void rejects_invalid_uris(void **state UNUSED)
 {
     static const char *const bad[] = {
         "",
@@ -86,7 +86,7 @@ static void refuses_everything_else(void **state UNUSED)
     assert_string_equal(id.node, "untouched");
 }
 
-static void equality_looks_at_all_parts(void **state UNUSED)
+static void equality_compares_all_fields(void **state UNUSED)
 {
     struct identity a = {IDENTITY_EDGE, "s", "main", "n"}, b;
 
@@ -105,9 +105,9 @@ static void equality_looks_at_all_parts(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_the_four_forms),
-        cmocka_unit_test(refuses_everything_else),
-        cmocka_unit_test(equality_looks_at_all_parts),
+        cmocka_unit_test(parses_and_formats_all_four_uri_forms),
+        cmocka_unit_test(rejects_invalid_uris),
+        cmocka_unit_test(equality_compares_all_fields),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

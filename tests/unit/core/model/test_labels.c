@@ -11,7 +11,7 @@
 
 static struct arena *arena;
 
-static struct str text_of(struct labels l)
+static struct str format_labels(struct labels l)
 {
     struct buf b;
 
@@ -24,24 +24,24 @@ static struct str text_of(struct labels l)
     return copy;
 }
 
-static void fingerprints_and_hashes_are_upstreams(void **state)
+static void fingerprints_and_hashes_match_alertmanager(void **state)
 {
     (void)state;
     const struct label one[] = {P("alertname", "test1")};
     const struct label two[] = {P("alertname", "alert1"), P("severity", "critical")};
-    const struct label odd[] = {P("alertname", "Disk🙂"), P("Σ", "ü")};
+    const struct label non_ascii[] = {P("alertname", "Disk🙂"), P("Σ", "ü")};
 
     assert_true(labels_fingerprint((struct labels){0}) == UINT64_C(0xcbf29ce484222325));
     assert_true(labels_fingerprint(LABELS_OF(one)) == UINT64_C(0x5ae90ff6f82ebe6b));
     assert_true(labels_fingerprint(LABELS_OF(two)) == UINT64_C(0x0223b772b51c29e1));
-    assert_true(labels_fingerprint(LABELS_OF(odd)) == UINT64_C(0x11f31ae7fa999839));
+    assert_true(labels_fingerprint(LABELS_OF(non_ascii)) == UINT64_C(0x11f31ae7fa999839));
     assert_true(labels_xxh64((struct labels){0}) == UINT64_C(0xef46db3751d8e999));
     assert_true(labels_xxh64(LABELS_OF(one)) == UINT64_C(0x2d05aa6cabfbfed6));
     assert_true(labels_xxh64(LABELS_OF(two)) == UINT64_C(0x1c90d584601c2f3c));
-    assert_true(labels_xxh64(LABELS_OF(odd)) == UINT64_C(0x4ad3ce8c88647e3e));
+    assert_true(labels_xxh64(LABELS_OF(non_ascii)) == UINT64_C(0x4ad3ce8c88647e3e));
 }
 
-static void a_large_set_hashes_like_a_small_one_of_the_same_bytes(void **state)
+static void copy_of_a_large_set_has_the_same_hash(void **state)
 {
     (void)state;
     char big[5000];
@@ -55,14 +55,14 @@ static void a_large_set_hashes_like_a_small_one_of_the_same_bytes(void **state)
     assert_true(labels_eq(copy, LABELS_OF(v)));
 }
 
-static void sort_keeps_the_last_of_a_name_and_drops_empty_values(void **state)
+static void sort_keeps_the_last_duplicate_and_drops_empty_values(void **state)
 {
     (void)state;
     struct label v[] = {P("c", "1"), P("a", "1"), P("b", ""),  P("c", "2"),
                         P("a", "2"), P("d", "x"), P("a", "3"), P("d", "")};
     size_t n = labels_sort(v, ARRAY_SIZE(v));
 
-    assert_str_eq(text_of((struct labels){v, n}), "{a=\"3\", c=\"2\"}");
+    assert_str_eq(format_labels((struct labels){v, n}), "{a=\"3\", c=\"2\"}");
     assert_int_equal(labels_sort(v, 0), 0);
 }
 
@@ -84,13 +84,13 @@ static void sort_handles_any_order_and_size(void **state)
         assert_true(str_cmp(v[i - 1].name, v[i].name) < 0);
 }
 
-static void text_quotes_as_go_does(void **state)
+static void values_are_quoted_as_in_go(void **state)
 {
     (void)state;
     const struct label v[] = {P("a", "x\"y\n"), P("b", "é")};
 
-    assert_str_eq(text_of(LABELS_OF(v)), "{a=\"x\\\"y\\n\", b=\"é\"}");
-    assert_str_eq(text_of((struct labels){0}), "{}");
+    assert_str_eq(format_labels(LABELS_OF(v)), "{a=\"x\\\"y\\n\", b=\"é\"}");
+    assert_str_eq(format_labels((struct labels){0}), "{}");
 }
 
 static int sign(int v)
@@ -98,7 +98,7 @@ static int sign(int v)
     return (v > 0) - (v < 0);
 }
 
-static void orders(void **state)
+static void label_sets_and_alerts_compare_in_the_expected_order(void **state)
 {
     (void)state;
     const struct label a1[] = {P("a", "1")}, a2[] = {P("a", "2")}, b1[] = {P("b", "1")};
@@ -126,7 +126,7 @@ static void orders(void **state)
     }
 }
 
-static void with_sets_replaces_and_removes(void **state)
+static void labels_with_adds_replaces_and_removes_a_label(void **state)
 {
     (void)state;
     const struct label v[] = {P("a", "1"), P("c", "1")};
@@ -143,13 +143,14 @@ static void with_sets_replaces_and_removes(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_str_eq(text_of(labels_with(arena, LABELS_OF(v), cases[i].name, cases[i].value)),
-                      cases[i].want);
+        assert_str_eq(
+            format_labels(labels_with(arena, LABELS_OF(v), cases[i].name, cases[i].value)),
+            cases[i].want);
     assert_str_eq(labels_get(LABELS_OF(v), STR("c")), "1");
     assert_int_equal(labels_get(LABELS_OF(v), STR("b")).n, 0);
 }
 
-static void names(void **state)
+static void label_names_are_validated(void **state)
 {
     (void)state;
     assert_true(label_name_valid_classic(STR("a_B9")));
@@ -178,7 +179,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void fingerprints_at_once_are_those_of_each(void **state UNUSED)
+static void batch_fingerprints_equal_single_fingerprints(void **state UNUSED)
 {
     static char long_value[2000];
     const struct label a[] = {P("a", "b")}, b[] = {P("alertname", "Down"), P("job", "\xc3\xa4")};
@@ -197,15 +198,15 @@ static void fingerprints_at_once_are_those_of_each(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fingerprints_and_hashes_are_upstreams),
-        cmocka_unit_test(a_large_set_hashes_like_a_small_one_of_the_same_bytes),
-        cmocka_unit_test(sort_keeps_the_last_of_a_name_and_drops_empty_values),
+        cmocka_unit_test(fingerprints_and_hashes_match_alertmanager),
+        cmocka_unit_test(copy_of_a_large_set_has_the_same_hash),
+        cmocka_unit_test(sort_keeps_the_last_duplicate_and_drops_empty_values),
         cmocka_unit_test(sort_handles_any_order_and_size),
-        cmocka_unit_test(text_quotes_as_go_does),
-        cmocka_unit_test(orders),
-        cmocka_unit_test(with_sets_replaces_and_removes),
-        cmocka_unit_test(names),
-        cmocka_unit_test(fingerprints_at_once_are_those_of_each),
+        cmocka_unit_test(values_are_quoted_as_in_go),
+        cmocka_unit_test(label_sets_and_alerts_compare_in_the_expected_order),
+        cmocka_unit_test(labels_with_adds_replaces_and_removes_a_label),
+        cmocka_unit_test(label_names_are_validated),
+        cmocka_unit_test(batch_fingerprints_equal_single_fingerprints),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

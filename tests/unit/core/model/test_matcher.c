@@ -8,7 +8,7 @@ static struct arena *arena;
 
 /* Parses a matcher list and returns its canonical form, or "error: " and the error message. If the
  * first matcher has a parser note, the note is appended. */
-static const char *list(const char *text, enum matcher_mode mode)
+static const char *parse_list(const char *text, enum matcher_mode mode)
 {
     struct matchers m = {0};
     struct err err = {0};
@@ -33,7 +33,7 @@ static const char *list(const char *text, enum matcher_mode mode)
     return copy;
 }
 
-static const char *one(const char *text, enum matcher_mode mode)
+static const char *parse_one(const char *text, enum matcher_mode mode)
 {
     struct matcher m = {0};
     struct err err = {0};
@@ -63,10 +63,10 @@ struct list_case {
 static void check_lists(const struct list_case *cases, size_t n, enum matcher_mode mode)
 {
     for (size_t i = 0; i < n; i++)
-        assert_string_equal(list(cases[i].text, mode), cases[i].want);
+        assert_string_equal(parse_list(cases[i].text, mode), cases[i].want);
 }
 
-static void classic_lists(void **state)
+static void classic_mode_parses_lists(void **state)
 {
     (void)state;
     static const struct list_case cases[] = {
@@ -103,12 +103,13 @@ static void classic_lists(void **state)
     };
 
     check_lists(cases, ARRAY_SIZE(cases), MATCHER_CLASSIC);
-    assert_string_equal(one("a=\xff", MATCHER_CLASSIC), "error: matcher value not valid UTF-8: ?");
-    assert_string_equal(one("a=\"b\"", MATCHER_CLASSIC), "a=\"b\"");
-    assert_string_equal(one("a=b}", MATCHER_CLASSIC), "a=\"b}\"");
+    assert_string_equal(parse_one("a=\xff", MATCHER_CLASSIC),
+                        "error: matcher value not valid UTF-8: ?");
+    assert_string_equal(parse_one("a=\"b\"", MATCHER_CLASSIC), "a=\"b\"");
+    assert_string_equal(parse_one("a=b}", MATCHER_CLASSIC), "a=\"b}\"");
 }
 
-static void utf8_lists(void **state)
+static void utf8_mode_parses_lists(void **state)
 {
     (void)state;
     static const struct list_case cases[] = {
@@ -146,12 +147,13 @@ static void utf8_lists(void **state)
     };
 
     check_lists(cases, ARRAY_SIZE(cases), MATCHER_UTF8);
-    assert_string_equal(one("", MATCHER_UTF8), "error: no matchers");
-    assert_string_equal(one("a=b,c=d", MATCHER_UTF8), "error: expected 1 matcher, found 2");
-    assert_string_equal(one("{a=b}", MATCHER_UTF8), "error: unexpected open or close brace: {a=b}");
+    assert_string_equal(parse_one("", MATCHER_UTF8), "error: no matchers");
+    assert_string_equal(parse_one("a=b,c=d", MATCHER_UTF8), "error: expected 1 matcher, found 2");
+    assert_string_equal(parse_one("{a=b}", MATCHER_UTF8),
+                        "error: unexpected open or close brace: {a=b}");
 }
 
-static void fallback(void **state)
+static void fallback_mode_reports_parser_differences(void **state)
 {
     (void)state;
     static const struct list_case cases[] = {
@@ -168,10 +170,10 @@ static void fallback(void **state)
     };
 
     check_lists(cases, ARRAY_SIZE(cases), MATCHER_FALLBACK);
-    assert_string_equal(one("foo=bar", MATCHER_FALLBACK), "foo=\"bar\"");
-    assert_string_equal(one("foo=", MATCHER_FALLBACK), "foo=\"\" incompatible");
-    assert_string_equal(one("a=\"\\t\"", MATCHER_FALLBACK), "a=\"\\\\t\" disagreement");
-    assert_string_equal(one("foo=bar}", MATCHER_FALLBACK),
+    assert_string_equal(parse_one("foo=bar", MATCHER_FALLBACK), "foo=\"bar\"");
+    assert_string_equal(parse_one("foo=", MATCHER_FALLBACK), "foo=\"\" incompatible");
+    assert_string_equal(parse_one("a=\"\\t\"", MATCHER_FALLBACK), "a=\"\\\\t\" disagreement");
+    assert_string_equal(parse_one("foo=bar}", MATCHER_FALLBACK),
                         "error: unexpected open or close brace: foo=bar}");
 }
 
@@ -182,11 +184,11 @@ static void bad_regexes_are_errors_and_leak_nothing(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
         for (int mode = MATCHER_FALLBACK; mode <= MATCHER_UTF8; mode++)
-            assert_memory_equal(list(texts[i], (enum matcher_mode)mode), "error: ", 7);
+            assert_memory_equal(parse_list(texts[i], (enum matcher_mode)mode), "error: ", 7);
     }
 }
 
-static void two_readers_compile_a_regex_once(void **state)
+static void both_parsers_share_one_compiled_regex(void **state)
 {
     struct str text = STR("{a=~\"x.z\",b=\"1\"}");
     struct matchers utf8 = {0}, classic = {0};
@@ -203,7 +205,7 @@ static void two_readers_compile_a_regex_once(void **state)
 
 /* The classic parser fails at the second matcher, so the UTF-8 parser's result is used and must
  * still have its compiled regexes. */
-static void the_reader_that_holds_has_the_regexes(void **state)
+static void utf8_result_keeps_its_regexes_if_classic_parsing_fails(void **state)
 {
     static const struct label v[] = {{STR_INIT("a"), STR_INIT("xyz")},
                                      {STR_INIT("b c"), STR_INIT("1")}};
@@ -216,7 +218,7 @@ static void the_reader_that_holds_has_the_regexes(void **state)
     matchers_clear(&m);
 }
 
-static void matching(void **state)
+static void operators_match_label_values(void **state)
 {
     (void)state;
     static const struct label v[] = {{STR_INIT("a"), STR_INIT("xyz")},
@@ -263,7 +265,7 @@ static void sorts_by_name_value_operator(void **state)
     matchers_clear(&m);
 }
 
-static void lists_accumulate(void **state)
+static void parsing_appends_to_an_existing_list(void **state)
 {
     (void)state;
     struct matchers m = {0};
@@ -293,15 +295,15 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(classic_lists),
-        cmocka_unit_test(utf8_lists),
-        cmocka_unit_test(fallback),
+        cmocka_unit_test(classic_mode_parses_lists),
+        cmocka_unit_test(utf8_mode_parses_lists),
+        cmocka_unit_test(fallback_mode_reports_parser_differences),
         cmocka_unit_test(bad_regexes_are_errors_and_leak_nothing),
-        cmocka_unit_test(two_readers_compile_a_regex_once),
-        cmocka_unit_test(the_reader_that_holds_has_the_regexes),
-        cmocka_unit_test(matching),
+        cmocka_unit_test(both_parsers_share_one_compiled_regex),
+        cmocka_unit_test(utf8_result_keeps_its_regexes_if_classic_parsing_fails),
+        cmocka_unit_test(operators_match_label_values),
         cmocka_unit_test(sorts_by_name_value_operator),
-        cmocka_unit_test(lists_accumulate),
+        cmocka_unit_test(parsing_appends_to_an_existing_list),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -40,7 +40,7 @@ static const struct {
     {"", NULL},
 };
 
-static void matchers_are_understood(void **state)
+static void common_errors_get_a_suggestion(void **state)
 {
     struct buf b;
 
@@ -56,7 +56,7 @@ static void matchers_are_understood(void **state)
 }
 
 /* Every suggestion must parse and must not cause a warning itself. */
-static void nothing_is_odd_about_a_proposal(void **state)
+static void suggestions_are_valid_and_cause_no_warnings(void **state)
 {
     struct arena *a = arena_new(0);
     struct buf b;
@@ -80,7 +80,7 @@ static void nothing_is_odd_about_a_proposal(void **state)
 }
 
 /* A quoted value is a single value, even if it contains spaces or operators. */
-static void what_is_quoted_is_not_split(void **state)
+static void quoted_values_are_not_split(void **state)
 {
     struct arena *a = arena_new(0);
     struct matcher m;
@@ -99,9 +99,9 @@ static void what_is_quoted_is_not_split(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(matchers_are_understood),
-        cmocka_unit_test(nothing_is_odd_about_a_proposal),
-        cmocka_unit_test(what_is_quoted_is_not_split),
+        cmocka_unit_test(common_errors_get_a_suggestion),
+        cmocka_unit_test(suggestions_are_valid_and_cause_no_warnings),
+        cmocka_unit_test(quoted_values_are_not_split),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,7 +62,7 @@ static const struct {
     {"a||b", ""},
 };
 
-static void literals_are_read(void **state)
+static void prefixes_are_extracted(void **state)
 {
     struct arena *a = arena_new(0);
 
@@ -84,7 +84,7 @@ static void literals_are_read(void **state)
 
 static const struct {
     const char *pattern, *want;
-} runs[] = {
+} substring_cases[] = {
     {"foo", "foo"},
     {".*-db", "-db"},
     {".*-db|.*web.*", "-db web"},
@@ -123,28 +123,28 @@ static const struct {
     {"ab^cd$", "ab"},
 };
 
-static void runs_are_read(void **state)
+static void substrings_are_extracted(void **state)
 {
     struct arena *a = arena_new(0);
 
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(runs); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(substring_cases); i++) {
         struct str v[LITERALS_MAX];
-        size_t n = literals_within(str_from(runs[i].pattern), a, v);
+        size_t n = literals_within(str_from(substring_cases[i].pattern), a, v);
         struct buf got;
 
         buf_init(&got, 0);
         for (size_t k = 0; k < n; k++)
             buf_add_fmt(&got, "%s" STR_FMT, k > 0 ? " " : "", STR_ARG(v[k]));
-        if (!str_eq_c(buf_str(&got), runs[i].want))
-            fail_msg("%s: %s, not %s", runs[i].pattern, got.p, runs[i].want);
+        if (!str_eq_c(buf_str(&got), substring_cases[i].want))
+            fail_msg("%s: %s, not %s", substring_cases[i].pattern, got.p, substring_cases[i].want);
         buf_clear(&got);
     }
     arena_free(a);
 }
 
 /* Returns true if the text equals one of the exact literals or starts with one of the prefixes. */
-static bool foretold(const struct literal *v, size_t n, struct str text)
+static bool matches_any_literal(const struct literal *v, size_t n, struct str text)
 {
     for (size_t i = 0; i < n; i++) {
         if (v[i].exact ? str_eq(v[i].text, text) : str_starts(text, v[i].text))
@@ -153,7 +153,7 @@ static bool foretold(const struct literal *v, size_t n, struct str text)
     return false;
 }
 
-static bool found_within(const struct str *v, size_t n, struct str text)
+static bool contains_any(const struct str *v, size_t n, struct str text)
 {
     for (size_t i = 0; i < n; i++) {
         if (str_contains(text, v[i]))
@@ -162,13 +162,13 @@ static bool found_within(const struct str *v, size_t n, struct str text)
     return false;
 }
 
-static void literals_miss_no_match(void **state)
+static void literals_never_exclude_a_matching_string(void **state)
 {
     static const char alphabet[] = "ab|()*?+.^$\\[]{}1:";
     static const char letters[] = "ab|1";
     struct arena *a = arena_new(0);
     uint64_t seed = 1;
-    size_t compiled = 0, known = 0;
+    size_t matched = 0, with_literals = 0;
 
     (void)state;
     for (int round = 0; round < 20000; round++) {
@@ -188,7 +188,7 @@ static void literals_miss_no_match(void **state)
         if ((n == 0 && within_n == 0 && needed_n == 0) ||
             regex_new((struct str){pattern, len}, &re, NULL) < 0)
             continue;
-        known++;
+        with_literals++;
         for (int t = 0; t < 4 * 4 * 4 + 4 * 4 + 4 + 1; t++) {
             size_t tn = t == 0 ? 0 : t < 5 ? 1 : t < 21 ? 2 : 3;
             int code = t - (tn == 0 ? 0 : tn == 1 ? 1 : tn == 2 ? 5 : 21);
@@ -196,27 +196,27 @@ static void literals_miss_no_match(void **state)
             for (size_t i = 0; i < tn; i++, code /= 4)
                 text[i] = letters[code % 4];
             if (regex_match(re, (struct str){text, tn})) {
-                compiled++;
+                matched++;
                 for (size_t k = 0; k < needed_n; k++)
                     assert_true(str_contains((struct str){text, tn}, needed[k]));
-                if ((n > 0 && !foretold(v, n, (struct str){text, tn})) ||
-                    (within_n > 0 && !found_within(within, within_n, (struct str){text, tn})))
+                if ((n > 0 && !matches_any_literal(v, n, (struct str){text, tn})) ||
+                    (within_n > 0 && !contains_any(within, within_n, (struct str){text, tn})))
                     fail_msg("%.*s matches %.*s", (int)len, pattern, (int)tn, text);
             }
         }
         regex_free(re);
         arena_reset(a);
     }
-    assert_true(known > 1000 && compiled > 1000);
+    assert_true(with_literals > 1000 && matched > 1000);
     arena_free(a);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(literals_are_read),
-        cmocka_unit_test(runs_are_read),
-        cmocka_unit_test(literals_miss_no_match),
+        cmocka_unit_test(prefixes_are_extracted),
+        cmocka_unit_test(substrings_are_extracted),
+        cmocka_unit_test(literals_never_exclude_a_matching_string),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,13 +16,13 @@ static struct now at(int64_t ms)
 }
 
 /* Runs the monitors at the given time and returns the state of the named monitor. */
-static const char *state(struct monitors *m, const char *name, int64_t ms)
+static const char *state_at(struct monitors *m, const char *name, int64_t ms)
 {
     (void)monitors_run(m, at(ms));
     return monitor_state(monitors_find(m, str_from(name)));
 }
 
-static void hear(struct monitors *m, const char *name, int64_t ms)
+static void receive_heartbeat(struct monitors *m, const char *name, int64_t ms)
 {
     monitors_heard(m, monitors_find(m, str_from(name)), at(ms));
 }
@@ -36,103 +36,103 @@ static void restore(struct monitors *m, const char *row, int64_t ms)
     monitors_give_time(m, at(ms));
 }
 
-static void who_is_not_heard_of_for_its_interval_is_missing(void **unused)
+static void monitor_is_missing_after_an_interval_without_heartbeat(void **unused)
 {
     struct monitors m = {0};
 
     (void)unused;
     monitors_config(&m, &both, at(0));
-    assert_string_equal(state(&m, "watchdog", 0), "waiting");
+    assert_string_equal(state_at(&m, "watchdog", 0), "waiting");
     /* The next check is due after one interval. */
     assert_true(monitors_run(&m, at(0)) == at(EVERY).mono_ms);
-    assert_string_equal(state(&m, "watchdog", EVERY - 1), "waiting");
-    assert_string_equal(state(&m, "watchdog", EVERY), "missing");
-    hear(&m, "watchdog", EVERY + 5);
-    assert_string_equal(state(&m, "watchdog", EVERY + 5), "ok");
-    assert_string_equal(state(&m, "watchdog", 2 * EVERY + 4), "ok");
-    assert_string_equal(state(&m, "watchdog", 2 * EVERY + 5), "missing");
-    assert_string_equal(state(&m, "backup", 2 * EVERY + 5), "waiting");
-    assert_string_equal(state(&m, "backup", MS_PER_DAY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", EVERY - 1), "waiting");
+    assert_string_equal(state_at(&m, "watchdog", EVERY), "missing");
+    receive_heartbeat(&m, "watchdog", EVERY + 5);
+    assert_string_equal(state_at(&m, "watchdog", EVERY + 5), "ok");
+    assert_string_equal(state_at(&m, "watchdog", 2 * EVERY + 4), "ok");
+    assert_string_equal(state_at(&m, "watchdog", 2 * EVERY + 5), "missing");
+    assert_string_equal(state_at(&m, "backup", 2 * EVERY + 5), "waiting");
+    assert_string_equal(state_at(&m, "backup", MS_PER_DAY), "missing");
     monitors_clear(&m);
 }
 
-static void a_start_gives_time_and_the_rest_of_an_interval_outlives_it(void **unused)
+static void restart_gives_a_grace_period_and_keeps_long_deadlines(void **unused)
 {
     struct monitors m = {0};
 
     (void)unused;
     /* The last heartbeat arrived at time 0, and the process restarts an hour later. */
     restore(&m, "{\"since_ms\":1767225600000,\"heard\":true}", MS_PER_H);
-    assert_string_equal(state(&m, "watchdog", MS_PER_H + EVERY - 1), "ok");
-    assert_string_equal(state(&m, "watchdog", MS_PER_H + EVERY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_H + EVERY - 1), "ok");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_H + EVERY), "missing");
     monitors_clear(&m);
 
     /* A restart does not reset a daily monitor, which has been waiting since time 0. */
     rules[0].every_ms = MS_PER_DAY;
     restore(&m, "{\"since_ms\":1767225600000}", 20 * MS_PER_H);
-    assert_string_equal(state(&m, "watchdog", MS_PER_DAY - 1), "waiting");
-    assert_string_equal(state(&m, "watchdog", MS_PER_DAY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_DAY - 1), "waiting");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_DAY), "missing");
     monitors_clear(&m);
 
     /* If the clock has jumped backward, the monitor waits for at most one interval. */
     restore(&m, "{\"since_ms\":1867225600000,\"heard\":true}", 0);
-    assert_string_equal(state(&m, "watchdog", MS_PER_DAY - 1), "ok");
-    assert_string_equal(state(&m, "watchdog", MS_PER_DAY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_DAY - 1), "ok");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_DAY), "missing");
     monitors_clear(&m);
     rules[0].every_ms = EVERY;
 }
 
-static void who_was_missing_stays_so_over_a_start(void **unused)
+static void missing_state_survives_a_restart(void **unused)
 {
     struct monitors m = {0};
 
     (void)unused;
     restore(&m, "{\"since_ms\":1767225600000,\"heard\":true,\"missing\":true}", MS_PER_H);
-    assert_string_equal(state(&m, "watchdog", MS_PER_H), "missing");
-    hear(&m, "watchdog", MS_PER_H + 1);
-    assert_string_equal(state(&m, "watchdog", MS_PER_H + 1), "ok");
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_H), "missing");
+    receive_heartbeat(&m, "watchdog", MS_PER_H + 1);
+    assert_string_equal(state_at(&m, "watchdog", MS_PER_H + 1), "ok");
     monitors_clear(&m);
 }
 
-static void another_interval_counts_at_once_but_makes_nobody_late(void **unused)
+static void new_interval_applies_immediately_with_a_grace_period(void **unused)
 {
     struct monitors m = {0};
 
     (void)unused;
     monitors_config(&m, &both, at(0));
-    hear(&m, "watchdog", 0);
-    assert_string_equal(state(&m, "watchdog", EVERY), "missing");
+    receive_heartbeat(&m, "watchdog", 0);
+    assert_string_equal(state_at(&m, "watchdog", EVERY), "missing");
     monitors_config(&m, &both, at(EVERY)); /* Reload an unchanged configuration. */
-    assert_string_equal(state(&m, "watchdog", EVERY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", EVERY), "missing");
     rules[0].every_ms = 3 * EVERY;
     monitors_config(&m, &both, at(EVERY));
-    assert_string_equal(state(&m, "watchdog", EVERY), "ok");
+    assert_string_equal(state_at(&m, "watchdog", EVERY), "ok");
     rules[0].every_ms = EVERY / 2;
     monitors_config(&m, &both, at(2 * EVERY));
-    assert_string_equal(state(&m, "watchdog", 2 * EVERY + EVERY / 2 - 1), "ok");
-    assert_string_equal(state(&m, "watchdog", 2 * EVERY + EVERY / 2), "missing");
+    assert_string_equal(state_at(&m, "watchdog", 2 * EVERY + EVERY / 2 - 1), "ok");
+    assert_string_equal(state_at(&m, "watchdog", 2 * EVERY + EVERY / 2), "missing");
     rules[0].every_ms = EVERY;
     monitors_clear(&m);
 }
 
 /* Delivers the gossip message of one node's monitors to another node. Returns false if there is no
  * message to send. */
-static bool say(struct monitors *from, const char *from_site, struct monitors *to,
-                const char *to_site, int64_t ms)
+static bool gossip_to(struct monitors *from, const char *from_site, struct monitors *to,
+                      const char *to_site, int64_t ms)
 {
     struct err err = {0};
     struct buf b;
-    bool said;
+    bool sent;
 
     buf_init(&b, 0);
-    said = monitors_say(from, str_from(from_site), at(ms), &b);
-    if (said)
+    sent = monitors_say(from, str_from(from_site), at(ms), &b);
+    if (sent)
         assert_int_equal(monitors_take(to, str_from(to_site), buf_str(&b), at(ms), &err), 0);
     buf_clear(&b);
-    return said;
+    return sent;
 }
 
-static void peers_hear_what_one_hears(void **unused)
+static void heartbeats_are_replicated_to_peers(void **unused)
 {
     struct monitors a = {0}, b = {0}, c = {0};
 
@@ -140,47 +140,48 @@ static void peers_hear_what_one_hears(void **unused)
     monitors_config(&a, &both, at(0));
     monitors_config(&b, &both, at(0));
     monitors_config(&c, &both, at(0));
-    assert_false(say(&a, "fra1", &b, "fra1", 0)); /* Node a has not received a heartbeat yet. */
-    hear(&a, "watchdog", 1000);
-    assert_false(say(&a, "fra1", &b, "fra1", 1000)); /* The next message is not due yet. */
-    assert_true(say(&a, "fra1", &b, "fra1", 11000));
-    assert_string_equal(state(&b, "watchdog", EVERY + 999), "ok");
+    assert_false(
+        gossip_to(&a, "fra1", &b, "fra1", 0)); /* Node a has not received a heartbeat yet. */
+    receive_heartbeat(&a, "watchdog", 1000);
+    assert_false(gossip_to(&a, "fra1", &b, "fra1", 1000)); /* The next message is not due yet. */
+    assert_true(gossip_to(&a, "fra1", &b, "fra1", 11000));
+    assert_string_equal(state_at(&b, "watchdog", EVERY + 999), "ok");
     /* The interval counts from the time when node a received the heartbeat. */
-    assert_string_equal(state(&b, "watchdog", EVERY + 1000), "missing");
+    assert_string_equal(state_at(&b, "watchdog", EVERY + 1000), "missing");
     /* A heartbeat learned from a peer is not forwarded. */
-    assert_false(say(&b, "fra1", &c, "fra1", 20000));
+    assert_false(gossip_to(&b, "fra1", &c, "fra1", 20000));
 
-    hear(&a, "watchdog", EVERY + 2000);
+    receive_heartbeat(&a, "watchdog", EVERY + 2000);
     a.say_mono_ms = 0;
     /* A message from another site is ignored. */
-    assert_true(say(&a, "fra1", &b, "ams1", EVERY + 2000));
-    assert_string_equal(state(&b, "watchdog", EVERY + 2000), "missing");
+    assert_true(gossip_to(&a, "fra1", &b, "ams1", EVERY + 2000));
+    assert_string_equal(state_at(&b, "watchdog", EVERY + 2000), "missing");
     a.say_mono_ms = 0;
-    assert_true(say(&a, "fra1", &b, "fra1", EVERY + 2000));
-    assert_string_equal(state(&b, "watchdog", EVERY + 2000), "ok");
+    assert_true(gossip_to(&a, "fra1", &b, "fra1", EVERY + 2000));
+    assert_string_equal(state_at(&b, "watchdog", EVERY + 2000), "ok");
     monitors_clear(&a);
     monitors_clear(&b);
     monitors_clear(&c);
 }
 
-static void who_is_back_is_said_at_once(void **unused)
+static void recovery_is_replicated_immediately(void **unused)
 {
     struct monitors a = {0}, b = {0};
 
     (void)unused;
     monitors_config(&a, &first, at(0));
     monitors_config(&b, &first, at(0));
-    assert_string_equal(state(&a, "watchdog", EVERY), "missing");
-    assert_string_equal(state(&b, "watchdog", EVERY), "missing");
-    assert_false(say(&a, "", &b, "", EVERY));
-    hear(&a, "watchdog", EVERY + 1);
-    assert_true(say(&a, "", &b, "", EVERY + 1));
-    assert_string_equal(state(&b, "watchdog", EVERY + 1), "ok");
+    assert_string_equal(state_at(&a, "watchdog", EVERY), "missing");
+    assert_string_equal(state_at(&b, "watchdog", EVERY), "missing");
+    assert_false(gossip_to(&a, "", &b, "", EVERY));
+    receive_heartbeat(&a, "watchdog", EVERY + 1);
+    assert_true(gossip_to(&a, "", &b, "", EVERY + 1));
+    assert_string_equal(state_at(&b, "watchdog", EVERY + 1), "ok");
     monitors_clear(&a);
     monitors_clear(&b);
 }
 
-static void strange_messages_and_rows_do_no_harm(void **unused)
+static void malformed_messages_and_rows_are_rejected(void **unused)
 {
     static const char *const rows[] = {"", "[]", "{\"since_ms\":\"x\"}", "{\"heard\":1}"};
     static const char *const messages[] = {"\xff", "\x12\x7f", "\x12\x03\x0a\x09x",
@@ -194,11 +195,11 @@ static void strange_messages_and_rows_do_no_harm(void **unused)
         assert_true(monitors_restore(&m, STR("watchdog"), str_from(rows[i]), at(0), &err) < 0);
     for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
         assert_true(monitors_take(&m, STR_EMPTY, str_from(messages[i]), at(0), &err) < 0);
-    assert_string_equal(state(&m, "watchdog", EVERY), "missing");
+    assert_string_equal(state_at(&m, "watchdog", EVERY), "missing");
     monitors_clear(&m);
 }
 
-static void an_incident_names_the_heartbeats(void **state)
+static void incident_title_lists_the_monitor_names(void **state)
 {
     static const struct {
         const char *title, *alertname, *name, *want;
@@ -224,14 +225,14 @@ static void an_incident_names_the_heartbeats(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_incident_names_the_heartbeats),
-        cmocka_unit_test(who_is_not_heard_of_for_its_interval_is_missing),
-        cmocka_unit_test(a_start_gives_time_and_the_rest_of_an_interval_outlives_it),
-        cmocka_unit_test(who_was_missing_stays_so_over_a_start),
-        cmocka_unit_test(another_interval_counts_at_once_but_makes_nobody_late),
-        cmocka_unit_test(peers_hear_what_one_hears),
-        cmocka_unit_test(who_is_back_is_said_at_once),
-        cmocka_unit_test(strange_messages_and_rows_do_no_harm),
+        cmocka_unit_test(incident_title_lists_the_monitor_names),
+        cmocka_unit_test(monitor_is_missing_after_an_interval_without_heartbeat),
+        cmocka_unit_test(restart_gives_a_grace_period_and_keeps_long_deadlines),
+        cmocka_unit_test(missing_state_survives_a_restart),
+        cmocka_unit_test(new_interval_applies_immediately_with_a_grace_period),
+        cmocka_unit_test(heartbeats_are_replicated_to_peers),
+        cmocka_unit_test(recovery_is_replicated_immediately),
+        cmocka_unit_test(malformed_messages_and_rows_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

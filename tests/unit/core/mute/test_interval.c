@@ -75,7 +75,7 @@ static int64_t at(const char *text)
     return ms;
 }
 
-static void an_instant_is_inside_or_not(void **state)
+static void interval_contains_the_expected_times(void **state)
 {
     static const struct {
         const char *yaml, *time;
@@ -154,7 +154,7 @@ static void an_instant_is_inside_or_not(void **state)
     }
 }
 
-static void mistakes_have_alertmanagers_words(void **state)
+static void error_messages_match_alertmanager(void **state)
 {
     static const struct {
         const char *yaml, *want;
@@ -199,7 +199,7 @@ static void mistakes_have_alertmanagers_words(void **state)
     }
 }
 
-static bool known(struct str location, void *arg)
+static bool is_known_zone(struct str location, void *arg)
 {
     (void)arg;
     return str_eq_c(location, "Europe/Berlin");
@@ -219,7 +219,7 @@ static void names_and_locations_are_checked(void **state)
                            "- name: c\n  time_intervals: [{location: ../../etc/passwd}, "
                            "{location: Local}]\n"),
                    false, &list);
-    intervals_check_locations(&f->loader, &list, known, NULL);
+    intervals_check_locations(&f->loader, &list, is_known_zone, NULL);
     assert_int_equal(list.n, 3);
     assert_true(intervals_find(&list, STR("a"))->deprecated);
     assert_int_equal(intervals_find(&list, STR("b"))->n, 2);
@@ -232,7 +232,7 @@ static void names_and_locations_are_checked(void **state)
     assert_int_equal(f->warnings.n, 1);
 }
 
-static void routes_are_muted_and_active(void **state)
+static void mute_and_active_intervals_mute_routes(void **state)
 {
     struct fixture *f = *state;
     struct named_intervals list = {0};
@@ -261,7 +261,7 @@ static void routes_are_muted_and_active(void **state)
     assert_int_equal(names.n, 3);
 }
 
-static void what_can_never_be_is_sent(void **state)
+static void impossible_intervals_are_detected(void **state)
 {
     static const struct {
         const char *yaml;
@@ -282,7 +282,7 @@ static void what_can_never_be_is_sent(void **state)
     }
 }
 
-static void texts_are_read_back(void **state)
+static void json_and_yaml_output_round_trips(void **state)
 {
     static const char json[] =
         "{\"times\":[{\"start_time\":\"09:00\",\"end_time\":\"24:00\"}],"
@@ -326,12 +326,12 @@ static void texts_are_read_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(an_instant_is_inside_or_not, setup, teardown),
-        cmocka_unit_test_setup_teardown(mistakes_have_alertmanagers_words, setup, teardown),
+        cmocka_unit_test_setup_teardown(interval_contains_the_expected_times, setup, teardown),
+        cmocka_unit_test_setup_teardown(error_messages_match_alertmanager, setup, teardown),
         cmocka_unit_test_setup_teardown(names_and_locations_are_checked, setup, teardown),
-        cmocka_unit_test_setup_teardown(routes_are_muted_and_active, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_can_never_be_is_sent, setup, teardown),
-        cmocka_unit_test_setup_teardown(texts_are_read_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(mute_and_active_intervals_mute_routes, setup, teardown),
+        cmocka_unit_test_setup_teardown(impossible_intervals_are_detected, setup, teardown),
+        cmocka_unit_test_setup_teardown(json_and_yaml_output_round_trips, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

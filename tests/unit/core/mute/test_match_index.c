@@ -61,7 +61,7 @@ static void check(const struct match_index *ix, const struct match_entry *e, con
     VEC_CLEAR(&hits);
 }
 
-static void it_finds_what_a_walk_finds(void **state)
+static void index_finds_the_same_entries_as_a_linear_scan(void **state)
 {
     static struct matchers lists[LISTS];
     static struct match_entry entries[LISTS];
@@ -98,7 +98,7 @@ static void it_finds_what_a_walk_finds(void **state)
     arena_free(a);
 }
 
-static void plain_lists_are_not_walked(void **state)
+static void lists_with_a_literal_value_are_indexed(void **state)
 {
     static const struct {
         const char *text;
@@ -127,8 +127,8 @@ static void plain_lists_are_not_walked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_finds_what_a_walk_finds),
-        cmocka_unit_test(plain_lists_are_not_walked),
+        cmocka_unit_test(index_finds_the_same_entries_as_a_linear_scan),
+        cmocka_unit_test(lists_with_a_literal_value_are_indexed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

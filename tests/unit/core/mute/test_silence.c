@@ -32,13 +32,14 @@ static int teardown(void **state)
     return 0;
 }
 
-static struct matcher m(enum matcher_op op, const char *name, const char *value)
+static struct matcher new_matcher(enum matcher_op op, const char *name, const char *value)
 {
     return (struct matcher){.op = op, .name = str_from(name), .value = str_from(value)};
 }
 
 /* Returns a silence with a single matcher. */
-static struct silence make(struct fixture *f, int64_t starts, int64_t ends, struct matcher first)
+static struct silence make_silence(struct fixture *f, int64_t starts, int64_t ends,
+                                   struct matcher first)
 {
     struct matchers *set = ARENA_NEW(f->a, struct matchers);
 
@@ -53,7 +54,7 @@ static struct silence make(struct fixture *f, int64_t starts, int64_t ends, stru
                             .comment = STR("why")};
 }
 
-static struct labels labels1(const char *name, const char *value)
+static struct labels single_label(const char *name, const char *value)
 {
     static struct label l;
 
@@ -70,7 +71,7 @@ static struct silence_change put(struct fixture *f, struct silence s, int64_t at
     return c;
 }
 
-static void state_goes_by_start_and_end(void **state)
+static void state_depends_on_start_and_end_times(void **state)
 {
     static const struct {
         int64_t wall_ms;
@@ -87,10 +88,10 @@ static void state_goes_by_start_and_end(void **state)
         assert_int_equal(silence_state(&s, NOW(cases[i].wall_ms)), cases[i].want);
 }
 
-static void mistakes_have_alertmanagers_words(void **state)
+static void error_messages_match_alertmanager(void **state)
 {
     struct fixture *f = *state;
-    struct silence ok = make(f, T0, T0 + 1000, m(MATCH_EQ, "a", "b")), s;
+    struct silence ok = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", "b")), s;
     struct matchers none = {0};
     struct silence_change c;
 
@@ -115,19 +116,19 @@ static void mistakes_have_alertmanagers_words(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         char want[200];
 
-        s = make(f, T0, T0 + 1000, m(cases[i].op, cases[i].name, cases[i].value));
+        s = make_silence(f, T0, T0 + 1000, new_matcher(cases[i].op, cases[i].name, cases[i].value));
         assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
         snprintf(want, sizeof(want), "invalid silence: %s", cases[i].want);
         assert_string_equal(f->err.text, want);
     }
-    s = make(f, T0, T0 + 1000, m(MATCH_RE, "a", "("));
+    s = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_RE, "a", "("));
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
     assert_non_null(strstr(f->err.text, "invalid silence: invalid label matcher 0 in set 0: "
                                         "invalid regular expression \"(\": "));
-    s = make(f, T0, WALL_ABSENT, m(MATCH_EQ, "a", "b"));
+    s = make_silence(f, T0, WALL_ABSENT, new_matcher(MATCH_EQ, "a", "b"));
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
     assert_string_equal(f->err.text, "invalid silence: invalid zero end timestamp");
-    s = make(f, T0, T0 - 1, m(MATCH_EQ, "a", "b"));
+    s = make_silence(f, T0, T0 - 1, new_matcher(MATCH_EQ, "a", "b"));
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
     assert_string_equal(f->err.text, "invalid silence: end time must not be before start time");
     s = ok;
@@ -136,13 +137,14 @@ static void mistakes_have_alertmanagers_words(void **state)
     assert_string_equal(f->err.text, "silence not found");
     assert_int_equal(silence_set_stats(f->set, NOW(T0)).by_state[SILENCE_ACTIVE], 0);
     /* A negative matcher is allowed as the only matcher. */
-    put(f, make(f, T0, T0 + 1000, m(MATCH_NE, "a", "b")), T0);
+    put(f, make_silence(f, T0, T0 + 1000, new_matcher(MATCH_NE, "a", "b")), T0);
 }
 
 static void creation_clamps_the_start(void **state)
 {
     struct fixture *f = *state;
-    struct silence_change c = put(f, make(f, 5, T0 + 1000, m(MATCH_EQ, "a", "b")), T0);
+    struct silence_change c =
+        put(f, make_silence(f, 5, T0 + 1000, new_matcher(MATCH_EQ, "a", "b")), T0);
 
     assert_true(c.created);
     assert_null(c.expired);
@@ -150,16 +152,16 @@ static void creation_clamps_the_start(void **state)
     assert_true(c.silence->starts_wall_ms == T0);
     assert_true(c.silence->updated_wall_us == T0 * 1000);
     assert_true(c.silence->expires_wall_ms == T0 + 1000 + MS_PER_H);
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0)));
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 999)));
-    assert_false(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 1000)));
-    assert_false(silence_set_mutes(f->set, labels1("a", "c"), NOW(T0)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 999)));
+    assert_false(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 1000)));
+    assert_false(silence_set_mutes(f->set, single_label("a", "c"), NOW(T0)));
 }
 
-static void an_active_one_is_extended_in_place(void **state)
+static void active_silence_is_extended_in_place(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, T0, T0 + 10000, m(MATCH_EQ, "a", "b"));
+    struct silence s = make_silence(f, T0, T0 + 10000, new_matcher(MATCH_EQ, "a", "b"));
     struct silence_change c = put(f, s, T0);
 
     s.id = arena_str(f->a, c.silence->id);
@@ -168,7 +170,7 @@ static void an_active_one_is_extended_in_place(void **state)
     assert_false(c.created);
     assert_str_eq(c.silence->id, s.id.p);
     assert_true(c.silence->updated_wall_us == T0 * 1000 + 1);
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 15000)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 15000)));
     s.starts_wall_ms = T0 + 999; /* A start time within the same second counts as unchanged. */
     assert_false(put(f, s, T0 + 1).created);
     s.starts_wall_ms = T0 + 1000;
@@ -179,18 +181,19 @@ static void an_active_one_is_extended_in_place(void **state)
     assert_str_eq(c.expired->id, s.id.p);
 }
 
-static void other_matchers_make_another_silence(void **state)
+static void changing_matchers_creates_a_new_silence(void **state)
 {
     struct fixture *f = *state;
-    struct silence_change c = put(f, make(f, T0, T0 + 10000, m(MATCH_EQ, "a", "b")), T0);
-    struct silence s = make(f, T0, T0 + 10000, m(MATCH_EQ, "a", "c"));
+    struct silence_change c =
+        put(f, make_silence(f, T0, T0 + 10000, new_matcher(MATCH_EQ, "a", "b")), T0);
+    struct silence s = make_silence(f, T0, T0 + 10000, new_matcher(MATCH_EQ, "a", "c"));
 
     s.id = arena_str(f->a, c.silence->id);
     c = put(f, s, T0 + 5);
     assert_true(c.created);
     assert_str_eq(c.expired->id, s.id.p);
-    assert_false(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 5)));
-    assert_true(silence_set_mutes(f->set, labels1("a", "c"), NOW(T0 + 5)));
+    assert_false(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 5)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "c"), NOW(T0 + 5)));
     /* Editing an expired silence creates a new one and leaves the expired silence unchanged. */
     s.ends_wall_ms = T0 + 20000;
     c = put(f, s, T0 + 6);
@@ -198,30 +201,30 @@ static void other_matchers_make_another_silence(void **state)
     assert_null(c.expired);
 }
 
-static void a_pending_one_moves_freely_ahead(void **state)
+static void pending_silence_can_move_to_any_future_start(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, T0 + 1000, T0 + 2000, m(MATCH_EQ, "a", "b"));
+    struct silence s = make_silence(f, T0 + 1000, T0 + 2000, new_matcher(MATCH_EQ, "a", "b"));
     struct silence_change c = put(f, s, T0);
 
     s.id = arena_str(f->a, c.silence->id);
     s.starts_wall_ms = T0 + 500;
     assert_false(put(f, s, T0).created);
-    assert_false(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 499)));
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 500)));
+    assert_false(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 499)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 500)));
     s.starts_wall_ms = T0 - 1;
     assert_true(put(f, s, T0).created);
 }
 
-static void refused_edits_leave_the_old_one(void **state)
+static void rejected_edit_leaves_the_silence_unchanged(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, T0, T0 + 10000, m(MATCH_EQ, "a", "b"));
+    struct silence s = make_silence(f, T0, T0 + 10000, new_matcher(MATCH_EQ, "a", "b"));
     struct silence_change c = put(f, s, T0);
     uint64_t digest = silence_set_digest(f->set);
 
     silence_set_options(f->set, (struct silence_options){.silences_max = 1});
-    s = make(f, T0, T0 + 10000, m(MATCH_EQ, "a", "c"));
+    s = make_silence(f, T0, T0 + 10000, new_matcher(MATCH_EQ, "a", "c"));
     s.id = arena_str(f->a, c.silence->id);
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -ENOSPC);
     assert_string_equal(f->err.text, "exceeded maximum number of silences: 1 (limit: 1)");
@@ -230,60 +233,61 @@ static void refused_edits_leave_the_old_one(void **state)
     assert_non_null(strstr(f->err.text, "silence exceeded maximum size: "));
     assert_non_null(strstr(f->err.text, " bytes (limit: 10 bytes)"));
     assert_true(silence_set_digest(f->set) == digest);
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0)));
 }
 
-static void expiring_ends_now(void **state)
+static void expiring_sets_the_end_to_the_current_time(void **state)
 {
     struct fixture *f = *state;
-    struct silence_change active = put(f, make(f, T0, T0 + 9000, m(MATCH_EQ, "a", "b")), T0);
+    struct silence_change active =
+        put(f, make_silence(f, T0, T0 + 9000, new_matcher(MATCH_EQ, "a", "b")), T0);
     struct str active_id = arena_str(f->a, active.silence->id);
     struct silence_change pending =
-        put(f, make(f, T0 + 5000, T0 + 9000, m(MATCH_EQ, "a", "c")), T0);
+        put(f, make_silence(f, T0 + 5000, T0 + 9000, new_matcher(MATCH_EQ, "a", "c")), T0);
     const struct silence *s;
 
     assert_int_equal(silence_set_expire(f->set, STR("x"), NOW(T0), &s), -ENOENT);
     assert_int_equal(silence_set_expire(f->set, active_id, NOW(T0 + 3), &s), 0);
     assert_true(s->starts_wall_ms == T0 && s->ends_wall_ms == T0 + 3);
-    assert_false(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 3)));
+    assert_false(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 3)));
     assert_int_equal(silence_set_expire(f->set, active_id, NOW(T0 + 4), &s), 0);
     assert_null(s);
     assert_int_equal(silence_set_expire(f->set, pending.silence->id, NOW(T0 + 4), &s), 0);
     assert_true(s->starts_wall_ms == T0 + 4 && s->ends_wall_ms == T0 + 4);
 }
 
-static void count_gone(const struct silence *s, void *arg)
+static void count_removed(const struct silence *s, void *arg)
 {
     (void)s;
     ++*(int *)arg;
 }
 
-static void time_starts_ends_and_forgets(void **state)
+static void ticks_activate_expire_and_remove_silences(void **state)
 {
     struct fixture *f = *state;
-    int gone = 0;
+    int removed = 0;
 
-    put(f, make(f, T0 + 10, T0 + 20, m(MATCH_EQ, "a", "b")), T0);
-    silence_set_tick(f->set, NOW(T0), count_gone, &gone);
+    put(f, make_silence(f, T0 + 10, T0 + 20, new_matcher(MATCH_EQ, "a", "b")), T0);
+    silence_set_tick(f->set, NOW(T0), count_removed, &removed);
     assert_true(silence_set_next_wall_ms(f->set) == T0 + 10);
-    silence_set_tick(f->set, NOW(T0 + 9), count_gone, &gone);
-    silence_set_tick(f->set, NOW(T0 + 10), count_gone, &gone);
+    silence_set_tick(f->set, NOW(T0 + 9), count_removed, &removed);
+    silence_set_tick(f->set, NOW(T0 + 10), count_removed, &removed);
     assert_true(silence_set_next_wall_ms(f->set) == T0 + 20);
-    silence_set_tick(f->set, NOW(T0 + 20), count_gone, &gone);
+    silence_set_tick(f->set, NOW(T0 + 20), count_removed, &removed);
     assert_true(silence_set_next_wall_ms(f->set) == T0 + 20 + MS_PER_H);
-    silence_set_tick(f->set, NOW(T0 + 15), count_gone, &gone); /* The clock jumps backward. */
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 15)));
-    silence_set_tick(f->set, NOW(T0 + 19 + MS_PER_H), count_gone, &gone);
-    assert_int_equal(gone, 0);
-    silence_set_tick(f->set, NOW(T0 + 20 + MS_PER_H), count_gone, &gone);
-    assert_int_equal(gone, 1);
+    silence_set_tick(f->set, NOW(T0 + 15), count_removed, &removed); /* The clock jumps backward. */
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 15)));
+    silence_set_tick(f->set, NOW(T0 + 19 + MS_PER_H), count_removed, &removed);
+    assert_int_equal(removed, 0);
+    silence_set_tick(f->set, NOW(T0 + 20 + MS_PER_H), count_removed, &removed);
+    assert_int_equal(removed, 1);
     assert_true(silence_set_next_wall_ms(f->set) == TIME_NEVER);
 }
 
 static void the_later_version_wins(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, T0, T0 + 1000, m(MATCH_EQ, "a", "b")), t;
+    struct silence s = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", "b")), t;
     struct silence_change c;
 
     s.id = STR("peer-1");
@@ -296,7 +300,7 @@ static void the_later_version_wins(void **state)
     /* The peer's clock is an hour ahead. */
     t.updated_wall_us = s.updated_wall_us + 3600 * INT64_C(1000000);
     assert_int_equal(silence_set_merge(f->set, &t, NOW(T0), &f->err), SILENCE_MERGED);
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0 + 3000)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0 + 3000)));
     /* A local edit gets a later timestamp than the version received from the peer. */
     s.ends_wall_ms = T0 + 9000;
     c = put(f, s, T0 + 1);
@@ -307,11 +311,11 @@ static void the_later_version_wins(void **state)
     assert_int_equal(silence_set_merge(f->set, &t, NOW(T0), &f->err), SILENCE_GONE);
 }
 
-static void versions_of_one_instant_agree_everywhere(void **state)
+static void versions_with_equal_timestamps_converge(void **state)
 {
     struct fixture *f = *state;
     struct silence_set *other = silence_set_new((struct silence_options){0});
-    struct silence s = make(f, T0, T0 + 1000, m(MATCH_EQ, "a", "b")), t;
+    struct silence s = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", "b")), t;
 
     s.id = STR("one");
     t = s;
@@ -324,13 +328,13 @@ static void versions_of_one_instant_agree_everywhere(void **state)
     silence_set_free(other);
 }
 
-static void a_bad_one_from_a_peer_unsilences_nobody(void **state)
+static void invalid_silence_from_a_peer_does_not_affect_others(void **state)
 {
     struct fixture *f = *state;
-    struct silence bad = make(f, T0, T0 + 1000, m(MATCH_RE, "a", "\\Qfoo"));
-    struct silence all = make(f, T0, T0 + 1000, m(MATCH_EQ, "a", ""));
+    struct silence bad = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_RE, "a", "\\Qfoo"));
+    struct silence all = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", ""));
 
-    put(f, make(f, T0, T0 + 1000, m(MATCH_EQ, "a", "b")), T0);
+    put(f, make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", "b")), T0);
     bad.id = STR("bad");
     all.id = STR("all");
     assert_int_equal(silence_set_merge(f->set, &all, NOW(T0), &f->err), SILENCE_INVALID);
@@ -340,24 +344,24 @@ static void a_bad_one_from_a_peer_unsilences_nobody(void **state)
     assert_int_equal(silence_set_merge(f->set, &bad, NOW(T0), &f->err), SILENCE_INVALID);
     assert_int_equal(silence_set_stats(f->set, NOW(T0)).merge_invalid, 3);
     assert_null(silence_set_find(f->set, STR("bad")));
-    assert_true(silence_set_mutes(f->set, labels1("a", "b"), NOW(T0)));
-    assert_false(silence_set_mutes(f->set, labels1("c", "d"), NOW(T0)));
+    assert_true(silence_set_mutes(f->set, single_label("a", "b"), NOW(T0)));
+    assert_false(silence_set_mutes(f->set, single_label("c", "d"), NOW(T0)));
 }
 
-static void any_of_several_sets_matches_once(void **state)
+static void silence_with_several_matcher_sets_matches_once(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, T0, T0 + 1000, m(MATCH_EQ, "a", "b"));
+    struct silence s = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_EQ, "a", "b"));
     struct matchers sets[2] = {s.sets[0], {0}};
     const struct silence *const *hits;
 
-    matchers_add(&sets[1], m(MATCH_RE, "a", "b|c"), f->a);
+    matchers_add(&sets[1], new_matcher(MATCH_RE, "a", "b|c"), f->a);
     s.sets = sets;
     s.sets_n = 2;
     put(f, s, T0);
-    assert_int_equal(silence_set_match(f->set, labels1("a", "b"), NOW(T0), f->a, &hits), 1);
-    assert_int_equal(silence_set_match(f->set, labels1("a", "c"), NOW(T0), f->a, &hits), 1);
-    assert_int_equal(silence_set_match(f->set, labels1("a", "d"), NOW(T0), f->a, &hits), 0);
+    assert_int_equal(silence_set_match(f->set, single_label("a", "b"), NOW(T0), f->a, &hits), 1);
+    assert_int_equal(silence_set_match(f->set, single_label("a", "c"), NOW(T0), f->a, &hits), 1);
+    assert_int_equal(silence_set_match(f->set, single_label("a", "d"), NOW(T0), f->a, &hits), 0);
 }
 
 static void lists_are_sorted_and_filtered(void **state)
@@ -376,8 +380,8 @@ static void lists_are_sorted_and_filtered(void **state)
     size_t n;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct silence s = make(f, T0 + cases[i].starts, T0 + cases[i].ends,
-                                m(MATCH_EQ, "a", i % 2 == 0 ? "even" : "odd"));
+        struct silence s = make_silence(f, T0 + cases[i].starts, T0 + cases[i].ends,
+                                        new_matcher(MATCH_EQ, "a", i % 2 == 0 ? "even" : "odd"));
 
         s.comment = str_from(cases[i].comment);
         put(f, s, T0);
@@ -388,7 +392,7 @@ static void lists_are_sorted_and_filtered(void **state)
         buf_add_fmt(&got, STR_FMT " ", STR_ARG(v[i]->comment));
     assert_str_eq(buf_str(&got), "a2000 a2000b a3000 p500 p1000 e20 e10 ");
     buf_clear(&got);
-    matchers_add(&filter, m(MATCH_EQ, "a", "odd"), f->a);
+    matchers_add(&filter, new_matcher(MATCH_EQ, "a", "odd"), f->a);
     q.filter = &filter;
     assert_int_equal(silence_set_query(f->set, &q, NOW(T0 + 100), f->a, &v), 3);
     q.states = BIT(SILENCE_PENDING);
@@ -399,10 +403,10 @@ static void lists_are_sorted_and_filtered(void **state)
 }
 
 /* The expected sizes were calculated by hand from the protobuf definition of the record. */
-static void size_is_that_of_the_record(void **state)
+static void size_equals_the_encoded_record_size(void **state)
 {
     struct fixture *f = *state;
-    struct silence s = make(f, 1000, 2000, m(MATCH_EQ, "a", "b"));
+    struct silence s = make_silence(f, 1000, 2000, new_matcher(MATCH_EQ, "a", "b"));
 
     s.updated_wall_us = 3000000;
     s.expires_wall_ms = 4000;
@@ -419,21 +423,25 @@ static void size_is_that_of_the_record(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(state_goes_by_start_and_end),
-        cmocka_unit_test_setup_teardown(mistakes_have_alertmanagers_words, setup, teardown),
+        cmocka_unit_test(state_depends_on_start_and_end_times),
+        cmocka_unit_test_setup_teardown(error_messages_match_alertmanager, setup, teardown),
         cmocka_unit_test_setup_teardown(creation_clamps_the_start, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_active_one_is_extended_in_place, setup, teardown),
-        cmocka_unit_test_setup_teardown(other_matchers_make_another_silence, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_pending_one_moves_freely_ahead, setup, teardown),
-        cmocka_unit_test_setup_teardown(refused_edits_leave_the_old_one, setup, teardown),
-        cmocka_unit_test_setup_teardown(expiring_ends_now, setup, teardown),
-        cmocka_unit_test_setup_teardown(time_starts_ends_and_forgets, setup, teardown),
+        cmocka_unit_test_setup_teardown(active_silence_is_extended_in_place, setup, teardown),
+        cmocka_unit_test_setup_teardown(changing_matchers_creates_a_new_silence, setup, teardown),
+        cmocka_unit_test_setup_teardown(pending_silence_can_move_to_any_future_start, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(rejected_edit_leaves_the_silence_unchanged, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(expiring_sets_the_end_to_the_current_time, setup, teardown),
+        cmocka_unit_test_setup_teardown(ticks_activate_expire_and_remove_silences, setup, teardown),
         cmocka_unit_test_setup_teardown(the_later_version_wins, setup, teardown),
-        cmocka_unit_test_setup_teardown(versions_of_one_instant_agree_everywhere, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_bad_one_from_a_peer_unsilences_nobody, setup, teardown),
-        cmocka_unit_test_setup_teardown(any_of_several_sets_matches_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(versions_with_equal_timestamps_converge, setup, teardown),
+        cmocka_unit_test_setup_teardown(invalid_silence_from_a_peer_does_not_affect_others, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(silence_with_several_matcher_sets_matches_once, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(lists_are_sorted_and_filtered, setup, teardown),
-        cmocka_unit_test_setup_teardown(size_is_that_of_the_record, setup, teardown),
+        cmocka_unit_test_setup_teardown(size_equals_the_encoded_record_size, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 #define T0 INT64_C(1800000000000)
 
-static void a_silence_comes_back_whole(void **state)
+static void silence_round_trips_through_a_row(void **state)
 {
     static struct label annotations[] = {{STR_INIT("empty"), STR_INIT("")},
                                          {STR_INIT("x"), STR_INIT("\"y\"")}};
@@ -48,7 +48,7 @@ static void a_silence_comes_back_whole(void **state)
     arena_free(a);
 }
 
-static void damaged_rows_are_refused(void **state)
+static void corrupt_rows_are_rejected(void **state)
 {
     static const char *const cases[] = {
         "",
@@ -82,8 +82,8 @@ static void damaged_rows_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silence_comes_back_whole),
-        cmocka_unit_test(damaged_rows_are_refused),
+        cmocka_unit_test(silence_round_trips_through_a_row),
+        cmocka_unit_test(corrupt_rows_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

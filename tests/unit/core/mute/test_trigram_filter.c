@@ -16,7 +16,7 @@ static bool passes(struct str pattern, struct str text)
     return may;
 }
 
-static void what_cannot_match_is_told_apart(void **state)
+static void filter_rejects_strings_that_cannot_match(void **state)
 {
     static const struct {
         /* other is a string that the filter must reject. It is NULL if the pattern yields no
@@ -52,14 +52,15 @@ static void what_cannot_match_is_told_apart(void **state)
     }
 }
 
-static void add_some(struct buf *b, struct rand *r, const char *const *v, size_t n, uint64_t most)
+static void fill_with_random_parts(struct buf *b, struct rand *r, const char *const *v, size_t n,
+                                   uint64_t max_parts)
 {
     buf_reset(b);
-    for (uint64_t k = 1 + rand_below(r, most); k > 0; k--)
+    for (uint64_t k = 1 + rand_below(r, max_parts); k > 0; k--)
         buf_add_str(b, str_from(v[rand_below(r, n)]));
 }
 
-static void nothing_that_matches_is_passed_over(void **state)
+static void filter_never_rejects_a_matching_string(void **state)
 {
     static const char *const parts[] = {
         "abc", "kkk", "ab", ".*", ".*",    "(",    ")",   "(?:",       "|",    "?", "*",
@@ -67,7 +68,7 @@ static void nothing_that_matches_is_passed_over(void **state)
     static const char *const words[] = {"abc", "ABC", "kkk", "k\u212aK", "ab",
                                         "c",   "{",   "}",   "2",        "("};
     struct buf pattern CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
-    size_t matched = 0, spared = 0;
+    size_t matched = 0, filtered_out = 0;
     struct rand r;
 
     (void)state;
@@ -75,7 +76,7 @@ static void nothing_that_matches_is_passed_over(void **state)
     for (int round = 0; round < 10000; round++) {
         struct regex *re;
 
-        add_some(&pattern, &r, parts, ARRAY_SIZE(parts), 8);
+        fill_with_random_parts(&pattern, &r, parts, ARRAY_SIZE(parts), 8);
         /* The filter must terminate even if the pattern is invalid. */
         (void)passes(buf_str(&pattern), STR_EMPTY);
         if (regex_new(buf_str(&pattern), &re, NULL) < 0)
@@ -83,24 +84,24 @@ static void nothing_that_matches_is_passed_over(void **state)
         for (int i = 0; i < 30; i++) {
             bool matches, may;
 
-            add_some(&text, &r, words, ARRAY_SIZE(words), 3);
+            fill_with_random_parts(&text, &r, words, ARRAY_SIZE(words), 3);
             matches = regex_match(re, buf_str(&text));
             may = passes(buf_str(&pattern), buf_str(&text));
             if (matches && !may)
                 fail_msg("%s matches %s", pattern.p, text.p);
             matched += matches;
-            spared += !may;
+            filtered_out += !may;
         }
         regex_free(re);
     }
-    assert_true(matched > 1000 && spared > 1000);
+    assert_true(matched > 1000 && filtered_out > 1000);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_cannot_match_is_told_apart),
-        cmocka_unit_test(nothing_that_matches_is_passed_over),
+        cmocka_unit_test(filter_rejects_strings_that_cannot_match),
+        cmocka_unit_test(filter_never_rejects_a_matching_string),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#define ROOM 3 /* Maximum number of alerts that the mock service accepts. */
+#define SERVICE_ALERTS_MAX 3 /* Maximum number of alerts that the mock service accepts. */
 
 struct fixture {
     struct engine engine;
@@ -23,22 +23,22 @@ struct fixture {
 };
 
 /* The number of alerts in the last request, and the number of calls to build(). */
-static size_t told_n, built_n;
+static size_t sent_n, built_n;
 static int64_t step_ms;    /* SMTP reply timeout of the last email. */
 static int64_t timeout_ms; /* Response timeout of the last request. */
 
 static int build(struct integration_call *c, struct engine_send *ret, struct err *err)
 {
     built_n++;
-    if (c->notice->alerts_n > ROOM)
+    if (c->notice->alerts_n > SERVICE_ALERTS_MAX)
         return err_set(err, -E2BIG, "too large");
-    told_n = c->notice->alerts_n;
+    sent_n = c->notice->alerts_n;
     *ret = (struct engine_send){.url = STR("http://r/"), .body = STR("{}")};
     return 0;
 }
 
-static struct judgement judge(struct integration_call *c, const struct engine_delivery *d,
-                              struct engine_send *next)
+static struct judgement classify_response(struct integration_call *c,
+                                          const struct engine_delivery *d, struct engine_send *next)
 {
     (void)c, (void)next;
     return (struct judgement){.verdict = d->status == 200   ? VERDICT_SENT
@@ -53,12 +53,15 @@ static bool is_final_unanswered(const struct integration_call *c)
     return true;
 }
 
-static const struct integration service = {
-    .name = "test", .build = build, .judge = judge, .is_final_unanswered = is_final_unanswered};
+static const struct integration service = {.name = "test",
+                                           .build = build,
+                                           .judge = classify_response,
+                                           .is_final_unanswered = is_final_unanswered};
 static const struct receiver_integration entry = {.integration = &service};
 
-static const struct integration patient_service = {.name = "test", .build = build, .judge = judge};
-static const struct receiver_integration patient_entry = {.integration = &patient_service};
+static const struct integration retrying_service = {
+    .name = "test", .build = build, .judge = classify_response};
+static const struct receiver_integration retrying_entry = {.integration = &retrying_service};
 
 static int build_mail(struct integration_call *c, struct engine_send *ret, struct err *err)
 {
@@ -70,7 +73,7 @@ static int build_mail(struct integration_call *c, struct engine_send *ret, struc
 }
 
 static const struct integration mail_service = {
-    .name = "mail", .build = build_mail, .judge = judge};
+    .name = "mail", .build = build_mail, .judge = classify_response};
 static const struct receiver_integration mail_entry = {.integration = &mail_service};
 
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
@@ -97,12 +100,12 @@ static void begin(struct fixture *f, struct out *out)
     f->state = attempt_begin(&f->all, &f->a, f->now, out);
 }
 
-static void answered(struct fixture *f, struct out *out)
+static void deliver_response(struct fixture *f, struct out *out)
 {
-    struct attempt *whose;
+    struct attempt *attempt;
 
-    f->state = attempts_delivered(&f->all, &f->answer, &whose, f->now, out);
-    assert_ptr_equal(whose, &f->a);
+    f->state = attempts_delivered(&f->all, &f->answer, &attempt, f->now, out);
+    assert_ptr_equal(attempt, &f->a);
 }
 
 /* Sends one request, delivers the given response and returns the attempt's new state. */
@@ -115,7 +118,7 @@ static enum attempt_state try_once(struct fixture *f, enum send_outcome outcome,
     timeout_ms = f->o.sends[0].timeout_ms;
     f->answer = (struct engine_delivery){
         .send_id = f->o.sends[0].id, .outcome = outcome, .status = status, .retry_after_ms = -1};
-    do_step(f, answered);
+    do_step(f, deliver_response);
     return f->state;
 }
 
@@ -161,26 +164,26 @@ static int teardown(void **state)
     return 0;
 }
 
-static void what_was_too_large_stays_small(void **state)
+static void oversized_message_stays_reduced_on_retry(void **state)
 {
     struct fixture *f = *state;
 
     f->notice.alerts_n = 10;
     assert_int_equal(try_once(f, SEND_ANSWERED, 503), ATTEMPT_FAILED);
-    assert_in_range(told_n, 1, ROOM);
+    assert_in_range(sent_n, 1, SERVICE_ALERTS_MAX);
     built_n = 0;
     f->notice.alerts_n = 9; /* A page's alerts can change between tries. */
     assert_int_equal(try_once(f, SEND_ANSWERED, 503), ATTEMPT_FAILED);
-    assert_in_range(told_n, 1, ROOM);
+    assert_in_range(sent_n, 1, SERVICE_ALERTS_MAX);
     assert_int_equal(built_n, 1);
-    assert_int_equal(f->call.left_out, 9 - told_n);
+    assert_int_equal(f->call.left_out, 9 - sent_n);
     f->notice.alerts_n = 1;
     assert_int_equal(try_once(f, SEND_ANSWERED, 200), ATTEMPT_ACCEPTED);
-    assert_int_equal(told_n, 1);
+    assert_int_equal(sent_n, 1);
     assert_int_equal(f->call.left_out, 0);
 }
 
-static void the_deadline_bounds_the_time_to_answer(void **state)
+static void deadline_limits_the_response_timeout(void **state)
 {
     struct fixture *f = *state;
 
@@ -196,13 +199,13 @@ static void the_deadline_bounds_the_time_to_answer(void **state)
 /* A request without a response is retried, because another server behind the same address may
  * respond. The timeout doubles each time, so a receiver that is merely slow does not get a
  * duplicate every minute. */
-static void a_silent_receiver_is_asked_again(void **state)
+static void unanswered_request_is_retried_with_a_longer_timeout(void **state)
 {
     static const int64_t expected_s[] = {60, 120, 240, 480};
     struct fixture *f = *state;
 
     f->a.answer_ms = TIME_NEVER;
-    f->a.to = &patient_entry;
+    f->a.to = &retrying_entry;
     for (size_t i = 0; i < ARRAY_SIZE(expected_s); i++) {
         assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_FAILED);
         assert_int_equal(timeout_ms, expected_s[i] * MS_PER_S);
@@ -214,7 +217,7 @@ static void a_silent_receiver_is_asked_again(void **state)
 }
 
 /* A mail server may need a minute or more for each reply, for example if its DNS server is down. */
-static void a_slow_mail_server_is_given_time(void **state)
+static void smtp_timeout_grows_with_each_retry(void **state)
 {
     static const int64_t expected_s[] = {30, 60, 120, 240, 300, 300};
     struct fixture *f = *state;
@@ -226,7 +229,7 @@ static void a_slow_mail_server_is_given_time(void **state)
     }
 }
 
-static void without_an_answer_only_some_give_up(void **state)
+static void must_arrive_forces_a_retry_without_a_response(void **state)
 {
     struct fixture *f = *state;
 
@@ -240,7 +243,7 @@ static void without_an_answer_only_some_give_up(void **state)
 
 /* Error logging is rate limited per integration, even if the errors differ and belong to different
  * messages. */
-static void the_log_names_a_storm_and_not_each_failure(void **state)
+static void failure_logging_is_rate_limited(void **state)
 {
     struct fixture *f = *state;
     size_t lines = 0;
@@ -260,13 +263,14 @@ static void the_log_names_a_storm_and_not_each_failure(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_was_too_large_stays_small, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_deadline_bounds_the_time_to_answer, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_silent_receiver_is_asked_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_slow_mail_server_is_given_time, setup, teardown),
-        cmocka_unit_test_setup_teardown(without_an_answer_only_some_give_up, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_log_names_a_storm_and_not_each_failure, setup,
+        cmocka_unit_test_setup_teardown(oversized_message_stays_reduced_on_retry, setup, teardown),
+        cmocka_unit_test_setup_teardown(deadline_limits_the_response_timeout, setup, teardown),
+        cmocka_unit_test_setup_teardown(unanswered_request_is_retried_with_a_longer_timeout, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(smtp_timeout_grows_with_each_retry, setup, teardown),
+        cmocka_unit_test_setup_teardown(must_arrive_forces_a_retry_without_a_response, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(failure_logging_is_rate_limited, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -41,7 +41,7 @@ static void do_step(struct fixture *f, void (*act)(struct fixture *f, struct out
     f->o = engine_step(&f->engine, &in, f->arena);
 }
 
-static void tell(struct fixture *f, struct out *out)
+static void record_sent(struct fixture *f, struct out *out)
 {
     mail_again_sent(f->mails, STR("group"), STR("team/email[0]"), &f->j, &f->rest, at(f), out);
 }
@@ -92,7 +92,7 @@ static const struct engine_send *next_mail(struct fixture *f)
     return &f->o.sends[0];
 }
 
-static void answer(struct fixture *f, int status, const char *body)
+static void respond(struct fixture *f, int status, const char *body)
 {
     f->answer = (struct engine_delivery){.send_id = f->o.sends[0].id,
                                          .outcome = status > 0 ? SEND_ANSWERED : SEND_NOT_SENT,
@@ -102,54 +102,54 @@ static void answer(struct fixture *f, int status, const char *body)
     do_step(f, deliver);
 }
 
-static void who_was_put_off_gets_it_alone(void **state)
+static void only_deferred_recipients_are_retried(void **state)
 {
     struct fixture *f = *state;
     const struct engine_send *s;
 
-    do_step(f, tell);
+    do_step(f, record_sent);
     s = next_mail(f);
     assert_str_eq(s->body, "hello");
     assert_str_eq(s->queue, "team/email[0]");
     assert_int_equal(s->mail->to_n, 2);
     /* Retries use the longest SMTP reply timeout. */
     assert_int_equal(s->mail->step_ms, 5 * MS_PER_MIN);
-    answer(f, 250, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"later\"}]}");
+    respond(f, 250, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"later\"}]}");
     s = next_mail(f);
     assert_int_equal(s->mail->to_n, 1);
     assert_str_eq(s->mail->to[0], "b@y");
-    answer(f, 0, ""); /* The connection fails. */
+    respond(f, 0, ""); /* The connection fails. */
     assert_int_equal(next_mail(f)->mail->to_n, 1);
-    answer(f, 250, "taken");
+    respond(f, 250, "taken");
     assert_int_equal(f->o.wake_mono_ms, TIME_NEVER);
     assert_int_equal(f->o.logs_n, 0);
 }
 
-static void a_refusal_for_good_is_said(void **state)
+static void permanent_rejection_is_logged(void **state)
 {
     struct fixture *f = *state;
 
     f->j.partly = STR("a@x: 550 nobody");
-    do_step(f, tell);
+    do_step(f, record_sent);
     assert_int_equal(f->o.logs_n, 2);
     assert_string_equal(f->o.logs[0].msg, "some recipients were refused");
     (void)next_mail(f);
-    answer(f, 550,
-           "{\"refused\":[{\"to\":0,\"code\":550,\"text\":\"\"},{\"to\":1,\"code\":550,\"text\":"
-           "\"\"}]}");
+    respond(f, 550,
+            "{\"refused\":[{\"to\":0,\"code\":550,\"text\":\"\"},{\"to\":1,\"code\":550,\"text\":"
+            "\"\"}]}");
     assert_int_equal(f->o.logs_n, 1);
     assert_int_equal(f->o.wake_mono_ms, TIME_NEVER);
 }
 
-static void it_ends_after_an_hour(void **state)
+static void retries_stop_after_an_hour(void **state)
 {
     struct fixture *f = *state;
     int n = 0;
 
-    do_step(f, tell);
+    do_step(f, record_sent);
     for (; f->o.wake_mono_ms != TIME_NEVER; n++) {
         (void)next_mail(f);
-        answer(f, 450, "not yet");
+        respond(f, 450, "not yet");
     }
     assert_int_equal(n, 7);
     assert_in_range(f->now_ms, 30 * MS_PER_MIN, 61 * MS_PER_MIN);
@@ -158,26 +158,26 @@ static void it_ends_after_an_hour(void **state)
 
 /* A newer message cancels the retry, because a firing notification that arrives after the resolved
  * notification would mislead the recipient. */
-static void what_is_sent_later_takes_its_place(void **state)
+static void newer_message_cancels_the_retry(void **state)
 {
     struct fixture *f = *state;
 
-    do_step(f, tell);
+    do_step(f, record_sent);
     (void)next_mail(f);
     f->rest.mail = NULL;
-    do_step(f, tell);
+    do_step(f, record_sent);
     assert_int_equal(f->o.sends_n, 1);
     assert_true(f->o.sends[0].cancel);
     assert_int_equal(f->o.wake_mono_ms, TIME_NEVER);
 }
 
-static void send_and_forget(struct fixture *f, struct out *out)
+static void send_and_cancel(struct fixture *f, struct out *out)
 {
     tick(f, out);
     mail_again_drop(f->mails, STR("group"), out);
 }
 
-static void a_mail_that_leaves_outlives_its_sender(void **state)
+static void sent_email_stays_valid_after_the_retry_is_canceled(void **state)
 {
     static const struct tls_config tls = {.server_name = STR_INIT("mail.example")};
     struct fixture *f = *state;
@@ -185,9 +185,9 @@ static void a_mail_that_leaves_outlives_its_sender(void **state)
 
     mail.tls = &tls;
     f->rest.mail = &mail;
-    do_step(f, tell);
+    do_step(f, record_sent);
     f->now_ms = f->o.wake_mono_ms;
-    do_step(f, send_and_forget);
+    do_step(f, send_and_cancel);
     assert_int_equal(f->o.sends_n, 2); /* The email and its cancellation. */
     assert_str_eq(f->o.sends[0].mail->tls->server_name, "mail.example");
 }
@@ -196,11 +196,11 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(who_was_put_off_gets_it_alone),
-        TEST(a_refusal_for_good_is_said),
-        TEST(it_ends_after_an_hour),
-        TEST(what_is_sent_later_takes_its_place),
-        TEST(a_mail_that_leaves_outlives_its_sender),
+        TEST(only_deferred_recipients_are_retried),
+        TEST(permanent_rejection_is_logged),
+        TEST(retries_stop_after_an_hour),
+        TEST(newer_message_cancels_the_retry),
+        TEST(sent_email_stays_valid_after_the_retry_is_canceled),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ struct world {
 };
 
 /* Returns a cluster of n live tocsin peers, in which the peer at index `self` is the local node. */
-static struct world world(size_t n, size_t self)
+static struct world new_world(size_t n, size_t self)
 {
     struct world w = {.turns = turns_new(T), .n = n, .now = {.mono_ms = 1000000}};
 
@@ -26,16 +26,16 @@ static struct world world(size_t n, size_t self)
     return w;
 }
 
-static bool tell_peers(struct world *w)
+static bool update_peers(struct world *w)
 {
     return turns_peers(w->turns, w->m, w->n, w->now);
 }
 
-static bool enter(struct world *w, size_t i, int state)
+static bool set_peer_state(struct world *w, size_t i, int state)
 {
     w->m[i].state = state;
     w->m[i].since_mono_ms = w->now.mono_ms;
-    return tell_peers(w);
+    return update_peers(w);
 }
 
 /* Returns a group for which the peers rank in the given order, such as "bac". */
@@ -52,9 +52,9 @@ static uint64_t group_of(size_t n, const char *order)
     }
 }
 
-static struct turn turn_after(struct world *w, uint64_t group, int64_t due, int64_t said)
+static struct turn turn_after(struct world *w, uint64_t group, int64_t due, int64_t announced)
 {
-    struct turn_asked asked = {.group = group, .due_mono_ms = due, .said_mono_ms = said};
+    struct turn_asked asked = {.group = group, .due_mono_ms = due, .said_mono_ms = announced};
 
     return turns_of(w->turns, &asked, w->now);
 }
@@ -70,15 +70,15 @@ static void assert_turn_at(struct world *w, uint64_t group, int64_t due, int64_t
 }
 #define assert_turn(w, group, due, at, cause) assert_turn_at(w, group, due, at, cause, __LINE__)
 
-static void each_group_has_an_order(void **state)
+static void each_group_has_its_own_peer_order(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     int64_t due = w.now.mono_ms;
     size_t first = 0;
 
     (void)state;
-    assert_true(tell_peers(&w));
-    assert_false(tell_peers(&w));
+    assert_true(update_peers(&w));
+    assert_false(update_peers(&w));
     assert_turn(&w, group_of(3, "abc"), due, due, TURN_OURS);
     assert_turn(&w, group_of(3, "bac"), due, due + T, TURN_SILENT);
     assert_turn(&w, group_of(3, "cba"), due, due + 2 * T, TURN_SILENT);
@@ -90,13 +90,13 @@ static void each_group_has_an_order(void **state)
     turns_free(w.turns);
 }
 
-static void the_lone_one_waits_for_nobody(void **state)
+static void single_node_never_waits(void **state)
 {
-    struct world w = world(1, 0);
+    struct world w = new_world(1, 0);
 
     (void)state;
     assert_turn(&w, 1, w.now.mono_ms, w.now.mono_ms, TURN_OURS);
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, 1, w.now.mono_ms, w.now.mono_ms, TURN_OURS);
     assert_false(turns_announced(w.turns));
     turns_free(w.turns);
@@ -104,17 +104,17 @@ static void the_lone_one_waits_for_nobody(void **state)
 
 /* Peers a and c are Alertmanagers and wait for zero and two peer timeouts. The tocsin peers b and d
  * share the second and fourth positions, and the owner of a group always uses the earlier one. */
-static void ours_share_their_places_among_alertmanagers(void **state)
+static void tocsin_peers_share_their_positions_among_alertmanagers(void **state)
 {
     (void)state;
     for (size_t self = 1; self < 4; self += 2) {
-        struct world w = world(4, self);
+        struct world w = new_world(4, self);
         uint64_t first = group_of(2, self == 1 ? "bd" : "db");
         uint64_t second = group_of(2, self == 1 ? "db" : "bd");
         int64_t due = w.now.mono_ms;
 
         w.m[0].ours = w.m[2].ours = false;
-        (void)tell_peers(&w);
+        (void)update_peers(&w);
         assert_true(turns_announced(w.turns));
         assert_turn(&w, first, due, due + T, TURN_SILENT);
         assert_turn(&w, second, due, due + 3 * T, TURN_SILENT);
@@ -125,66 +125,66 @@ static void ours_share_their_places_among_alertmanagers(void **state)
     }
 }
 
-static void alertmanagers_behind_the_first_of_ours_delay_no_owner(void **state)
+static void later_alertmanagers_do_not_delay_the_owner(void **state)
 {
-    struct world w = world(4, 3);
+    struct world w = new_world(4, 3);
     uint64_t owned = group_of(2, "da"), other = group_of(2, "ad");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_false(turns_shared(w.turns));
     w.m[1].ours = w.m[2].ours = false;
     w.m[1].state = w.m[2].state = TURN_PEER_LEFT;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, other, due, due + T, TURN_SILENT);
-    for (unsigned there = 1; there < 3; there++) {
-        (void)enter(&w, there, TURN_PEER_ALIVE);
+    for (unsigned peer = 1; peer < 3; peer++) {
+        (void)set_peer_state(&w, peer, TURN_PEER_ALIVE);
         assert_true(turns_shared(w.turns));
         assert_turn(&w, owned, due, due, TURN_OURS);
         /* The Alertmanagers go before the second tocsin peer. */
-        assert_turn(&w, other, due, due + (1 + there) * T, TURN_SILENT);
+        assert_turn(&w, other, due, due + (1 + peer) * T, TURN_SILENT);
     }
-    for (unsigned there = 2; there > 0; there--) {
-        (void)enter(&w, there, TURN_PEER_DEAD);
+    for (unsigned peer = 2; peer > 0; peer--) {
+        (void)set_peer_state(&w, peer, TURN_PEER_DEAD);
         assert_turn(&w, owned, due, due, TURN_OURS);
         /* The remaining Alertmanager is already waiting for the dead one, so a flush that was
          * already due keeps its position. */
-        assert_turn(&w, other, due, due + (there == 2 ? 3 : 1) * T, TURN_DEAD);
-        assert_turn(&w, other, due + 1, due + 1 + there * T, TURN_DEAD);
+        assert_turn(&w, other, due, due + (peer == 2 ? 3 : 1) * T, TURN_DEAD);
+        assert_turn(&w, other, due + 1, due + 1 + peer * T, TURN_DEAD);
     }
     turns_free(w.turns);
 }
 
 /* An Alertmanager has a new name after a restart, so it is recognized by its address. */
-static void an_alertmanager_that_starts_again_is_counted_once(void **state)
+static void restarted_alertmanager_is_counted_once(void **state)
 {
-    struct world w = world(4, 3);
+    struct world w = new_world(4, 3);
     int64_t due = w.now.mono_ms;
 
     (void)state;
     w.m[0].ours = w.m[1].ours = w.m[2].ours = false;
     w.m[2].state = TURN_PEER_LEFT;
     w.m[2].address = w.m[0].address;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, 1, due, due + 2 * T, TURN_SILENT);
     w.now.mono_ms++;
-    (void)enter(&w, 0, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 0, TURN_PEER_LEFT);
     assert_turn(&w, 1, due, due + 2 * T, TURN_SILENT);
-    (void)enter(&w, 2, TURN_PEER_ALIVE);
+    (void)set_peer_state(&w, 2, TURN_PEER_ALIVE);
     assert_turn(&w, 1, due, due + 2 * T, TURN_SILENT);
     w.now.mono_ms++;
-    (void)enter(&w, 2, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
     assert_turn(&w, 1, due, due + 2 * T, TURN_SILENT);
     assert_int_equal(turn_after(&w, 1, due, 0).ask_mono_ms, due + 2 * T - TURNS_SPREAD_MS);
     /* A tocsin peer replaces the Alertmanager at the same address. The other Alertmanager does not
      * wait for it. */
     w.m[2].ours = true;
-    (void)enter(&w, 2, TURN_PEER_ALIVE);
+    (void)set_peer_state(&w, 2, TURN_PEER_ALIVE);
     assert_turn(&w, group_of(2, "dc"), due, due + 2 * T, TURN_SILENT);
     w.m[2].ours = false;
-    (void)enter(&w, 2, TURN_PEER_LEFT);
-    (void)enter(&w, 1, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 1, TURN_PEER_LEFT);
     assert_turn(&w, 1, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
     assert_int_equal(turn_after(&w, 1, due, 0).ask_mono_ms, TIME_NEVER);
     turns_free(w.turns);
@@ -193,22 +193,22 @@ static void an_alertmanager_that_starts_again_is_counted_once(void **state)
 /* An Alertmanager that is ahead is waited for until it is dead, as other Alertmanagers would do.
  * Its last log entry may still be in transit then, so the owner waits briefly, and the next peer
  * waits a little longer to let the owner start. */
-static void an_alertmanager_that_goes_before_us_leaves_a_moment(void **state)
+static void death_of_an_earlier_alertmanager_causes_a_short_wait(void **state)
 {
-    struct world w = world(3, 2);
+    struct world w = new_world(3, 2);
     uint64_t owned = group_of(2, "cb"), other = group_of(2, "bc");
     int64_t due = w.now.mono_ms, gone;
 
     (void)state;
     w.m[0].ours = false;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, owned, due, due + T, TURN_SILENT);
-    assert_true(enter(&w, 0, TURN_PEER_SUSPECT));
+    assert_true(set_peer_state(&w, 0, TURN_PEER_SUSPECT));
     w.now.mono_ms += TURNS_HOLD_MS;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, owned, due, due + T, TURN_SILENT);
     w.now.mono_ms = gone = due + T - 1;
-    assert_true(enter(&w, 0, TURN_PEER_DEAD));
+    assert_true(set_peer_state(&w, 0, TURN_PEER_DEAD));
     assert_turn(&w, owned, due, gone + TURNS_SPREAD_MS, TURN_DEAD);
     assert_turn(&w, other, due, gone + TURNS_SPREAD_MS + TURNS_STAGGER_MS, TURN_DEAD);
     w.now.mono_ms += MS_PER_MIN;
@@ -218,85 +218,86 @@ static void an_alertmanager_that_goes_before_us_leaves_a_moment(void **state)
 
 /* The owner is silent, and the turns of both other peers come at the same time, as happens when a
  * peer leaves. Both announce their start, and the peer that ranks higher sends. */
-static void of_two_who_begin_at_once_the_first_one_does(void **state)
+static void higher_ranked_peer_wins_a_simultaneous_start(void **state)
 {
     (void)state;
     for (size_t self = 1; self < 3; self++) {
-        struct world w = world(3, self);
+        struct world w = new_world(3, self);
         uint64_t g = group_of(3, "abc");
-        int64_t due = w.now.mono_ms - 2 * T, said;
+        int64_t due = w.now.mono_ms - 2 * T, announced;
 
-        (void)tell_peers(&w);
+        (void)update_peers(&w);
         assert_int_equal(turn_after(&w, g, due + 2 * T, 0).say_mono_ms,
                          due + (2 + (int64_t)self) * T - TURNS_SPREAD_MS);
         assert_true(turn_after(&w, g, due, 0).say_mono_ms <= w.now.mono_ms);
-        said = w.now.mono_ms;
-        assert_int_equal(turn_after(&w, g, due, said).at_mono_ms, said + TURNS_SPREAD_MS);
+        announced = w.now.mono_ms;
+        assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms, announced + TURNS_SPREAD_MS);
         w.now.mono_ms++;
         assert_true(turns_heard(w.turns, str_from(names[3 - self]), 1, g, TURN_BEGUN, w.now));
-        assert_int_equal(turn_after(&w, g, due, said).at_mono_ms,
-                         self == 1 ? said + TURNS_SPREAD_MS : w.now.mono_ms + 3 * T);
+        assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms,
+                         self == 1 ? announced + TURNS_SPREAD_MS : w.now.mono_ms + 3 * T);
         /* After the owner has failed, no announcement is needed, but the two peers still must not
          * wait for each other. */
         assert_true(turns_heard(w.turns, STR("a"), 1, g, TURN_HAS_FAILED, w.now));
-        assert_int_equal(turn_after(&w, g, due, said).at_mono_ms,
+        assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms,
                          w.now.mono_ms + (self == 1 ? TURNS_SPREAD_MS : 2 * T));
-        assert_int_equal(turn_after(&w, g, w.now.mono_ms + 2 * T, said).say_mono_ms, TIME_NEVER);
-        w.now.mono_ms = said + 2 * T; /* The announcement has expired on the other peers. */
-        assert_true(turn_after(&w, g, w.now.mono_ms, said).say_mono_ms < TIME_NEVER);
+        assert_int_equal(turn_after(&w, g, w.now.mono_ms + 2 * T, announced).say_mono_ms,
+                         TIME_NEVER);
+        w.now.mono_ms = announced + 2 * T; /* The announcement has expired on the other peers. */
+        assert_true(turn_after(&w, g, w.now.mono_ms, announced).say_mono_ms < TIME_NEVER);
         turns_free(w.turns);
     }
 }
 
 /* A peer that has announced its start goes first, even if the local node ranks higher. */
-static void the_owner_gives_way_to_one_that_is_about_to_begin(void **state)
+static void owner_yields_to_a_peer_that_announced_its_start(void **state)
 {
-    struct world w = world(2, 0);
+    struct world w = new_world(2, 0);
     uint64_t g = group_of(2, "ab");
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     assert_int_equal(turn_after(&w, g, w.now.mono_ms, 0).at_mono_ms, w.now.mono_ms + 2 * T);
     assert_int_equal(turn_after(&w, g, w.now.mono_ms, 0).say_mono_ms, TIME_NEVER);
     turns_free(w.turns);
 }
 
-static void a_suspect_has_a_moment_to_refute(void **state)
+static void suspected_peer_gets_time_to_refute(void **state)
 {
-    struct world w = world(2, 0);
+    struct world w = new_world(2, 0);
     uint64_t g = group_of(2, "ba");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_int_equal(turns_next_ms(w.turns), TIME_NEVER);
-    assert_true(enter(&w, 1, TURN_PEER_SUSPECT));
+    assert_true(set_peer_state(&w, 1, TURN_PEER_SUSPECT));
     assert_int_equal(turns_next_ms(w.turns), w.now.mono_ms + TURNS_HOLD_MS);
     assert_turn(&w, g, due, due + T, TURN_SILENT);
     w.now.mono_ms += TURNS_HOLD_MS;
-    assert_true(tell_peers(&w));
+    assert_true(update_peers(&w));
     assert_int_equal(turns_next_ms(w.turns), TIME_NEVER);
     assert_turn(&w, g, due, due, TURN_SUSPECTED);
-    assert_true(enter(&w, 1, TURN_PEER_ALIVE));
+    assert_true(set_peer_state(&w, 1, TURN_PEER_ALIVE));
     assert_turn(&w, g, due, due + T, TURN_SILENT);
     turns_free(w.turns);
 }
 
-static void what_a_dead_one_had_begun_is_known(void **state)
+static void cause_shows_whether_the_dead_peer_was_sending(void **state)
 {
-    struct world w = world(2, 0);
+    struct world w = new_world(2, 0);
     uint64_t g = group_of(2, "ba"), other = group_of(2, "ab");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
-    (void)enter(&w, 1, TURN_PEER_SUSPECT);
+    (void)set_peer_state(&w, 1, TURN_PEER_SUSPECT);
     w.now.mono_ms += TURNS_HOLD_MS;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, g, due, due, TURN_SUSPECTED_SENDING);
-    (void)enter(&w, 1, TURN_PEER_DEAD);
+    (void)set_peer_state(&w, 1, TURN_PEER_DEAD);
     assert_turn(&w, g, due, due, TURN_DEAD_SENDING);
     assert_turn(&w, g + 1, due, due,
                 TURN_DEAD * (turns_weight(STR("b"), g + 1) > turns_weight(STR("a"), g + 1)));
@@ -304,52 +305,52 @@ static void what_a_dead_one_had_begun_is_known(void **state)
     turns_free(w.turns);
 }
 
-static void the_dead_are_remembered_for_long(void **state)
+static void dead_peers_are_remembered_for_hours(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t g = group_of(2, "ba");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
-    (void)enter(&w, 1, TURN_PEER_DEAD);
-    (void)enter(&w, 2, TURN_PEER_LEFT);
+    (void)update_peers(&w);
+    (void)set_peer_state(&w, 1, TURN_PEER_DEAD);
+    (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
     w.n = 1; /* The cluster has forgotten both peers. */
     w.now.mono_ms += MS_PER_H;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, g, due, due, TURN_DEAD);
     w.now.mono_ms += TURNS_LOST_MS;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, g, due, due, TURN_OURS);
     turns_free(w.turns);
 }
 
-static void one_that_is_back_under_another_name_is_not_missed(void **state)
+static void dead_peer_is_forgotten_when_its_address_is_reused(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t g = group_of(3, "bac");
     int64_t due = w.now.mono_ms;
 
     (void)state;
     w.n = 2;
-    (void)tell_peers(&w);
-    (void)enter(&w, 1, TURN_PEER_DEAD);
+    (void)update_peers(&w);
+    (void)set_peer_state(&w, 1, TURN_PEER_DEAD);
     assert_turn(&w, g, due, due, TURN_DEAD);
     w.m[2].address = w.m[1].address;
     w.m[1] = w.m[2];
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_turn(&w, g, due, due, TURN_OURS);
     turns_free(w.turns);
 }
 
-static void whoever_is_at_it_is_waited_for(void **state)
+static void node_waits_for_a_peer_that_is_sending(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t first = group_of(3, "abc"), last = group_of(3, "cba");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     w.now.mono_ms += 1;
     assert_true(turns_heard(w.turns, STR("b"), 1, first, TURN_BEGUN, w.now));
     assert_true(turns_busy(w.turns, first, w.now));
@@ -372,14 +373,14 @@ static void whoever_is_at_it_is_waited_for(void **state)
     turns_free(w.turns);
 }
 
-static void whoever_failed_is_not(void **state)
+static void node_does_not_wait_for_a_peer_that_failed(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t second = group_of(3, "bac"), last = group_of(3, "cba");
     int64_t due = w.now.mono_ms, at;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 1, second, TURN_BEGUN, w.now));
     w.now.mono_ms += 100;
     at = w.now.mono_ms + TURNS_SPREAD_MS;
@@ -394,14 +395,14 @@ static void whoever_failed_is_not(void **state)
 
 /* The order is c, b, local node, and b is silent. Repeated failures of c must not restart the wait
  * for b. */
-static void one_that_fails_again_and_again_is_waited_for_once(void **state)
+static void repeated_failures_do_not_restart_the_wait(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t g = group_of(3, "cba");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     for (unsigned i = 0; i < 3; i++) {
         assert_true(turns_heard(w.turns, STR("c"), 2 * i + 1, g, TURN_BEGUN, w.now));
         w.now.mono_ms += 10 * MS_PER_S;
@@ -415,14 +416,14 @@ static void one_that_fails_again_and_again_is_waited_for_once(void **state)
     turns_free(w.turns);
 }
 
-static void whoever_has_failed_lets_the_others_begin(void **state)
+static void node_lets_other_peers_try_after_it_fails(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t g = group_of(3, "abc");
     int64_t due = w.now.mono_ms, at = due + 2 * TURNS_SPREAD_MS;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_int_equal(turns_again_ms(w.turns, g), 0);
     turns_failed(w.turns, g, w.now);
     assert_int_equal(turns_again_ms(w.turns, g), at);
@@ -437,38 +438,38 @@ static void whoever_has_failed_lets_the_others_begin(void **state)
     turns_failed(w.turns, g, w.now);
     at = w.now.mono_ms + 2 * TURNS_SPREAD_MS;
     assert_int_equal(turns_again_ms(w.turns, g), at + TURNS_STAGGER_MS);
-    (void)enter(&w, 1, TURN_PEER_DEAD);
-    (void)enter(&w, 2, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 1, TURN_PEER_DEAD);
+    (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
     assert_int_equal(turns_again_ms(w.turns, g), 0); /* No other peer is left to wait for. */
     turns_free(w.turns);
 }
 
 /* A peer's announcement that it is done arrives immediately in a packet, but its notification log
  * entry may take longer. The local node waits for the entry even if the peer has left. */
-static void what_one_has_sent_and_left_is_waited_for(void **state)
+static void node_waits_for_the_log_entry_of_a_peer_that_left(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
     uint64_t g = group_of(3, "bac");
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     w.now.mono_ms += 3 * MS_PER_S;
     assert_true(turns_heard(w.turns, STR("b"), 2, g, TURN_DONE, w.now));
-    (void)enter(&w, 1, TURN_PEER_LEFT);
+    (void)set_peer_state(&w, 1, TURN_PEER_LEFT);
     assert_turn(&w, g, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
     assert_turn(&w, g, due + MS_PER_MIN, due + MS_PER_MIN, TURN_OURS);
     turns_free(w.turns);
 }
 
-static void late_words_and_strangers_do_not_count(void **state)
+static void stale_announcements_and_unknown_peers_are_ignored(void **state)
 {
-    struct world w = world(3, 0);
+    struct world w = new_world(3, 0);
 
     (void)state;
     w.m[2].ours = false;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 7, 1, TURN_HAS_FAILED, w.now));
     assert_false(turns_heard(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
     assert_false(turns_heard(w.turns, STR("b"), 7, 1, TURN_BEGUN, w.now));
@@ -483,13 +484,13 @@ static void late_words_and_strangers_do_not_count(void **state)
     turns_free(w.turns);
 }
 
-static void what_is_remembered_is_bounded(void **state)
+static void stored_announcements_are_limited(void **state)
 {
-    struct world w = world(2, 0);
+    struct world w = new_world(2, 0);
     uint64_t g = group_of(2, "ba");
 
     (void)state;
-    (void)tell_peers(&w);
+    (void)update_peers(&w);
     assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     for (uint64_t i = 0; i < TURNS_HEARD_MAX; i++)
         assert_true(turns_heard(w.turns, STR("b"), 2 + i, (g + 1) + i, TURN_BEGUN, w.now));
@@ -502,25 +503,25 @@ static void what_is_remembered_is_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_group_has_an_order),
-        cmocka_unit_test(the_lone_one_waits_for_nobody),
-        cmocka_unit_test(ours_share_their_places_among_alertmanagers),
-        cmocka_unit_test(alertmanagers_behind_the_first_of_ours_delay_no_owner),
-        cmocka_unit_test(an_alertmanager_that_starts_again_is_counted_once),
-        cmocka_unit_test(an_alertmanager_that_goes_before_us_leaves_a_moment),
-        cmocka_unit_test(of_two_who_begin_at_once_the_first_one_does),
-        cmocka_unit_test(the_owner_gives_way_to_one_that_is_about_to_begin),
-        cmocka_unit_test(a_suspect_has_a_moment_to_refute),
-        cmocka_unit_test(what_a_dead_one_had_begun_is_known),
-        cmocka_unit_test(the_dead_are_remembered_for_long),
-        cmocka_unit_test(one_that_is_back_under_another_name_is_not_missed),
-        cmocka_unit_test(whoever_is_at_it_is_waited_for),
-        cmocka_unit_test(whoever_failed_is_not),
-        cmocka_unit_test(one_that_fails_again_and_again_is_waited_for_once),
-        cmocka_unit_test(whoever_has_failed_lets_the_others_begin),
-        cmocka_unit_test(what_one_has_sent_and_left_is_waited_for),
-        cmocka_unit_test(late_words_and_strangers_do_not_count),
-        cmocka_unit_test(what_is_remembered_is_bounded),
+        cmocka_unit_test(each_group_has_its_own_peer_order),
+        cmocka_unit_test(single_node_never_waits),
+        cmocka_unit_test(tocsin_peers_share_their_positions_among_alertmanagers),
+        cmocka_unit_test(later_alertmanagers_do_not_delay_the_owner),
+        cmocka_unit_test(restarted_alertmanager_is_counted_once),
+        cmocka_unit_test(death_of_an_earlier_alertmanager_causes_a_short_wait),
+        cmocka_unit_test(higher_ranked_peer_wins_a_simultaneous_start),
+        cmocka_unit_test(owner_yields_to_a_peer_that_announced_its_start),
+        cmocka_unit_test(suspected_peer_gets_time_to_refute),
+        cmocka_unit_test(cause_shows_whether_the_dead_peer_was_sending),
+        cmocka_unit_test(dead_peers_are_remembered_for_hours),
+        cmocka_unit_test(dead_peer_is_forgotten_when_its_address_is_reused),
+        cmocka_unit_test(node_waits_for_a_peer_that_is_sending),
+        cmocka_unit_test(node_does_not_wait_for_a_peer_that_failed),
+        cmocka_unit_test(repeated_failures_do_not_restart_the_wait),
+        cmocka_unit_test(node_lets_other_peers_try_after_it_fails),
+        cmocka_unit_test(node_waits_for_the_log_entry_of_a_peer_that_left),
+        cmocka_unit_test(stale_announcements_and_unknown_peers_are_ignored),
+        cmocka_unit_test(stored_announcements_are_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

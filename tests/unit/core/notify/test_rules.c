@@ -66,10 +66,10 @@ static void a_notification_needs_a_reason(void **state)
 
 /* A resolved notification may have been delivered even though the attempt failed. If the alert
  * fires again, the receiver must therefore be notified again. */
-static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
+static void refiring_is_notified_after_an_unconfirmed_resolve(void **state)
 {
     static const uint64_t ab[] = {'a', 'b'}, a[] = {'a'}, b[] = {'b'};
-    struct nflog_sent told = {.firing = ab, .firing_n = 2};
+    struct nflog_sent sent = {.firing = ab, .firing_n = 2};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000};
     const struct nflog_entry *e;
@@ -77,7 +77,7 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
     (void)state;
     nflog_postpone(l, true);        /* Do not write database rows. */
     nflog_doubt(l, STR("k"), a, 1); /* This has no effect, because there is no entry yet. */
-    nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+    nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
     nflog_doubt(l, STR("k"), a, 1);
@@ -87,7 +87,7 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
     nflog_doubt(l, STR("k"), b, 1); /* Both alerts are now in doubt. */
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
-    nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+    nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
     nflog_free(l);
@@ -95,12 +95,12 @@ static void what_may_have_been_sent_as_ended_is_sent_again(void **state)
 
 /* A firing notification for alert "a" got no response. It may have been delivered, so the alert
  * needs a resolved notification. */
-static void what_may_have_been_sent_as_firing_is_owed_an_end(void **state)
+static void unconfirmed_firing_gets_a_resolved_notification(void **state)
 {
     static const uint64_t a[] = {'a'}, b[] = {'b'};
-    struct nflog_sent peers = {
+    struct nflog_sent from_peer = {
         .firing = a, .firing_n = 1, .at_wall_ms = 1, .expires_wall_ms = MS_PER_DAY};
-    struct nflog_sent told = {.firing = b, .firing_n = 1, .resolved = a, .resolved_n = 1};
+    struct nflog_sent sent = {.firing = b, .firing_n = 1, .resolved = a, .resolved_n = 1};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000, .wall_ms = 1000};
     const struct nflog_entry *e;
@@ -113,9 +113,9 @@ static void what_may_have_been_sent_as_firing_is_owed_an_end(void **state)
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
     assert_int_equal(nflog_decide(e, NULL, 0, b, 1, true, MS_PER_H, now), NOTIFY_NONE);
     /* A peer's entry replaces the unconfirmed one, regardless of its age. */
-    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
+    assert_int_equal(nflog_merge(l, STR("k"), &from_peer, now, NULL), NFLOG_MERGED);
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
-    nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+    nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_NONE);
     /* Alert "a" fires again, and the notification again gets no response. */
     nflog_may_fire(l, STR("k"), a, 1, now);
@@ -125,11 +125,11 @@ static void what_may_have_been_sent_as_firing_is_owed_an_end(void **state)
 
 /* A peer that does not know alert "a" records that all alerts have resolved. Alert "a" still needs
  * a resolved notification. */
-static void an_end_that_a_peer_has_left_out_is_news(void **state)
+static void resolution_omitted_by_a_peer_is_notified(void **state)
 {
     static const uint64_t a[] = {'a'}, ab[] = {'a', 'b'}, b[] = {'b'}, c[] = {'c'};
-    struct nflog_sent ours = {.firing = ab, .firing_n = 2};
-    struct nflog_sent peers = {
+    struct nflog_sent local = {.firing = ab, .firing_n = 2};
+    struct nflog_sent from_peer = {
         .resolved = b, .resolved_n = 1, .at_wall_ms = 2000, .expires_wall_ms = MS_PER_DAY};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000, .wall_ms = 1000};
@@ -137,8 +137,8 @@ static void an_end_that_a_peer_has_left_out_is_news(void **state)
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    nflog_set(l, STR("k"), &ours, MS_PER_H, now, NULL);
-    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
+    nflog_set(l, STR("k"), &local, MS_PER_H, now, NULL);
+    assert_int_equal(nflog_merge(l, STR("k"), &from_peer, now, NULL), NFLOG_MERGED);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, NULL, 0, ab, 2, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
     assert_int_equal(nflog_decide(e, NULL, 0, b, 1, true, MS_PER_H, now), NOTIFY_NONE);
@@ -146,21 +146,21 @@ static void an_end_that_a_peer_has_left_out_is_news(void **state)
     assert_int_equal(nflog_decide(e, a, 1, b, 1, true, MS_PER_H, now), NOTIFY_FIRST);
     assert_true(nflog_sent_firing(e, 'a') && !nflog_sent_firing(e, 'b'));
     /* After another entry that omits "a", the alert still needs a resolved notification. */
-    peers.at_wall_ms++;
-    peers.resolved = c;
-    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
+    from_peer.at_wall_ms++;
+    from_peer.resolved = c;
+    assert_int_equal(nflog_merge(l, STR("k"), &from_peer, now, NULL), NFLOG_MERGED);
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
-    peers.at_wall_ms++;
-    peers.resolved = a;
-    assert_int_equal(nflog_merge(l, STR("k"), &peers, now, NULL), NFLOG_MERGED);
+    from_peer.at_wall_ms++;
+    from_peer.resolved = a;
+    assert_int_equal(nflog_merge(l, STR("k"), &from_peer, now, NULL), NFLOG_MERGED);
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_NONE);
     nflog_free(l);
 }
 
-static void what_ended_while_it_was_muted_is_news_when_it_fires(void **state)
+static void alert_resolved_while_muted_is_notified_when_it_refires(void **state)
 {
     static const uint64_t ab[] = {'a', 'b'}, a[] = {'a'}, b[] = {'b'};
-    struct nflog_sent told = {.firing = ab, .firing_n = 2}, end = {.resolved = b, .resolved_n = 1};
+    struct nflog_sent sent = {.firing = ab, .firing_n = 2}, end = {.resolved = b, .resolved_n = 1};
     struct now now = {.mono_ms = 10000, .wall_ms = 1000};
 
     (void)state;
@@ -169,7 +169,7 @@ static void what_ended_while_it_was_muted_is_news_when_it_fires(void **state)
         const struct nflog_entry *e;
 
         nflog_postpone(l, true); /* Do not write database rows. */
-        nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+        nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
         e = nflog_find(l, STR("k"));
         nflog_waive(l, STR("k"), a, 1);
         assert_false(nflog_sent_firing(e, 'a'));
@@ -190,18 +190,18 @@ static void what_ended_while_it_was_muted_is_news_when_it_fires(void **state)
 /* An expired entry is kept for the resolved notification, but it loses the integration's saved
  * state. Such a late repeat is therefore posted as a new message instead of updating the old
  * one. */
-static void an_expired_entry_stays_for_the_end_it_owes(void **state)
+static void expired_entry_is_kept_for_its_resolved_notification(void **state)
 {
     static const uint64_t a[] = {'a'};
     struct label kept = {STR("threadTs"), STR("17.5")};
-    struct nflog_sent told = {.firing = a, .firing_n = 1, .kept = {.v = &kept, .n = 1}};
+    struct nflog_sent sent = {.firing = a, .firing_n = 1, .kept = {.v = &kept, .n = 1}};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000};
     const struct nflog_entry *e;
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+    nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     now.mono_ms += MS_PER_H - 1;
     nflog_sweep(l, now, NULL);
@@ -214,10 +214,10 @@ static void an_expired_entry_stays_for_the_end_it_owes(void **state)
     nflog_free(l);
 }
 
-static void an_entry_of_this_moment_is_new_whatever_its_date(void **state)
+static void just_sent_entry_is_fresh_regardless_of_its_timestamp(void **state)
 {
     static const uint64_t a[] = {'a'};
-    struct nflog_sent told = {
+    struct nflog_sent sent = {
         .firing = a, .firing_n = 1, .at_wall_ms = 1000, .expires_wall_ms = 1000 + MS_PER_H};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000, .wall_ms = 1000 + 2 * MS_PER_H};
@@ -225,9 +225,9 @@ static void an_entry_of_this_moment_is_new_whatever_its_date(void **state)
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    assert_int_equal(nflog_merge(l, STR("k"), &told, now, NULL), NFLOG_GONE);
-    told.just_now = true;
-    assert_int_equal(nflog_merge(l, STR("k"), &told, now, NULL), NFLOG_MERGED);
+    assert_int_equal(nflog_merge(l, STR("k"), &sent, now, NULL), NFLOG_GONE);
+    sent.just_now = true;
+    assert_int_equal(nflog_merge(l, STR("k"), &sent, now, NULL), NFLOG_MERGED);
     e = nflog_find(l, STR("k"));
     assert_int_equal(e->at_mono_ms, now.mono_ms);
     assert_int_equal(e->expires_mono_ms, now.mono_ms + MS_PER_H);
@@ -238,10 +238,10 @@ static void an_entry_of_this_moment_is_new_whatever_its_date(void **state)
 
 /* The size limit applies to entries from any peer. Local entries are stored even if the log is
  * full. */
-static void what_peers_write_is_bounded(void **state)
+static void entries_from_peers_are_limited_in_size(void **state)
 {
     uint64_t v[100] = {0};
-    struct nflog_sent told = {
+    struct nflog_sent sent = {
         .firing = v, .firing_n = 1, .at_wall_ms = 1000, .expires_wall_ms = MS_PER_H};
     struct nflog *l = nflog_new(1, MS_PER_DAY, KIB(100));
     struct now now = {.mono_ms = 10000, .wall_ms = 1000};
@@ -250,25 +250,25 @@ static void what_peers_write_is_bounded(void **state)
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    while (nflog_merge(l, key, &told, now, NULL) == NFLOG_MERGED)
+    while (nflog_merge(l, key, &sent, now, NULL) == NFLOG_MERGED)
         v[0]++;
     n = nflog_count(l);
     assert_in_range(n, 100, 1000);
     v[0] = 0;
-    told.at_wall_ms++; /* An existing entry can be updated, but it cannot grow. */
-    assert_int_equal(nflog_merge(l, key, &told, now, NULL), NFLOG_MERGED);
-    told.at_wall_ms++;
-    told.firing_n = ARRAY_SIZE(v);
-    assert_int_equal(nflog_merge(l, key, &told, now, NULL), NFLOG_FULL);
-    nflog_set(l, STR("ours"), &told, MS_PER_H, now, NULL);
+    sent.at_wall_ms++; /* An existing entry can be updated, but it cannot grow. */
+    assert_int_equal(nflog_merge(l, key, &sent, now, NULL), NFLOG_MERGED);
+    sent.at_wall_ms++;
+    sent.firing_n = ARRAY_SIZE(v);
+    assert_int_equal(nflog_merge(l, key, &sent, now, NULL), NFLOG_FULL);
+    nflog_set(l, STR("ours"), &sent, MS_PER_H, now, NULL);
     assert_int_equal(nflog_count(l), n + 1);
     nflog_free(l);
 }
 
-static void what_is_left_out_is_bounded(void **state)
+static void list_of_omitted_alerts_is_limited(void **state)
 {
     uint64_t v[1500];
-    struct nflog_sent told = {.firing = v, .firing_n = ARRAY_SIZE(v)}, nothing = {0};
+    struct nflog_sent sent = {.firing = v, .firing_n = ARRAY_SIZE(v)}, nothing = {0};
     struct nflog *l = nflog_new(1, MS_PER_DAY, 0);
     struct now now = {.mono_ms = 10000};
 
@@ -276,7 +276,7 @@ static void what_is_left_out_is_bounded(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(v); i++)
         v[i] = i;
     nflog_postpone(l, true);
-    nflog_set(l, STR("k"), &told, MS_PER_H, now, NULL);
+    nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     nflog_set(l, STR("k"), &nothing, MS_PER_H, now, NULL);
     assert_int_equal(nflog_find(l, STR("k"))->left_out_n, 1000);
     assert_int_equal(nflog_left_out_dropped(l), 500);
@@ -308,7 +308,7 @@ static void the_backoff_grows_by_half_up_to_a_minute(void **state)
     assert_true(retry_at_ms(&r, 1, 5000, 5000, MS_PER_H) == 95000);
 }
 
-static void answers_are_judged_by_status(void **state)
+static void responses_are_classified_by_status(void **state)
 {
     static const struct {
         int status;
@@ -340,7 +340,7 @@ static void answers_are_judged_by_status(void **state)
     arena_free(c.arena);
 }
 
-static void query_parameters(void **state)
+static void query_parameters_are_parsed(void **state)
 {
     struct arena *a = arena_new(0);
     struct http_params q =
@@ -362,32 +362,32 @@ static void query_parameters(void **state)
 
 /* ---- database rows of the notification log ---- */
 
-struct keeper {
+struct log_engine {
     struct engine engine;
     struct nflog *log;
 };
 
-static int64_t keep_step(struct engine *e, const struct engine_input *in, struct out *out)
+static int64_t set_entry_step(struct engine *e, const struct engine_input *in, struct out *out)
 {
     static const uint64_t firing[] = {7, 3}, before[] = {3, 9};
     struct label kept[] = {{STR("channelId"), STR("C1")}, {STR("threadTs"), STR("17.5")}};
-    struct nflog_sent told = {.firing = before, .firing_n = 2};
-    struct nflog *l = CONTAINER_OF(e, struct keeper, engine)->log;
+    struct nflog_sent sent = {.firing = before, .firing_n = 2};
+    struct nflog *l = CONTAINER_OF(e, struct log_engine, engine)->log;
 
     nflog_postpone(l, true);
-    nflog_set(l, STR("group:team/slack/0"), &told, MS_PER_H, in->now, out);
+    nflog_set(l, STR("group:team/slack/0"), &sent, MS_PER_H, in->now, out);
     nflog_postpone(l, false);
-    told = (struct nflog_sent){.firing = firing, .firing_n = 2, .kept = {.v = kept, .n = 2}};
-    nflog_set(l, STR("group:team/slack/0"), &told, MS_PER_H, in->now, out);
+    sent = (struct nflog_sent){.firing = firing, .firing_n = 2, .kept = {.v = kept, .n = 2}};
+    nflog_set(l, STR("group:team/slack/0"), &sent, MS_PER_H, in->now, out);
     return TIME_NEVER;
 }
 
-static void keep_free(struct engine *e)
+static void free_nothing(struct engine *e)
 {
     (void)e;
 }
 
-static void a_key_has_its_parts(void **state)
+static void key_splits_into_its_parts(void **state)
 {
     static const struct {
         const char *group_key, *receiver;
@@ -417,10 +417,11 @@ static void a_key_has_its_parts(void **state)
     buf_clear(&b);
 }
 
-static void what_is_kept_and_left_out_outlives_a_restart(void **state)
+static void saved_state_and_omitted_alerts_survive_a_restart(void **state)
 {
-    struct engine_ops ops = {.step = keep_step, .free = keep_free};
-    struct keeper k = {.engine = {.ops = &ops, .next_txn = 1}, .log = nflog_new(1, MS_PER_DAY, 0)};
+    struct engine_ops ops = {.step = set_entry_step, .free = free_nothing};
+    struct log_engine k = {.engine = {.ops = &ops, .next_txn = 1},
+                           .log = nflog_new(1, MS_PER_DAY, 0)};
     struct nflog *again = nflog_new(1, MS_PER_DAY, 0);
     struct arena *a = arena_new(0);
     struct engine_input in = {.kind = ENGINE_TICK, .now = {.mono_ms = 1000, .wall_ms = 5000}};
@@ -451,21 +452,24 @@ static void what_is_kept_and_left_out_outlives_a_restart(void **state)
 
 #define TOO_MANY 900000
 
-static int64_t large_step(struct engine *e, const struct engine_input *in, struct out *out)
+static int64_t set_oversized_entry_step(struct engine *e, const struct engine_input *in,
+                                        struct out *out)
 {
     uint64_t *firing = xcalloc(TOO_MANY, sizeof(*firing));
-    struct nflog_sent told = {.firing = firing, .firing_n = TOO_MANY};
+    struct nflog_sent sent = {.firing = firing, .firing_n = TOO_MANY};
 
-    nflog_set(CONTAINER_OF(e, struct keeper, engine)->log, STR("k"), &told, MS_PER_H, in->now, out);
+    nflog_set(CONTAINER_OF(e, struct log_engine, engine)->log, STR("k"), &sent, MS_PER_H, in->now,
+              out);
     free(firing);
     return TIME_NEVER;
 }
 
 /* An oversized row is not written, because the database would reject the whole transaction. */
-static void a_row_beyond_the_stores_bound_is_left_out(void **state)
+static void row_over_the_database_limit_is_not_written(void **state)
 {
-    struct engine_ops ops = {.step = large_step, .free = keep_free};
-    struct keeper k = {.engine = {.ops = &ops, .next_txn = 1}, .log = nflog_new(1, MS_PER_DAY, 0)};
+    struct engine_ops ops = {.step = set_oversized_entry_step, .free = free_nothing};
+    struct log_engine k = {.engine = {.ops = &ops, .next_txn = 1},
+                           .log = nflog_new(1, MS_PER_DAY, 0)};
     struct arena *a = arena_new(0);
     struct engine_input in = {.kind = ENGINE_TICK};
     struct engine_output o = engine_step(&k.engine, &in, a);
@@ -482,21 +486,21 @@ static void a_row_beyond_the_stores_bound_is_left_out(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_key_has_its_parts),
-        cmocka_unit_test(what_is_kept_and_left_out_outlives_a_restart),
-        cmocka_unit_test(a_row_beyond_the_stores_bound_is_left_out),
+        cmocka_unit_test(key_splits_into_its_parts),
+        cmocka_unit_test(saved_state_and_omitted_alerts_survive_a_restart),
+        cmocka_unit_test(row_over_the_database_limit_is_not_written),
         cmocka_unit_test(a_notification_needs_a_reason),
-        cmocka_unit_test(what_may_have_been_sent_as_ended_is_sent_again),
-        cmocka_unit_test(what_may_have_been_sent_as_firing_is_owed_an_end),
-        cmocka_unit_test(an_end_that_a_peer_has_left_out_is_news),
-        cmocka_unit_test(what_ended_while_it_was_muted_is_news_when_it_fires),
-        cmocka_unit_test(an_expired_entry_stays_for_the_end_it_owes),
-        cmocka_unit_test(an_entry_of_this_moment_is_new_whatever_its_date),
-        cmocka_unit_test(what_peers_write_is_bounded),
-        cmocka_unit_test(what_is_left_out_is_bounded),
+        cmocka_unit_test(refiring_is_notified_after_an_unconfirmed_resolve),
+        cmocka_unit_test(unconfirmed_firing_gets_a_resolved_notification),
+        cmocka_unit_test(resolution_omitted_by_a_peer_is_notified),
+        cmocka_unit_test(alert_resolved_while_muted_is_notified_when_it_refires),
+        cmocka_unit_test(expired_entry_is_kept_for_its_resolved_notification),
+        cmocka_unit_test(just_sent_entry_is_fresh_regardless_of_its_timestamp),
+        cmocka_unit_test(entries_from_peers_are_limited_in_size),
+        cmocka_unit_test(list_of_omitted_alerts_is_limited),
         cmocka_unit_test(the_backoff_grows_by_half_up_to_a_minute),
-        cmocka_unit_test(answers_are_judged_by_status),
-        cmocka_unit_test(query_parameters),
+        cmocka_unit_test(responses_are_classified_by_status),
+        cmocka_unit_test(query_parameters_are_parsed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@
 
 static struct arena *arena;
 
-static struct am_config *parse_as(const char *name, const char *text, const char **ret_mistakes,
+static struct am_config *parse_as(const char *name, const char *text, const char **ret_errors,
                                   const char **ret_warnings)
 {
     struct config_report report;
@@ -18,7 +18,7 @@ static struct am_config *parse_as(const char *name, const char *text, const char
     config_report_init(&report, str_from(name));
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) < 0)
         c = NULL;
-    *ret_mistakes = config_text_mistakes(arena, &report.mistakes);
+    *ret_errors = config_text_mistakes(arena, &report.mistakes);
     *ret_warnings = config_text_mistakes(arena, &report.warnings);
     config_report_clear(&report);
     return c;
@@ -26,17 +26,17 @@ static struct am_config *parse_as(const char *name, const char *text, const char
 
 static struct am_config *parse(const char *text)
 {
-    const char *mistakes, *warnings;
-    struct am_config *c = parse_as("am.yml", text, &mistakes, &warnings);
+    const char *errors, *warnings;
+    struct am_config *c = parse_as("am.yml", text, &errors, &warnings);
 
     if (c == NULL)
-        fail_msg("%s\n%s", text, mistakes);
+        fail_msg("%s\n%s", text, errors);
     return c;
 }
 
 /* Returns a configuration with one receiver that has a single integration of the given type. The
  * global section is on line 2 and the integration on line 3. */
-static const char *one(const char *global, const char *kind, const char *entry)
+static const char *config_with(const char *global, const char *kind, const char *entry)
 {
     return arena_fmt(arena,
                      "route: {receiver: r}\nglobal: {%s}\n"
@@ -45,7 +45,7 @@ static const char *one(const char *global, const char *kind, const char *entry)
         .p;
 }
 
-static void mistakes_are_upstreams(void **state)
+static void error_messages_match_alertmanager(void **state)
 {
     (void)state;
     static const struct {
@@ -152,7 +152,8 @@ static void mistakes_are_upstreams(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *text = one(cases[i].global, cases[i].kind, cases[i].entry), *got, *warnings;
+        const char *text = config_with(cases[i].global, cases[i].kind, cases[i].entry), *got,
+                   *warnings;
         const char *want = arena_fmt(arena, "3: %s\n", cases[i].want).p;
 
         assert_null(parse_as("am.yml", text, &got, &warnings));
@@ -161,7 +162,7 @@ static void mistakes_are_upstreams(void **state)
     }
 }
 
-static void http_config_is_checked_everywhere(void **state)
+static void http_config_is_validated(void **state)
 {
     (void)state;
     static const struct {
@@ -200,10 +201,11 @@ static void http_config_is_checked_everywhere(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const char *got, *warnings;
-        struct am_config *c = parse_as("am.yml",
-                                       one(arena_fmt(arena, "http_config: %s", cases[i].http).p,
-                                           "webhook", "{url: 'http://x'}"),
-                                       &got, &warnings);
+        struct am_config *c =
+            parse_as("am.yml",
+                     config_with(arena_fmt(arena, "http_config: %s", cases[i].http).p, "webhook",
+                                 "{url: 'http://x'}"),
+                     &got, &warnings);
 
         if (cases[i].want == NULL)
             assert_non_null(c);
@@ -213,7 +215,7 @@ static void http_config_is_checked_everywhere(void **state)
     }
 }
 
-static void globals_exclude_each_other(void **state)
+static void conflicting_global_settings_are_rejected(void **state)
 {
     (void)state;
     static const struct {
@@ -236,8 +238,9 @@ static void globals_exclude_each_other(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const char *got, *warnings;
-        struct am_config *c = parse_as(
-            "am.yml", one(cases[i].global, "webhook", "{url: 'http://x'}"), &got, &warnings);
+        struct am_config *c =
+            parse_as("am.yml", config_with(cases[i].global, "webhook", "{url: 'http://x'}"), &got,
+                     &warnings);
 
         assert_string_equal(got, cases[i].want);
         am_config_free(c);
@@ -245,7 +248,7 @@ static void globals_exclude_each_other(void **state)
 }
 
 /* Returns the part of the effective configuration that follows the name of receiver "r". */
-static const char *entry_in_force(const char *text)
+static const char *effective_receiver_config(const char *text)
 {
     struct am_config *c = parse(text);
     struct str all = config_text(c, arena);
@@ -259,25 +262,27 @@ static const char *entry_in_force(const char *text)
     return arena_str(arena, (struct str){.p = from, .n = (size_t)(to - from)}).p;
 }
 
-static void defaults_and_globals_fill_what_is_unsaid(void **state)
+static void unset_fields_get_defaults_and_global_values(void **state)
 {
     (void)state;
-    assert_string_equal(entry_in_force(one("", "telegram", "{bot_token: t, chat_id: -5}")),
-                        "  telegram_configs:\n"
-                        "  - send_resolved: true\n"
-                        "    http_config:\n"
-                        "      follow_redirects: true\n"
-                        "      enable_http2: true\n"
-                        "    api_url: 'https://api.telegram.org'\n"
-                        "    bot_token: <secret>\n"
-                        "    chat_id: -5\n"
-                        "    message: '{{ template \"telegram.default.message\" . }}'\n"
-                        "    parse_mode: HTML\n");
     assert_string_equal(
-        entry_in_force(one("smtp_smarthost: 'h:25', smtp_from: f, smtp_auth_password_file: p, "
-                           "smtp_auth_secret: s, smtp_require_tls: false, smtp_tls_config: "
-                           "{ca_file: c}",
-                           "email", "{to: t, auth_password: own, html: null}")),
+        effective_receiver_config(config_with("", "telegram", "{bot_token: t, chat_id: -5}")),
+        "  telegram_configs:\n"
+        "  - send_resolved: true\n"
+        "    http_config:\n"
+        "      follow_redirects: true\n"
+        "      enable_http2: true\n"
+        "    api_url: 'https://api.telegram.org'\n"
+        "    bot_token: <secret>\n"
+        "    chat_id: -5\n"
+        "    message: '{{ template \"telegram.default.message\" . }}'\n"
+        "    parse_mode: HTML\n");
+    assert_string_equal(
+        effective_receiver_config(
+            config_with("smtp_smarthost: 'h:25', smtp_from: f, smtp_auth_password_file: p, "
+                        "smtp_auth_secret: s, smtp_require_tls: false, smtp_tls_config: "
+                        "{ca_file: c}",
+                        "email", "{to: t, auth_password: own, html: null}")),
         /* The integration sets a password, so it does not inherit the global password file. */
         "  email_configs:\n"
         "  - send_resolved: false\n"
@@ -293,9 +298,9 @@ static void defaults_and_globals_fill_what_is_unsaid(void **state)
         "      ca_file: c\n"
         "      insecure_skip_verify: false\n");
     assert_string_equal(
-        entry_in_force(one("victorops_api_key: k, http_config: {proxy_url: 'http://u:p@h'}",
-                           "victorops",
-                           "{routing_key: r, api_url: 'http://x', custom_fields: {b: c, a: ''}}")),
+        effective_receiver_config(config_with(
+            "victorops_api_key: k, http_config: {proxy_url: 'http://u:p@h'}", "victorops",
+            "{routing_key: r, api_url: 'http://x', custom_fields: {b: c, a: ''}}")),
         "  victorops_configs:\n"
         "  - send_resolved: true\n"
         "    http_config:\n"
@@ -314,23 +319,24 @@ static void defaults_and_globals_fill_what_is_unsaid(void **state)
         "      b: c\n");
 }
 
-static void msteamsv2_alone_takes_over_a_proxy(void **state)
+static void only_msteamsv2_inherits_the_global_proxy(void **state)
 {
     (void)state;
-    const char *text = entry_in_force(one("http_config: {proxy_url: 'http://h'}", "msteamsv2",
-                                          "{webhook_url: 'http://x', http_config: {}}"));
+    const char *text =
+        effective_receiver_config(config_with("http_config: {proxy_url: 'http://h'}", "msteamsv2",
+                                              "{webhook_url: 'http://x', http_config: {}}"));
 
     assert_non_null(strstr(text, "proxy_url: 'http://h'"));
-    text = entry_in_force(one("http_config: {proxy_url: 'http://h'}", "msteams",
-                              "{webhook_url: 'http://x', http_config: {}}"));
+    text = effective_receiver_config(config_with("http_config: {proxy_url: 'http://h'}", "msteams",
+                                                 "{webhook_url: 'http://x', http_config: {}}"));
     assert_null(strstr(text, "proxy_url"));
 }
 
 static void a_bearer_token_becomes_an_authorization(void **state)
 {
     (void)state;
-    const char *text = entry_in_force(
-        one("", "webhook", "{url: 'http://x', http_config: {bearer_token_file: f}}"));
+    const char *text = effective_receiver_config(
+        config_with("", "webhook", "{url: 'http://x', http_config: {bearer_token_file: f}}"));
 
     assert_non_null(strstr(text, "      authorization:\n"
                                  "        type: Bearer\n"
@@ -338,11 +344,11 @@ static void a_bearer_token_becomes_an_authorization(void **state)
     assert_null(strstr(text, "bearer_token"));
 }
 
-static void details_always_tell_the_alerts(void **state)
+static void pagerduty_details_are_merged_with_the_defaults(void **state)
 {
     (void)state;
-    const char *text = entry_in_force(
-        one("", "pagerduty", "{routing_key: r, details: {firing: mine, n: [1, '1']}}"));
+    const char *text = effective_receiver_config(
+        config_with("", "pagerduty", "{routing_key: r, details: {firing: mine, n: [1, '1']}}"));
 
     assert_non_null(strstr(text, "    details:\n"
                                  "      firing: mine\n"
@@ -355,10 +361,10 @@ static void details_always_tell_the_alerts(void **state)
     assert_non_null(strstr(text, "    source: '{{ template \"pagerduty.default.client\" . }}'\n"));
 }
 
-static void paths_are_joined_where_alertmanager_joins_them(void **state)
+static void relative_paths_are_resolved_as_in_alertmanager(void **state)
 {
     (void)state;
-    const char *mistakes, *warnings;
+    const char *errors, *warnings;
     struct am_config *c = parse_as(
         "/etc/am/am.yml",
         "route: {receiver: r}\n"
@@ -369,10 +375,10 @@ static void paths_are_joined_where_alertmanager_joins_them(void **state)
         "{files: [h]}}, oauth2: {client_id: i, token_url: t, client_secret_file: s}}}], "
         "incidentio_configs: [{url_file: u, http_config: {authorization: {credentials_file: "
         "c}}}]}]\n",
-        &mistakes, &warnings);
+        &errors, &warnings);
     const char *text = config_text(c, arena).p;
 
-    assert_string_equal(mistakes, "");
+    assert_string_equal(errors, "");
     assert_non_null(strstr(text, "password_file: '/etc/am/g'"));
     assert_non_null(strstr(text, "ca_file: '/abs'"));
     assert_non_null(strstr(text, "ca_file: cwd"));
@@ -384,10 +390,10 @@ static void paths_are_joined_where_alertmanager_joins_them(void **state)
     am_config_free(c);
 }
 
-static void labels_of_a_receiver_have_its_name(void **state)
+static void receiver_labels_include_the_receiver_name(void **state)
 {
     (void)state;
-    const char *mistakes, *warnings;
+    const char *errors, *warnings;
     struct am_config *c =
         parse("route: {receiver: r}\n"
               "receivers: [{name: r, labels: {team: x, empty: ''}}, {name: s}]\n");
@@ -401,21 +407,21 @@ static void labels_of_a_receiver_have_its_name(void **state)
     am_config_free(c);
     assert_null(parse_as("am.yml",
                          "route: {receiver: r}\nreceivers: [{name: r, labels: {name: s}}]\n",
-                         &mistakes, &warnings));
-    assert_string_equal(mistakes,
+                         &errors, &warnings));
+    assert_string_equal(errors,
                         "2: receiver label \"name\" must match receiver name \"r\", got \"s\"\n");
 }
 
 static uint64_t settings_hash(const char *global, const char *kind, const char *entry)
 {
-    struct am_config *c = parse(one(global, kind, entry));
+    struct am_config *c = parse(config_with(global, kind, entry));
     uint64_t h = c->receivers.v[0].settings_hash;
 
     am_config_free(c);
     return h;
 }
 
-static void other_settings_have_another_hash(void **state)
+static void different_settings_have_different_hashes(void **state)
 {
     static const struct {
         const char *global, *kind, *entry;
@@ -456,16 +462,16 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(mistakes_are_upstreams),
-        cmocka_unit_test(http_config_is_checked_everywhere),
-        cmocka_unit_test(globals_exclude_each_other),
-        cmocka_unit_test(defaults_and_globals_fill_what_is_unsaid),
-        cmocka_unit_test(msteamsv2_alone_takes_over_a_proxy),
+        cmocka_unit_test(error_messages_match_alertmanager),
+        cmocka_unit_test(http_config_is_validated),
+        cmocka_unit_test(conflicting_global_settings_are_rejected),
+        cmocka_unit_test(unset_fields_get_defaults_and_global_values),
+        cmocka_unit_test(only_msteamsv2_inherits_the_global_proxy),
         cmocka_unit_test(a_bearer_token_becomes_an_authorization),
-        cmocka_unit_test(details_always_tell_the_alerts),
-        cmocka_unit_test(paths_are_joined_where_alertmanager_joins_them),
-        cmocka_unit_test(labels_of_a_receiver_have_its_name),
-        cmocka_unit_test(other_settings_have_another_hash),
+        cmocka_unit_test(pagerduty_details_are_merged_with_the_defaults),
+        cmocka_unit_test(relative_paths_are_resolved_as_in_alertmanager),
+        cmocka_unit_test(receiver_labels_include_the_receiver_name),
+        cmocka_unit_test(different_settings_have_different_hashes),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

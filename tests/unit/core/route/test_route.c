@@ -20,7 +20,7 @@ static struct am_config *parse(const char *text)
     return c;
 }
 
-static const char *mistakes(const char *text)
+static const char *parse_errors(const char *text)
 {
     struct config_report report;
     struct am_config *c = NULL;
@@ -35,7 +35,7 @@ static const char *mistakes(const char *text)
     return got;
 }
 
-static const char *warnings(const char *text)
+static const char *parse_warnings(const char *text)
 {
     struct config_report report;
     struct am_config *c = NULL;
@@ -70,7 +70,7 @@ static const char tree[] = RECEIVERS "route:\n"
                                      "    receiver: c\n"
                                      "  - matchers: [severity=page]\n";
 
-static void inheritance_keys_and_ids(void **state)
+static void routes_inherit_settings_and_get_keys_and_ids(void **state)
 {
     (void)state;
     struct am_config *c = parse(tree);
@@ -109,7 +109,7 @@ static void inheritance_keys_and_ids(void **state)
     am_config_free(c);
 }
 
-static const char *ways(const struct am_config *c, const char *set)
+static const char *matched_routes(const struct am_config *c, const char *set)
 {
     struct matchers m = {0};
     struct label v[8];
@@ -135,7 +135,7 @@ static const char *ways(const struct am_config *c, const char *set)
     return text;
 }
 
-static void routes_that_repeat_a_key_are_known(void **state)
+static void duplicate_route_keys_are_detected(void **state)
 {
     struct am_config *c = parse(RECEIVERS "route:\n"
                                           "  receiver: a\n"
@@ -156,7 +156,7 @@ static void routes_that_repeat_a_key_are_known(void **state)
     am_config_free(c);
 }
 
-static void the_deepest_match_wins_and_continue_goes_on(void **state)
+static void deepest_match_wins_and_continue_tries_siblings(void **state)
 {
     (void)state;
     struct am_config *c = parse(tree);
@@ -182,11 +182,11 @@ static void the_deepest_match_wins_and_continue_goes_on(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(ways(c, cases[i].labels), cases[i].want);
+        assert_string_equal(matched_routes(c, cases[i].labels), cases[i].want);
     am_config_free(c);
 }
 
-static void matchers_add_up_over_merges(void **state)
+static void yaml_merge_keys_combine_matchers(void **state)
 {
     (void)state;
     struct am_config *c = parse(RECEIVERS "route:\n"
@@ -211,15 +211,15 @@ static void matchers_add_up_over_merges(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
         assert_str_eq(c->root->children[i]->key, keys[i]);
     am_config_free(c);
-    assert_string_equal(mistakes(RECEIVERS "route:\n"
-                                           "  receiver: a\n"
-                                           "  routes:\n"
-                                           "  - &db {match: {t: db}}\n"
-                                           "  - {<<: *db, match: {t: web}}\n"),
+    assert_string_equal(parse_errors(RECEIVERS "route:\n"
+                                               "  receiver: a\n"
+                                               "  routes:\n"
+                                               "  - &db {match: {t: db}}\n"
+                                               "  - {<<: *db, match: {t: web}}\n"),
                         "6: key \"t\" already set in map, by a merge\n");
 }
 
-static void mistakes_are_upstreams(void **state)
+static void error_messages_match_alertmanager(void **state)
 {
     (void)state;
     static const struct {
@@ -273,24 +273,24 @@ static void mistakes_are_upstreams(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(mistakes(cases[i].yaml), cases[i].want);
+        assert_string_equal(parse_errors(cases[i].yaml), cases[i].want);
 }
 
-static void warnings_are_no_refusal(void **state)
+static void warnings_do_not_reject_the_configuration(void **state)
 {
     (void)state;
-    assert_string_equal(warnings(RECEIVERS
-                                 "route: {receiver: a, routes: [{matchers: ['a=~\"\\d\"']}]}\n"
+    assert_string_equal(
+        parse_warnings(RECEIVERS "route: {receiver: a, routes: [{matchers: ['a=~\"\\d\"']}]}\n"
                                  "tracing: {endpoint: x}\n"
                                  "event_recorder: {kafka_outputs: [{brokers: [k], topic: t}]}\n"),
-                        "2: only the classic syntax reads this matcher; better write a=~\"\\\\d\"\n"
-                        "3: tracing is accepted, but without effect\n"
-                        "4: " EVENT_RECORDER_NO_KAFKA "\n");
-    assert_string_equal(mistakes(RECEIVERS "route: {receiver: a, routes: [{matchers: ['a=']}]}\n"),
-                        "");
+        "2: only the classic syntax reads this matcher; better write a=~\"\\\\d\"\n"
+        "3: tracing is accepted, but without effect\n"
+        "4: " EVENT_RECORDER_NO_KAFKA "\n");
+    assert_string_equal(
+        parse_errors(RECEIVERS "route: {receiver: a, routes: [{matchers: ['a=']}]}\n"), "");
 }
 
-static void the_defaults_of_global_hold_without_it(void **state)
+static void global_defaults_apply_without_a_global_section(void **state)
 {
     (void)state;
     struct am_config *c = parse(RECEIVERS "route: {receiver: a}\n");
@@ -302,7 +302,7 @@ static void the_defaults_of_global_hold_without_it(void **state)
     am_config_free(c);
 }
 
-static void a_deep_tree_is_refused_not_followed(void **state)
+static void overly_deep_tree_is_rejected(void **state)
 {
     (void)state;
     struct buf b;
@@ -314,7 +314,7 @@ static void a_deep_tree_is_refused_not_followed(void **state)
     for (int i = 0; i < 500; i++)
         buf_add_str(&b, STR("}]"));
     buf_add_str(&b, STR("}\n"));
-    assert_true(mistakes(arena_str(arena, buf_str(&b)).p)[0] != '\0');
+    assert_true(parse_errors(arena_str(arena, buf_str(&b)).p)[0] != '\0');
     buf_clear(&b);
 }
 
@@ -335,14 +335,14 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(inheritance_keys_and_ids),
-        cmocka_unit_test(routes_that_repeat_a_key_are_known),
-        cmocka_unit_test(the_deepest_match_wins_and_continue_goes_on),
-        cmocka_unit_test(matchers_add_up_over_merges),
-        cmocka_unit_test(mistakes_are_upstreams),
-        cmocka_unit_test(warnings_are_no_refusal),
-        cmocka_unit_test(the_defaults_of_global_hold_without_it),
-        cmocka_unit_test(a_deep_tree_is_refused_not_followed),
+        cmocka_unit_test(routes_inherit_settings_and_get_keys_and_ids),
+        cmocka_unit_test(duplicate_route_keys_are_detected),
+        cmocka_unit_test(deepest_match_wins_and_continue_tries_siblings),
+        cmocka_unit_test(yaml_merge_keys_combine_matchers),
+        cmocka_unit_test(error_messages_match_alertmanager),
+        cmocka_unit_test(warnings_do_not_reject_the_configuration),
+        cmocka_unit_test(global_defaults_apply_without_a_global_section),
+        cmocka_unit_test(overly_deep_tree_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

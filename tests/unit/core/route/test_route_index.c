@@ -19,18 +19,18 @@ static const char *const patterns[] = {
     "^(?:x|xy)$", "(x|db)-1", "x-1|x-.*",   "[a-z]+-[0-9]", ".*[0-9]",
     "\\\\pL",     "(?i)DB-1", "y.*|.*x",    ".*-2",         "[^x].*"};
 
-struct source {
+struct generator {
     struct rand rand;
     struct buf yaml;
     size_t routes;
 };
 
-static size_t pick(struct source *s, size_t n)
+static size_t pick(struct generator *s, size_t n)
 {
     return (size_t)rand_below(&s->rand, n);
 }
 
-static void write_matcher(struct source *s)
+static void write_matcher(struct generator *s)
 {
     static const char *const ops[] = {"=", "=", "=", "=~", "=~", "=~", "!=", "!~"};
     const char *op = ops[pick(s, ARRAY_SIZE(ops))];
@@ -40,7 +40,7 @@ static void write_matcher(struct source *s)
     buf_add_fmt(&s->yaml, "'%s%s\"%s\"'", names[pick(s, ARRAY_SIZE(names))], op, value);
 }
 
-static void write_children(struct source *s, unsigned depth)
+static void write_children(struct generator *s, unsigned depth)
 {
     static const size_t widths[] = {0, 1, 3, 7, 8, 12, 20, 60};
     size_t n = widths[pick(s, ARRAY_SIZE(widths) - depth)];
@@ -64,7 +64,7 @@ static void write_children(struct source *s, unsigned depth)
     buf_add_char(&s->yaml, ']');
 }
 
-static struct am_config *random_tree(struct source *s)
+static struct am_config *random_tree(struct generator *s)
 {
     struct config_report report;
     struct am_config *c = NULL;
@@ -84,7 +84,7 @@ static struct am_config *random_tree(struct source *s)
     return c;
 }
 
-static struct labels random_labels(struct source *s, struct label *v)
+static struct labels random_labels(struct generator *s, struct label *v)
 {
     size_t n = 0;
 
@@ -119,7 +119,7 @@ static size_t walk(const struct route *r, struct labels labels, const struct rou
     return n;
 }
 
-static void assert_same_routes(const struct source *s, const struct am_config *c,
+static void assert_same_routes(const struct generator *s, const struct am_config *c,
                                struct labels labels, struct arena *a)
 {
     const struct route *want[256];
@@ -150,7 +150,7 @@ static size_t count_indexed(const struct route *r)
 static void the_index_and_the_plain_walk_agree(void **state)
 {
     struct arena *a = arena_new(0);
-    struct source s = {0};
+    struct generator s = {0};
     size_t indexed = 0;
 
     (void)state;
@@ -175,17 +175,17 @@ static void the_index_and_the_plain_walk_agree(void **state)
 
 /* ---- candidates returned by the index ---- */
 
-#define MANY 2000
+#define SIBLINGS 2000
 
-struct many {
+struct siblings {
     struct arena *arena;
     struct route *routes;
     const struct route **children;
     struct route_index *index;
 };
 
-static void many_add(struct many *m, size_t i, enum matcher_op op, const char *name,
-                     struct str value)
+static void siblings_add(struct siblings *m, size_t i, enum matcher_op op, const char *name,
+                         struct str value)
 {
     struct matcher matcher;
 
@@ -194,29 +194,29 @@ static void many_add(struct many *m, size_t i, enum matcher_op op, const char *n
     m->children[i] = &m->routes[i];
 }
 
-static void many_init(struct many *m)
+static void siblings_init(struct siblings *m)
 {
     m->arena = arena_new(0);
-    m->routes = ARENA_ARRAY(m->arena, struct route, MANY);
-    m->children = ARENA_ARRAY(m->arena, const struct route *, MANY);
+    m->routes = ARENA_ARRAY(m->arena, struct route, SIBLINGS);
+    m->children = ARENA_ARRAY(m->arena, const struct route *, SIBLINGS);
 }
 
-static void many_clear(struct many *m)
+static void siblings_clear(struct siblings *m)
 {
     route_index_clear(m->index);
-    for (size_t i = 0; i < MANY; i++)
+    for (size_t i = 0; i < SIBLINGS; i++)
         matchers_clear(&m->routes[i].matchers);
     arena_free(m->arena);
 }
 
-static size_t candidates(struct many *m, const char *team, size_t wanted, bool *ret_found)
+static size_t count_candidates(struct siblings *m, const char *team, size_t wanted, bool *ret_found)
 {
     struct label v[] = {{STR("severity"), STR("page")}, {STR("team"), str_from(team)}};
     struct route_walk w;
     size_t n = 0, last = 0;
 
     if (m->index == NULL)
-        m->index = route_index_new(m->children, MANY, m->arena);
+        m->index = route_index_new(m->children, SIBLINGS, m->arena);
     route_walk_begin(&w, m->index, (struct labels){.v = v, .n = 2}, m->arena);
     *ret_found = false;
     for (size_t c; (c = route_walk_next(&w)) != ROUTE_WALK_END; n++) {
@@ -227,13 +227,13 @@ static size_t candidates(struct many *m, const char *team, size_t wanted, bool *
     return n;
 }
 
-static void only_the_children_in_question_are_candidates(void **state)
+static void index_returns_only_likely_children(void **state)
 {
     static const struct {
         enum matcher_op op;
-        const char *before, *behind; /* The text before and after the child's number. */
-        const char *alert;           /* A team label value that matches child 1234. */
-        size_t most;                 /* Maximum number of candidates. */
+        const char *before, *after; /* The text before and after the child's number. */
+        const char *alert;          /* A team label value that matches child 1234. */
+        size_t max_candidates;      /* Maximum number of candidates. */
     } cases[] = {
         {MATCH_EQ, "team-", "", "team-1234", 1},
         {MATCH_RE, "team-", "", "team-1234", 1},
@@ -249,36 +249,37 @@ static void only_the_children_in_question_are_candidates(void **state)
 
     (void)state;
     for (size_t k = 0; k < ARRAY_SIZE(cases); k++) {
-        struct many m = {0};
+        struct siblings m = {0};
         bool found;
 
-        many_init(&m);
-        for (size_t i = 0; i < MANY; i++) {
+        siblings_init(&m);
+        for (size_t i = 0; i < SIBLINGS; i++) {
             /* The index must not use this matcher as the key, because all children share it. */
-            many_add(&m, i, MATCH_EQ, "severity", STR("page"));
-            many_add(&m, i, cases[k].op, "team",
-                     arena_fmt(m.arena, "%s%zu%s", cases[k].before, i, cases[k].behind));
+            siblings_add(&m, i, MATCH_EQ, "severity", STR("page"));
+            siblings_add(&m, i, cases[k].op, "team",
+                         arena_fmt(m.arena, "%s%zu%s", cases[k].before, i, cases[k].after));
         }
-        assert_in_range(candidates(&m, cases[k].alert, 1234, &found), 1, cases[k].most);
+        assert_in_range(count_candidates(&m, cases[k].alert, 1234, &found), 1,
+                        cases[k].max_candidates);
         assert_true(found);
-        assert_int_equal(candidates(&m, "nobody", 1234, &found), 0);
-        many_clear(&m);
+        assert_int_equal(count_candidates(&m, "nobody", 1234, &found), 0);
+        siblings_clear(&m);
     }
 }
 
-static void the_walk_ends_with_the_caller(void **state)
+static void matching_stops_at_the_first_route_without_continue(void **state)
 {
-    struct many m = {0};
+    struct siblings m = {0};
     struct route root = {.finder = NULL};
     struct label v[] = {{STR("team"), STR("a")}};
 
     (void)state;
-    many_init(&m);
-    for (size_t i = 0; i < MANY; i++)
-        many_add(&m, i, MATCH_EQ, "team", STR("a"));
-    m.index = route_index_new(m.children, MANY, m.arena);
+    siblings_init(&m);
+    for (size_t i = 0; i < SIBLINGS; i++)
+        siblings_add(&m, i, MATCH_EQ, "team", STR("a"));
+    m.index = route_index_new(m.children, SIBLINGS, m.arena);
     root.children = m.children;
-    root.children_n = MANY;
+    root.children_n = SIBLINGS;
     root.finder = m.index;
     m.routes[0].go_on = true;
 
@@ -287,47 +288,47 @@ static void the_walk_ends_with_the_caller(void **state)
     assert_int_equal(got.n, 2);
     assert_ptr_equal(got.v[0], m.children[0]);
     assert_ptr_equal(got.v[1], m.children[1]);
-    many_clear(&m);
+    siblings_clear(&m);
 }
 
 /* The label value contains more index keys than a walk can track individually. */
-static void a_value_with_many_runs_takes_all_its_routes(void **state)
+static void value_with_many_index_keys_matches_all_its_routes(void **state)
 {
-    struct many m = {0};
+    struct siblings m = {0};
     struct route root = {.finder = NULL};
     struct label v = {.name = STR("team")};
     struct route_list got;
     struct buf value;
 
     (void)state;
-    many_init(&m);
+    siblings_init(&m);
     buf_init(&value, 0);
-    for (size_t i = 0; i < MANY; i++) {
-        many_add(&m, i, MATCH_RE, "team", arena_fmt(m.arena, ".*<%zu>.*", i));
+    for (size_t i = 0; i < SIBLINGS; i++) {
+        siblings_add(&m, i, MATCH_RE, "team", arena_fmt(m.arena, ".*<%zu>.*", i));
         m.routes[i].go_on = true;
         if (i % 10 == 3)
             buf_add_fmt(&value, "<%zu>", i);
     }
-    m.index = route_index_new(m.children, MANY, m.arena);
+    m.index = route_index_new(m.children, SIBLINGS, m.arena);
     root.children = m.children;
-    root.children_n = MANY;
+    root.children_n = SIBLINGS;
     root.finder = m.index;
     v.value = buf_str(&value);
     got = route_match(&root, (struct labels){.v = &v, .n = 1}, m.arena);
-    assert_int_equal(got.n, MANY / 10);
+    assert_int_equal(got.n, SIBLINGS / 10);
     for (size_t i = 0; i < got.n; i++)
         assert_ptr_equal(got.v[i], m.children[10 * i + 3]);
     buf_clear(&value);
-    many_clear(&m);
+    siblings_clear(&m);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_index_and_the_plain_walk_agree),
-        cmocka_unit_test(only_the_children_in_question_are_candidates),
-        cmocka_unit_test(the_walk_ends_with_the_caller),
-        cmocka_unit_test(a_value_with_many_runs_takes_all_its_routes),
+        cmocka_unit_test(index_returns_only_likely_children),
+        cmocka_unit_test(matching_stops_at_the_first_route_without_continue),
+        cmocka_unit_test(value_with_many_index_keys_matches_all_its_routes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

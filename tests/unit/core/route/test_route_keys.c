@@ -37,7 +37,7 @@ static const char *group_key(const struct route *r, struct labels alert)
 
 /* ---- fixed examples ---- */
 
-static void examples(void **state)
+static void group_keys_match_known_examples(void **state)
 {
     static const struct {
         const char *route; /* The root's only child, or NULL if it has none. */
@@ -325,7 +325,7 @@ static void check_path(struct rand *rand)
     buf_clear(&labels);
 }
 
-static void random_paths(void **state)
+static void random_routes_have_the_expected_keys(void **state)
 {
     struct rand rand;
 
@@ -354,8 +354,8 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(examples),
-        cmocka_unit_test(random_paths),
+        cmocka_unit_test(group_keys_match_known_examples),
+        cmocka_unit_test(random_routes_have_the_expected_keys),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

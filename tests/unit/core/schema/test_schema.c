@@ -52,7 +52,7 @@ static const char *load(const char *yaml, struct thing *ret)
     return text;
 }
 
-static void fallbacks_fill_what_is_absent(void **state)
+static void missing_keys_get_their_defaults(void **state)
 {
     (void)state;
     struct thing t;
@@ -68,7 +68,7 @@ static void fallbacks_fill_what_is_absent(void **state)
     assert_str_eq(t.listed.v[1], "b");
 }
 
-static void values_are_read_as_their_kind(void **state)
+static void values_are_parsed_by_field_type(void **state)
 {
     (void)state;
     struct thing t;
@@ -127,7 +127,7 @@ static void null_is_the_zero_value(void **state)
     assert_int_equal(t.wait_ms, 300000); /* The default applies, because 0 is out of range. */
 }
 
-static void every_mistake_has_its_line(void **state)
+static void errors_include_the_line_number(void **state)
 {
     (void)state;
     struct thing t;
@@ -162,7 +162,7 @@ static void every_mistake_has_its_line(void **state)
         assert_string_equal(load(cases[i].yaml, &t), cases[i].want);
 }
 
-static void an_unknown_key_is_told_what_is_allowed(void **state)
+static void unknown_key_error_suggests_a_valid_key(void **state)
 {
     (void)state;
     struct thing t;
@@ -171,7 +171,7 @@ static void an_unknown_key_is_told_what_is_allowed(void **state)
                         "3: field NAME not found in thing; is name meant?\n");
 }
 
-static void urls(void **state)
+static void urls_are_validated(void **state)
 {
     (void)state;
     static const struct {
@@ -227,12 +227,12 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fallbacks_fill_what_is_absent),
-        cmocka_unit_test(values_are_read_as_their_kind),
+        cmocka_unit_test(missing_keys_get_their_defaults),
+        cmocka_unit_test(values_are_parsed_by_field_type),
         cmocka_unit_test(null_is_the_zero_value),
-        cmocka_unit_test(every_mistake_has_its_line),
-        cmocka_unit_test(an_unknown_key_is_told_what_is_allowed),
-        cmocka_unit_test(urls),
+        cmocka_unit_test(errors_include_the_line_number),
+        cmocka_unit_test(unknown_key_error_suggests_a_valid_key),
+        cmocka_unit_test(urls_are_validated),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

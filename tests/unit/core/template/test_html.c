@@ -52,7 +52,7 @@ static void check(const struct html_case *cases, size_t n)
     }
 }
 
-static void text(void **state)
+static void text_content_is_escaped(void **state)
 {
     static const struct html_case cases[] = {
         {"", ""},
@@ -93,7 +93,7 @@ static void text(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void attributes(void **state)
+static void attributes_are_escaped(void **state)
 {
     static const struct html_case cases[] = {
         {"<a title=\"{{ \"\\\"<>&'+\" }}\">", "<a title=\"&#34;&lt;&gt;&amp;&#39;&#43;\">"},
@@ -172,7 +172,7 @@ static void attributes(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void urls(void **state)
+static void urls_are_filtered_and_escaped(void **state)
 {
     static const struct html_case cases[] = {
         {"<a href=\"{{ \"HTTPS://a/b?c=d&e#f\" }}\">", "<a href=\"HTTPS://a/b?c=d&amp;e#f\">"},
@@ -225,7 +225,7 @@ static void urls(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void css(void **state)
+static void css_is_filtered_and_escaped(void **state)
 {
     static const struct html_case cases[] = {
         {"<p style=\"width: {{ 12 }}px; color: {{ \"#fff\" }}\">",
@@ -279,7 +279,7 @@ static void css(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void javascript(void **state)
+static void javascript_is_escaped(void **state)
 {
     static const struct html_case cases[] = {
         {"<script>x = {{ \"a\\\"</script>\" }};</script>",
@@ -353,7 +353,7 @@ static void javascript(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void marks(void **state)
+static void safe_values_are_trusted_only_in_their_context(void **state)
 {
     static const struct html_case cases[] = {
         {"{{ safeHtml \"<b>&amp;</b>\" }}", "<b>&amp;</b>"},
@@ -376,7 +376,7 @@ static void marks(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void escapers_that_users_write(void **state)
+static void explicit_escapers_combine_with_auto_escaping(void **state)
 {
     static const struct html_case cases[] = {
         {"{{ \"<+\" | html }}", "&lt;+"},
@@ -402,7 +402,7 @@ static void escapers_that_users_write(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void branches_and_calls(void **state)
+static void context_is_tracked_through_branches_and_calls(void **state)
 {
     static const struct html_case cases[] = {
         {"{{ if true }}<b>{{ else }}<i>{{ end }}{{ \"<\" }}", "<b>&lt;"},
@@ -461,7 +461,7 @@ static void branches_and_calls(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void errors_say_where(void **state)
+static void errors_include_the_position(void **state)
 {
     static const struct html_case cases[] = {
         {"a\n <b title=x\"y>", "!html/template::2:"},
@@ -482,7 +482,7 @@ static void errors_say_where(void **state)
 }
 
 /* A template that is too deep or too expensive to analyze is rejected. */
-static void analysis_is_bounded(void **state)
+static void analysis_is_limited_in_depth_and_time(void **state)
 {
     struct arena *a = arena_new(0);
     struct str got = STR_EMPTY;
@@ -525,7 +525,7 @@ static size_t count(struct str s, char ch)
 
 /* No value can inject markup. The output always has the same number of angle brackets and ends in
  * the text context. */
-static void no_value_changes_the_page(void **state)
+static void no_value_changes_the_document_structure(void **state)
 {
     static const char *const pages[] = {
         "<p>{{ . }}</p>",
@@ -610,20 +610,21 @@ static void no_value_changes_the_page(void **state)
         struct arena *a = arena_new(0);
         struct template_env env = {0};
         struct template *t = NULL;
-        struct str tame, wild;
+        struct str harmless, hostile;
         struct err err;
 
         assert_int_equal(template_parse_html(&t, set, str_from(pages[i]), &err), 0);
-        assert_int_equal(template_render(t, tv_str(STR("x")), &env, a, &tame, &err), 0);
+        assert_int_equal(template_render(t, tv_str(STR("x")), &env, a, &harmless, &err), 0);
         for (size_t j = 0; j < ARRAY_SIZE(values); j++) {
             struct html_ctx end = {0};
             struct html_fault fault;
 
-            assert_int_equal(template_render(t, tv_str(str_from(values[j])), &env, a, &wild, &err),
-                             0);
-            if (count(wild, '<') != count(tame, '<') || count(wild, '>') != count(tame, '>') ||
-                html_scan(&end, wild, NULL, &fault) < 0 || end.state != HTML_TEXT)
-                fail_msg("%s with %s: " STR_FMT, pages[i], values[j], STR_ARG(wild));
+            assert_int_equal(
+                template_render(t, tv_str(str_from(values[j])), &env, a, &hostile, &err), 0);
+            if (count(hostile, '<') != count(harmless, '<') ||
+                count(hostile, '>') != count(harmless, '>') ||
+                html_scan(&end, hostile, NULL, &fault) < 0 || end.state != HTML_TEXT)
+                fail_msg("%s with %s: " STR_FMT, pages[i], values[j], STR_ARG(hostile));
         }
         template_free(t);
         template_set_free(set);
@@ -631,7 +632,7 @@ static void no_value_changes_the_page(void **state)
     }
 }
 
-static void entities(void **state)
+static void entities_are_unescaped(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -661,7 +662,7 @@ static void entities(void **state)
 
 /* Scanning a document in two pieces gives the same result as scanning it whole, or fails if the
  * split makes it ambiguous. */
-static void pieces_are_read_as_the_whole(void **state)
+static void split_input_scans_like_the_whole_document(void **state)
 {
     static const char page[] =
         "<p class=\"a\">b<a href='/c?d'>e</a><style>f { g: url(\"h\") }</style>"
@@ -692,19 +693,19 @@ static void pieces_are_read_as_the_whole(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text),
-        cmocka_unit_test(attributes),
-        cmocka_unit_test(urls),
-        cmocka_unit_test(css),
-        cmocka_unit_test(javascript),
-        cmocka_unit_test(marks),
-        cmocka_unit_test(escapers_that_users_write),
-        cmocka_unit_test(branches_and_calls),
-        cmocka_unit_test(errors_say_where),
-        cmocka_unit_test(analysis_is_bounded),
-        cmocka_unit_test(no_value_changes_the_page),
-        cmocka_unit_test(entities),
-        cmocka_unit_test(pieces_are_read_as_the_whole),
+        cmocka_unit_test(text_content_is_escaped),
+        cmocka_unit_test(attributes_are_escaped),
+        cmocka_unit_test(urls_are_filtered_and_escaped),
+        cmocka_unit_test(css_is_filtered_and_escaped),
+        cmocka_unit_test(javascript_is_escaped),
+        cmocka_unit_test(safe_values_are_trusted_only_in_their_context),
+        cmocka_unit_test(explicit_escapers_combine_with_auto_escaping),
+        cmocka_unit_test(context_is_tracked_through_branches_and_calls),
+        cmocka_unit_test(errors_include_the_position),
+        cmocka_unit_test(analysis_is_limited_in_depth_and_time),
+        cmocka_unit_test(no_value_changes_the_document_structure),
+        cmocka_unit_test(entities_are_unescaped),
+        cmocka_unit_test(split_input_scans_like_the_whole_document),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -101,7 +101,7 @@ static void check(const struct render_case *cases, size_t n)
     }
 }
 
-static void text_and_literals(void **state)
+static void text_and_literals_are_parsed(void **state)
 {
     static const struct render_case cases[] = {
         {"", ""},
@@ -147,7 +147,7 @@ static void text_and_literals(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void statements(void **state)
+static void control_statements_are_executed(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ if 1 }}a{{ else }}b{{ end }}", "a"},
@@ -196,7 +196,7 @@ static void statements(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void pipelines_and_built_ins(void **state)
+static void pipelines_and_builtins_are_evaluated(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ \"b\" | printf \"%s%s\" \"a\" }}", "ab"},
@@ -250,7 +250,7 @@ static void pipelines_and_built_ins(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void printf_verbs(void **state)
+static void printf_verbs_behave_as_in_go(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ printf \"%5d|%-5d|%05d|%+d|% d\" 42 42 -42 42 42 }}", "   42|42   |-0042|+42| 42"},
@@ -286,7 +286,7 @@ static void printf_verbs(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void alertmanagers_data(void **state)
+static void alertmanager_data_is_available(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ .Receiver }} {{ .Status }} {{ .ExternalURL }}", "team\\.a firing http://t"},
@@ -324,7 +324,7 @@ static void alertmanagers_data(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void alertmanagers_functions(void **state)
+static void alertmanager_functions_are_available(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ toUpper \"stra\xc3\x9f"
@@ -370,7 +370,7 @@ static void alertmanagers_functions(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void times(void **state)
+static void times_are_formatted_and_parsed_as_in_go(void **state)
 {
     static const struct render_case cases[] = {
         {"{{ (index .Alerts 1).EndsAt }}", "2025-12-31 23:59:59.5 +0000 UTC"},
@@ -407,7 +407,7 @@ static void times(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void errors_say_where(void **state)
+static void errors_include_the_position(void **state)
 {
     static const struct render_case cases[] = {
         {"a\nbc{{ .Nope }}", "!template: :2:5: executing \"\" at <.Nope>: can't evaluate"},
@@ -420,7 +420,7 @@ static void errors_say_where(void **state)
     check(cases, ARRAY_SIZE(cases));
 }
 
-static void what_was_written_before_a_failure_is_kept(void **state)
+static void output_before_an_error_is_kept(void **state)
 {
     struct arena *a = arena_new(0);
     struct str got = STR_EMPTY;
@@ -450,7 +450,7 @@ static void raw_route_labels_are_rendered_and_cycles_found(void **state)
     arena_free(a);
 }
 
-static void renderings_are_bounded(void **state)
+static void rendering_limits_are_enforced(void **state)
 {
     static const struct {
         const char *text;
@@ -490,7 +490,7 @@ static void renderings_are_bounded(void **state)
 
 /* Appending to a variable in a long loop, for example over the alerts of a large outage, must use
  * little memory. */
-static void what_a_variable_gathers_takes_little_memory(void **state)
+static void appending_in_a_loop_uses_little_memory(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -528,18 +528,18 @@ static void what_a_variable_gathers_takes_little_memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_and_literals),
-        cmocka_unit_test(statements),
-        cmocka_unit_test(pipelines_and_built_ins),
-        cmocka_unit_test(printf_verbs),
-        cmocka_unit_test(alertmanagers_data),
-        cmocka_unit_test(alertmanagers_functions),
-        cmocka_unit_test(times),
-        cmocka_unit_test(errors_say_where),
-        cmocka_unit_test(what_was_written_before_a_failure_is_kept),
+        cmocka_unit_test(text_and_literals_are_parsed),
+        cmocka_unit_test(control_statements_are_executed),
+        cmocka_unit_test(pipelines_and_builtins_are_evaluated),
+        cmocka_unit_test(printf_verbs_behave_as_in_go),
+        cmocka_unit_test(alertmanager_data_is_available),
+        cmocka_unit_test(alertmanager_functions_are_available),
+        cmocka_unit_test(times_are_formatted_and_parsed_as_in_go),
+        cmocka_unit_test(errors_include_the_position),
+        cmocka_unit_test(output_before_an_error_is_kept),
         cmocka_unit_test(raw_route_labels_are_rendered_and_cycles_found),
-        cmocka_unit_test(renderings_are_bounded),
-        cmocka_unit_test(what_a_variable_gathers_takes_little_memory),
+        cmocka_unit_test(rendering_limits_are_enforced),
+        cmocka_unit_test(appending_in_a_loop_uses_little_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

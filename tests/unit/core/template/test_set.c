@@ -37,7 +37,7 @@ static const struct str sites[] = {STR_INIT("ams1"), STR_INIT("fra1"), STR_INIT(
     .affected_sites = sites
 
 static const struct notice_page page = {PAGE_FIELDS, .affected_sites_n = 1};
-static const struct notice_page again = {
+static const struct notice_page repeated_page = {
     PAGE_FIELDS, .affected_sites_n = 3, .step = 1,
     .round = 6,  .first_round = 4,      .possible_duplicate = STR_INIT("takeover")};
 static const struct notice_page acked = {PAGE_FIELDS, .affected_sites_n = 2,
@@ -45,8 +45,8 @@ static const struct notice_page acked = {PAGE_FIELDS, .affected_sites_n = 2,
                                          .comment = STR_INIT("# on *it*")};
 static const struct notice_page reassigned = {PAGE_FIELDS, .affected_sites_n = 2,
                                               .event = NOTICE_REASSIGNED};
-static const struct notice_page over = {PAGE_FIELDS, .affected_sites_n = 1,
-                                        .event = NOTICE_RESOLVED, .ended_wall_ms = NOW - 1000};
+static const struct notice_page resolved_page = {
+    PAGE_FIELDS, .affected_sites_n = 1, .event = NOTICE_RESOLVED, .ended_wall_ms = NOW - 1000};
 static const struct label contacts[] = {{STR_INIT("email"), STR_INIT("ann@example.org")}};
 static const struct user ann = {STR_INIT("ann"), {contacts, 1}};
 
@@ -82,10 +82,10 @@ static const struct notice notices[] = {
      .alerts_n = 1,
      .external_url = STR_INIT("http://t")},
     PAGED(&page, .alerts_n = 1, .user = &ann),
-    PAGED(&again, .alerts_n = 1),
+    PAGED(&repeated_page, .alerts_n = 1),
     PAGED(&acked, .alerts_n = 1),
     PAGED(&reassigned, .alerts_n = 1),
-    PAGED(&over, .alerts_n = 2, .resolved = true),
+    PAGED(&resolved_page, .alerts_n = 2, .resolved = true),
     {.receiver = STR_INIT("r"),
      .group_labels = {shifts, 1},
      .common_labels = {shifts, 2},
@@ -95,7 +95,7 @@ static const struct notice notices[] = {
      .external_url = STR_INIT("http://t"),
      .reason = STR_INIT("on call")},
 };
-enum { MIXED, RESOLVED, UNGROUPED, PAGE, PAGE_AGAIN, ACKED, REASSIGNED, OVER, SHIFTS };
+enum { MIXED, RESOLVED, UNGROUPED, PAGE, PAGE_AGAIN, ACKED, REASSIGNED, PAGE_RESOLVED, SHIFTS };
 
 #define FIRING_LIST \
     "Labels:\n - alertname = Cpu\n - host = <a>\n - severity = warning\nAnnotations:\n" \
@@ -108,7 +108,7 @@ enum { MIXED, RESOLVED, UNGROUPED, PAGE, PAGE_AGAIN, ACKED, REASSIGNED, OVER, SH
 #define RESOLVED_MARKDOWN \
     "\nLabels:\n  - alertname = Ram\n  - host = b\n  - severity = critical\n\nAnnotations:\n" \
     "\nSource: \n\n"
-#define LOOSE "\nAlerts Firing:\n" FIRING_LIST "\n\n\nAlerts Resolved:\n" RESOLVED_LIST "\n\n"
+#define BOTH_LISTS "\nAlerts Firing:\n" FIRING_LIST "\n\n\nAlerts Resolved:\n" RESOLVED_LIST "\n\n"
 
 static struct str render(const struct template_set *set, size_t which, const char *text,
                          enum template_mode mode, struct arena *a)
@@ -123,7 +123,7 @@ static struct str render(const struct template_set *set, size_t which, const cha
     return got;
 }
 
-static void defaults_render_what_alertmanagers_do(void **state)
+static void default_templates_match_alertmanager(void **state)
 {
     static const struct {
         const char *name;
@@ -137,7 +137,7 @@ static void defaults_render_what_alertmanagers_do(void **state)
         {"__subject", UNGROUPED, "[FIRING:1]  (Cpu <a> warning)"},
         {"__description", MIXED, ""},
         {"discord.default.content", MIXED, ""},
-        {"discord.default.message", MIXED, "\n" LOOSE},
+        {"discord.default.message", MIXED, "\n" BOTH_LISTS},
         {"discord.default.title", RESOLVED, "[RESOLVED] x 1 "},
         {"email.default.subject", MIXED, "[FIRING:1] x 1 (db)"},
         {"jira.default.description", RESOLVED,
@@ -166,7 +166,7 @@ static void defaults_render_what_alertmanagers_do(void **state)
         {"pagerduty.default.client", MIXED, "Alertmanager"},
         {"pagerduty.default.clientURL", RESOLVED, "http://t/#/alerts?receiver=r"},
         {"pagerduty.default.description", RESOLVED, "[RESOLVED] x 1 "},
-        {"pushover.default.message", MIXED, "see & do\n" LOOSE},
+        {"pushover.default.message", MIXED, "see & do\n" BOTH_LISTS},
         {"pushover.default.title", RESOLVED, "[RESOLVED] x 1 "},
         {"pushover.default.url", RESOLVED, "http://t/#/alerts?receiver=r"},
         {"rocketchat.default.alias", MIXED, "Alertmanager"},
@@ -188,13 +188,13 @@ static void defaults_render_what_alertmanagers_do(void **state)
         {"slack.default.title", MIXED, "[FIRING:1] x 1 (db)"},
         {"slack.default.titlelink", RESOLVED, "http://t/#/alerts?receiver=r"},
         {"slack.default.username", MIXED, "Alertmanager"},
-        {"sns.default.message", MIXED, "see & do\n" LOOSE},
+        {"sns.default.message", MIXED, "see & do\n" BOTH_LISTS},
         {"sns.default.subject", RESOLVED, "[RESOLVED] x 1 "},
         {"telegram.default.message", UNGROUPED, "\n\nAlerts Firing:\n" FIRING_LIST "\n\n\n"},
         {"victorops.default.entity_display_name", RESOLVED, "[RESOLVED] x 1 "},
         {"victorops.default.monitoring_tool", MIXED, "Alertmanager"},
         {"victorops.default.state_message", RESOLVED, "\n\nAlerts Resolved:\n" RESOLVED_LIST},
-        {"webex.default.message", MIXED, "see & do\n" LOOSE},
+        {"webex.default.message", MIXED, "see & do\n" BOTH_LISTS},
         {"wechat.default.agent_id", MIXED, ""},
         {"wechat.default.message", RESOLVED,
          "[RESOLVED] x 1 \n\n\nAlerts Resolved:\n" RESOLVED_LIST
@@ -217,7 +217,7 @@ static void defaults_render_what_alertmanagers_do(void **state)
     template_set_free(set);
 }
 
-static void defaults_take_whatever_alertmanagers_do(void **state)
+static void default_templates_accept_the_same_data_as_alertmanager(void **state)
 {
     static const char text[] = "{{ range .Alerts }}{{ template \"__alertmanager\" . }} {{ template "
                                "\"slack.default.text\" . }}"
@@ -236,7 +236,7 @@ static void defaults_take_whatever_alertmanagers_do(void **state)
 #define CPU "Cpu <a> warning"
 #define URL "http://g/#/incidents/a844?key=x"
 
-static void a_page_says_whose_it_is_what_is_wrong_and_where(void **state)
+static void page_shows_team_problem_and_sites(void **state)
 {
     static const struct {
         size_t which;
@@ -246,18 +246,18 @@ static void a_page_says_whose_it_is_what_is_wrong_and_where(void **state)
         {PAGE_AGAIN, "slack.default.title", "storage, round 3: DiskFull at ams1, fra1 and 1 more"},
         {ACKED, "email.default.subject", "Acknowledged by ann: DiskFull at ams1, fra1"},
         {REASSIGNED, "discord.default.title", "Reassigned to storage: DiskFull at ams1, fra1"},
-        {OVER, "pushover.default.title", "Over: DiskFull at ams1"},
+        {PAGE_RESOLVED, "pushover.default.title", "Over: DiskFull at ams1"},
         {PAGE, "pushover.default.message", CPU "\n" LINE ", step 1, incident a844be45"},
         {PAGE_AGAIN, "pushover.default.message",
          CPU "\nIt is not acknowledged.\n" LINE " at ams1, fra1, lis1, step 2 of round 3, incident "
              "a844be45, perhaps sent before: takeover"},
         {ACKED, "pushover.default.message", "ann: # on *it*\n" CPU "\n" LINE ", incident a844be45"},
-        {OVER, "pushover.default.message",
+        {PAGE_RESOLVED, "pushover.default.message",
          "- " CPU "\n- Ram b critical\n" LINE ", over after 59m 59s, incident a844be45"},
         {PAGE, "slack.default.text", "Cpu &lt;a&gt; warning"},
         {PAGE_AGAIN, "slack.default.text", "Cpu &lt;a&gt; warning\nIt is not acknowledged."},
         {PAGE, "slack.default.footer", "incident a844be45"},
-        {OVER, "slack.default.color", "good"},
+        {PAGE_RESOLVED, "slack.default.color", "good"},
         {ACKED, "slack.default.color", "warning"},
         {PAGE, "slack.default.titlelink", URL},
         {PAGE, "telegram.default.message",
@@ -284,7 +284,7 @@ static void a_page_says_whose_it_is_what_is_wrong_and_where(void **state)
 }
 
 /* The title of a shift notification is a plain sentence without a prefix or suffix. */
-static void news_of_shifts_are_short(void **state)
+static void shift_notifications_are_short(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct arena *a = arena_new(0);
@@ -301,7 +301,7 @@ static void news_of_shifts_are_short(void **state)
 
 /* A page gives its reason briefly in the title and as a sentence in the body. Otherwise a user who
  * has already acknowledged the incident would mistake the page for a repeat. */
-static void a_page_says_why_it_comes_again(void **state)
+static void repeated_page_states_its_reason(void **state)
 {
     static const struct {
         const char *reason, *title, *sentence;
@@ -357,7 +357,7 @@ static void a_page_says_why_it_comes_again(void **state)
 
 /* Incidents about tocsin itself have no sites. Their titles are not truncated as early, because the
  * distinguishing part is at the end. */
-static void a_title_without_sites_has_more_room(void **state)
+static void title_without_sites_can_be_longer(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct template_env env = {.now.wall_ms = NOW};
@@ -381,7 +381,7 @@ static void a_title_without_sites_has_more_room(void **state)
 }
 
 /* The count of unlisted alerts includes those that were dropped to make the message fit. */
-static void a_long_list_is_cut_with_its_count(void **state)
+static void long_alert_list_is_truncated_with_a_count(void **state)
 {
     static const struct label labels[] = {{STR_INIT("instance"), STR_INIT("db")},
                                           {STR_INIT("site"), STR_INIT("fra1")}};
@@ -424,13 +424,14 @@ static void a_long_list_is_cut_with_its_count(void **state)
 
 /* Long names are shortened so that team, title and site fit in the 80 characters that a lock screen
  * shows. */
-static void long_names_push_nothing_off_the_screen(void **state)
+static void long_names_are_shortened_in_the_title(void **state)
 {
-    static const struct str far[] = {STR_INIT("a-site-with-a-very-long-name"), STR_INIT("b")};
+    static const struct str long_sites[] = {STR_INIT("a-site-with-a-very-long-name"),
+                                            STR_INIT("b")};
     const struct notice_page p = {.incident = STR("a844be45d77a7a480646b82b"),
                                   .title = STR("KubePersistentVolumeFillingUpInNamespace"),
                                   .team = STR("platform-infrastructure-storage"),
-                                  .affected_sites = far,
+                                  .affected_sites = long_sites,
                                   .affected_sites_n = 2};
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct notice n = notices[PAGE];
@@ -484,7 +485,7 @@ static void templates_see_the_incident_and_the_user(void **state)
         {PAGE, "{{ .Status }}", "firing"},
         {ACKED, "{{ .Status }} {{ .Incident.By }} {{ .Incident.Comment }}",
          "acknowledged ann # on *it*"},
-        {OVER, "{{ .Status }}", "resolved"},
+        {PAGE_RESOLVED, "{{ .Status }}", "resolved"},
         {PAGE, "{{ len (toJson .) | lt 0 }} {{ toJson . | match \"a844be45\" }}", "true false"},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
@@ -508,7 +509,7 @@ static void templates_see_the_incident_and_the_user(void **state)
     template_set_free(set);
 }
 
-static void a_list_is_the_dot_of_instances(void **state)
+static void list_templates_accept_a_list_of_alerts(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct arena *a = arena_new(0);
@@ -527,7 +528,7 @@ static void a_list_is_the_dot_of_instances(void **state)
     template_set_free(set);
 }
 
-static void the_mail_shows_every_alert_and_breaks_on_none(void **state)
+static void html_email_lists_and_escapes_every_alert(void **state)
 {
     static const struct {
         size_t notice;
@@ -550,7 +551,7 @@ static void the_mail_shows_every_alert_and_breaks_on_none(void **state)
         {PAGE, "<title>storage: DiskFull at ams1</title>", "<a>"},
         {PAGE, "<a href=\"" URL "\"", "View in"},
         {PAGE, ">Cpu &lt;a&gt; warning</p>", NULL},
-        {OVER, "Over: DiskFull at ams1</h1>", "#b3261e"},
+        {PAGE_RESOLVED, "Over: DiskFull at ams1</h1>", "#b3261e"},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
 
@@ -569,7 +570,7 @@ static void the_mail_shows_every_alert_and_breaks_on_none(void **state)
     template_set_free(set);
 }
 
-static void files_override_what_came_before(void **state)
+static void later_files_override_earlier_definitions(void **state)
 {
     static const struct template_file files[] = {
         {STR_INIT("/etc/t/a.tmpl"),
@@ -622,7 +623,7 @@ static void every_broken_file_is_reported(void **state)
     mistakes_clear(&m);
 }
 
-static void too_many_files_and_too_large_ones_are_refused(void **state)
+static void too_many_or_oversized_files_are_rejected(void **state)
 {
     struct template_file *files = xcalloc(TEMPLATE_FILES_MAX + 1, sizeof(*files));
     char *large = xmalloc(TEMPLATE_TEXT_BYTES_MAX + 1);
@@ -645,7 +646,7 @@ static void too_many_files_and_too_large_ones_are_refused(void **state)
     free(files);
 }
 
-static void an_empty_text_is_empty_and_a_broken_one_too(void **state)
+static void empty_and_unparsable_templates_produce_no_output(void **state)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct arena *a = arena_new(0);
@@ -671,8 +672,8 @@ static void an_empty_text_is_empty_and_a_broken_one_too(void **state)
 /* ---- time zones ---- */
 
 /* Implements a fake time zone at UTC+1 that switches to UTC+2 at 2026-07-01T00:00Z. */
-static bool town_at(struct str location, int64_t epoch_s, int *ret_offset_s,
-                    struct str *ret_abbreviation, void *arg)
+static bool fake_zone_at(struct str location, int64_t epoch_s, int *ret_offset_s,
+                         struct str *ret_abbreviation, void *arg)
 {
     bool summer = epoch_s >= INT64_C(1782864000);
 
@@ -684,7 +685,7 @@ static bool town_at(struct str location, int64_t epoch_s, int *ret_offset_s,
     return true;
 }
 
-static void times_go_with_their_zone(void **state)
+static void times_keep_their_time_zone(void **state)
 {
     static const struct {
         /* If want starts with "!", the rest is a substring of the expected error. */
@@ -709,7 +710,7 @@ static void times_go_with_their_zone(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct template_env env = {.now.wall_ms = NOW, .zones.at = town_at};
+        struct template_env env = {.now.wall_ms = NOW, .zones.at = fake_zone_at};
         struct arena *a = arena_new(0);
         struct tv data = data_from_notice(a, &notices[MIXED], (struct labels){0});
         struct str got = STR_EMPTY;
@@ -729,22 +730,22 @@ static void times_go_with_their_zone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_render_what_alertmanagers_do),
-        cmocka_unit_test(defaults_take_whatever_alertmanagers_do),
-        cmocka_unit_test(a_page_says_whose_it_is_what_is_wrong_and_where),
-        cmocka_unit_test(a_page_says_why_it_comes_again),
-        cmocka_unit_test(news_of_shifts_are_short),
-        cmocka_unit_test(a_title_without_sites_has_more_room),
-        cmocka_unit_test(a_long_list_is_cut_with_its_count),
-        cmocka_unit_test(long_names_push_nothing_off_the_screen),
+        cmocka_unit_test(default_templates_match_alertmanager),
+        cmocka_unit_test(default_templates_accept_the_same_data_as_alertmanager),
+        cmocka_unit_test(page_shows_team_problem_and_sites),
+        cmocka_unit_test(repeated_page_states_its_reason),
+        cmocka_unit_test(shift_notifications_are_short),
+        cmocka_unit_test(title_without_sites_can_be_longer),
+        cmocka_unit_test(long_alert_list_is_truncated_with_a_count),
+        cmocka_unit_test(long_names_are_shortened_in_the_title),
         cmocka_unit_test(templates_see_the_incident_and_the_user),
-        cmocka_unit_test(a_list_is_the_dot_of_instances),
-        cmocka_unit_test(the_mail_shows_every_alert_and_breaks_on_none),
-        cmocka_unit_test(files_override_what_came_before),
+        cmocka_unit_test(list_templates_accept_a_list_of_alerts),
+        cmocka_unit_test(html_email_lists_and_escapes_every_alert),
+        cmocka_unit_test(later_files_override_earlier_definitions),
         cmocka_unit_test(every_broken_file_is_reported),
-        cmocka_unit_test(too_many_files_and_too_large_ones_are_refused),
-        cmocka_unit_test(an_empty_text_is_empty_and_a_broken_one_too),
-        cmocka_unit_test(times_go_with_their_zone),
+        cmocka_unit_test(too_many_or_oversized_files_are_rejected),
+        cmocka_unit_test(empty_and_unparsable_templates_produce_no_output),
+        cmocka_unit_test(times_keep_their_time_zone),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ static void check(const struct cut_case *cases, size_t n,
     }
 }
 
-static void runes_are_counted_and_an_ellipsis_is_one(void **state)
+static void rune_limit_counts_the_ellipsis_as_one_rune(void **state)
 {
     static const struct cut_case cases[] = {
         {"", 0, "", false},
@@ -61,7 +61,7 @@ static void runes_are_counted_and_an_ellipsis_is_one(void **state)
     check(cases, ARRAY_SIZE(cases), cut_runes);
 }
 
-static void bytes_are_cut_between_runes(void **state)
+static void byte_limit_truncates_at_a_rune_boundary(void **state)
 {
     static const struct cut_case cases[] = {
         {"", 0, "", false},
@@ -84,8 +84,8 @@ static void bytes_are_cut_between_runes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(runes_are_counted_and_an_ellipsis_is_one),
-        cmocka_unit_test(bytes_are_cut_between_runes),
+        cmocka_unit_test(rune_limit_counts_the_ellipsis_as_one_rune),
+        cmocka_unit_test(byte_limit_truncates_at_a_rune_boundary),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

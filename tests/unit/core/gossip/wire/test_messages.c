@@ -38,7 +38,7 @@ static void assert_bytes_eq(struct str got, struct str want)
 
 /* ---- MessagePack ---- */
 
-static void test_numbers_are_read_in_all_forms_and_written_in_the_shortest(void **state)
+static void test_numbers_are_read_in_any_form_and_written_compactly(void **state)
 {
     static const struct {
         struct str bytes;
@@ -81,7 +81,7 @@ static void test_numbers_are_read_in_all_forms_and_written_in_the_shortest(void 
     }
 }
 
-static void test_text_is_written_as_raw_and_read_as_str_and_bin_too(void **state)
+static void test_strings_are_written_as_raw_and_read_in_any_form(void **state)
 {
     static const size_t sizes[] = {0, 1, 31, 32, 255, 256, 65535, 65536};
     static const struct str others[] = {BYTES("\xd9\x02hi"),     BYTES("\xc4\x02hi"),
@@ -124,7 +124,7 @@ static void test_text_is_written_as_raw_and_read_as_str_and_bin_too(void **state
     assert_false(m.more);
 }
 
-static void test_skipping_is_bounded_in_depth_and_number(void **state)
+static void test_skipping_is_limited_in_depth_and_element_count(void **state)
 {
     char deep[64];
     struct buf b;
@@ -178,7 +178,7 @@ static void assert_lzw(struct str plain)
     buf_clear(&again);
 }
 
-static void test_lzw_expands_what_was_compressed(void **state)
+static void test_lzw_round_trips(void **state)
 {
     struct rand rand;
 
@@ -201,7 +201,7 @@ static void test_lzw_expands_what_was_compressed(void **state)
     }
 }
 
-static void test_lzw_refuses_what_nobody_writes(void **state)
+static void test_lzw_rejects_invalid_input(void **state)
 {
     static const struct {
         struct str bytes;
@@ -246,7 +246,7 @@ static struct str bomb(void)
     return s;
 }
 
-static void test_a_decompression_bomb_is_refused_within_bounds(void **state)
+static void test_decompression_bomb_is_rejected_with_limited_memory(void **state)
 {
     struct str text = bomb();
     size_t before = arena_bytes(arena);
@@ -270,7 +270,7 @@ static void test_a_decompression_bomb_is_refused_within_bounds(void **state)
 static const uint8_t v4[] = {10, 0, 0, 7}, versions[] = {1, 5, 2, 0, 0, 0};
 #define RAW(array) ((struct str){.p = (const char *)(array), .n = sizeof(array)})
 
-static void test_messages_have_these_bytes(void **state)
+static void test_messages_encode_to_the_expected_bytes(void **state)
 {
     const struct {
         struct wire_message m;
@@ -344,7 +344,7 @@ static void test_messages_have_these_bytes(void **state)
     }
 }
 
-static void test_reading_is_lenient_in_what_it_can_be(void **state)
+static void test_reader_accepts_noncanonical_messages(void **state)
 {
     struct wire_message m;
     const char *why = NULL;
@@ -369,7 +369,7 @@ static void test_reading_is_lenient_in_what_it_can_be(void **state)
     assert_true(m.indirect.nack);
 }
 
-static void test_fields_of_the_wrong_kind_or_size_are_refused(void **state)
+static void test_fields_of_the_wrong_type_or_size_are_rejected(void **state)
 {
     static const struct {
         struct str bytes;
@@ -409,7 +409,7 @@ static void test_fields_of_the_wrong_kind_or_size_are_refused(void **state)
 
 /* ---- datagrams ---- */
 
-static void test_envelopes_go_around_in_their_order(void **state)
+static void test_label_crc_and_compound_envelopes_round_trip(void **state)
 {
     static const struct str parts[] = {BYTES("\x0b\x81\xa5SeqNo\x01"), BYTES("\x08hello")};
     static const struct {
@@ -460,7 +460,7 @@ static struct str compressed(struct str plain)
     return s;
 }
 
-static void test_envelopes_out_of_order_are_refused(void **state)
+static void test_wrongly_nested_envelopes_are_rejected(void **state)
 {
     static const struct str nack = BYTES("\x0b\x81\xa5SeqNo\x01");
     struct str twice = compressed(compressed(nack)), part = compressed(nack);
@@ -489,7 +489,7 @@ static void test_envelopes_out_of_order_are_refused(void **state)
     assert_int_equal(packet_read(BYTES("\x07\x02\x00\x01"), STR_EMPTY, arena, &p, &why), -EINVAL);
 }
 
-static void test_a_compound_that_is_cut_gives_what_is_whole(void **state)
+static void test_truncated_compound_yields_its_complete_parts(void **state)
 {
     struct packet p;
     const char *why = NULL;
@@ -554,7 +554,7 @@ static void check_push_pull(struct str bytes, size_t piece, uint32_t nodes, stru
     conn_reader_clear(&r);
 }
 
-static void test_an_exchange_is_read_in_whatever_pieces_it_comes(void **state)
+static void test_exchange_is_parsed_from_chunks_of_any_size(void **state)
 {
     static const uint32_t nodes[] = {0, 1, 17, 300};
     struct str user = STR("user state");
@@ -570,18 +570,18 @@ static void test_an_exchange_is_read_in_whatever_pieces_it_comes(void **state)
     }
 }
 
-static int add_all(struct str bytes, bool from_dialler, struct str label, const char **why)
+static int add_all(struct str bytes, bool from_dialer, struct str label, const char **why)
 {
     struct conn_reader r;
     int done;
 
-    conn_reader_init(&r, from_dialler, label);
+    conn_reader_init(&r, from_dialer, label);
     done = conn_reader_add(&r, bytes, why);
     conn_reader_clear(&r);
     return done;
 }
 
-static void test_conns_are_bounded(void **state)
+static void test_oversized_and_invalid_streams_are_rejected(void **state)
 {
     static const struct {
         struct str bytes;
@@ -629,7 +629,7 @@ static void test_conns_are_bounded(void **state)
     assert_int_equal(add_all(STR("\x08\x81\xaaUserMsgLen\x01x"), false, STR("eu"), &why), 1);
 }
 
-static void test_a_head_that_never_ends_is_cut_short(void **state)
+static void test_endless_header_is_rejected(void **state)
 {
     struct conn_reader r;
     const char *why = NULL;
@@ -656,21 +656,21 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, arena_setup, arena_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(test_numbers_are_read_in_all_forms_and_written_in_the_shortest),
-        TEST(test_text_is_written_as_raw_and_read_as_str_and_bin_too),
-        TEST(test_skipping_is_bounded_in_depth_and_number),
-        TEST(test_lzw_expands_what_was_compressed),
-        TEST(test_lzw_refuses_what_nobody_writes),
-        TEST(test_a_decompression_bomb_is_refused_within_bounds),
-        TEST(test_messages_have_these_bytes),
-        TEST(test_reading_is_lenient_in_what_it_can_be),
-        TEST(test_fields_of_the_wrong_kind_or_size_are_refused),
-        TEST(test_envelopes_go_around_in_their_order),
-        TEST(test_envelopes_out_of_order_are_refused),
-        TEST(test_a_compound_that_is_cut_gives_what_is_whole),
-        TEST(test_an_exchange_is_read_in_whatever_pieces_it_comes),
-        TEST(test_conns_are_bounded),
-        TEST(test_a_head_that_never_ends_is_cut_short),
+        TEST(test_numbers_are_read_in_any_form_and_written_compactly),
+        TEST(test_strings_are_written_as_raw_and_read_in_any_form),
+        TEST(test_skipping_is_limited_in_depth_and_element_count),
+        TEST(test_lzw_round_trips),
+        TEST(test_lzw_rejects_invalid_input),
+        TEST(test_decompression_bomb_is_rejected_with_limited_memory),
+        TEST(test_messages_encode_to_the_expected_bytes),
+        TEST(test_reader_accepts_noncanonical_messages),
+        TEST(test_fields_of_the_wrong_type_or_size_are_rejected),
+        TEST(test_label_crc_and_compound_envelopes_round_trip),
+        TEST(test_wrongly_nested_envelopes_are_rejected),
+        TEST(test_truncated_compound_yields_its_complete_parts),
+        TEST(test_exchange_is_parsed_from_chunks_of_any_size),
+        TEST(test_oversized_and_invalid_streams_are_rejected),
+        TEST(test_endless_header_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 
 static struct arena *arena;
 
-static void fields_come_with_number_type_and_place(void **state)
+static void fields_have_a_number_type_and_offset(void **state)
 {
     struct pb_fault fault = {0};
     /* Field 1 is the varint 150, field 2 is "hi", field 3 is the fixed32 1, field 4 is the fixed64
@@ -47,7 +47,7 @@ static void fields_come_with_number_type_and_place(void **state)
     assert_int_equal(pb_result(&fault, "x", NULL), 0);
 }
 
-static void faults_tell_where(void **state)
+static void errors_include_the_byte_offset(void **state)
 {
     static const struct {
         struct str bytes;
@@ -98,7 +98,7 @@ static void the_largest_varint_is_read(void **state)
     assert_true(f.value == UINT64_MAX);
 }
 
-static void a_run_of_messages_ends_at_the_first_bad_length(void **state)
+static void delimited_messages_stop_at_the_first_invalid_length(void **state)
 {
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(BYTES("\x01"
@@ -123,7 +123,7 @@ static void a_run_of_messages_ends_at_the_first_bad_length(void **state)
     assert_true(fault.why != NULL);
 }
 
-static void lists_are_read_packed_and_not(void **state)
+static void packed_and_unpacked_lists_are_read(void **state)
 {
     /* Field 6 occurs four times: as the packed list [1, 300], as the single value 7, as an empty
      * packed list, and as a fixed32, which is not valid in a list of varints. */
@@ -131,7 +131,7 @@ static void lists_are_read_packed_and_not(void **state)
                              "\x30\x07"
                              "\x32\0"
                              "\x35\0\0\0\0");
-    bool taken[] = {true, true, true, false};
+    bool accepted[] = {true, true, true, false};
 
     (void)state;
     for (size_t max = 2; max <= 3; max++) {
@@ -142,14 +142,14 @@ static void lists_are_read_packed_and_not(void **state)
         size_t i = 0;
 
         while (pb_next(&r, &f))
-            assert_int_equal(pb_get_u64s(&r, &f, max, arena, &list), taken[i++]);
+            assert_int_equal(pb_get_u64s(&r, &f, max, arena, &list), accepted[i++]);
         assert_int_equal(pb_result(&fault, "list", NULL), max == 3 ? 0 : -EINVAL);
         assert_int_equal(list.n, max);
         assert_int_equal(list.v[1], 300);
     }
 }
 
-static void what_is_written_is_read(void **state)
+static void written_fields_round_trip(void **state)
 {
     static const uint64_t list[] = {0, 1, UINT64_MAX};
     struct pb_fault fault = {0};
@@ -192,7 +192,7 @@ static void what_is_written_is_read(void **state)
     buf_clear(&b);
 }
 
-static void a_full_buffer_is_left_full(void **state)
+static void closing_a_message_in_a_full_buffer_reports_overflow(void **state)
 {
     struct buf b;
     size_t opened;
@@ -206,7 +206,7 @@ static void a_full_buffer_is_left_full(void **state)
     buf_clear(&b);
 }
 
-static void times_are_cut_and_bounded(void **state)
+static void timestamps_are_truncated_and_range_checked(void **state)
 {
     static const struct {
         struct str bytes; /* A message with a Timestamp in field 1. */
@@ -260,14 +260,14 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_come_with_number_type_and_place),
-        cmocka_unit_test(faults_tell_where),
+        cmocka_unit_test(fields_have_a_number_type_and_offset),
+        cmocka_unit_test(errors_include_the_byte_offset),
         cmocka_unit_test(the_largest_varint_is_read),
-        cmocka_unit_test(a_run_of_messages_ends_at_the_first_bad_length),
-        cmocka_unit_test(lists_are_read_packed_and_not),
-        cmocka_unit_test(what_is_written_is_read),
-        cmocka_unit_test(a_full_buffer_is_left_full),
-        cmocka_unit_test(times_are_cut_and_bounded),
+        cmocka_unit_test(delimited_messages_stop_at_the_first_invalid_length),
+        cmocka_unit_test(packed_and_unpacked_lists_are_read),
+        cmocka_unit_test(written_fields_round_trip),
+        cmocka_unit_test(closing_a_message_in_a_full_buffer_reports_overflow),
+        cmocka_unit_test(timestamps_are_truncated_and_range_checked),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

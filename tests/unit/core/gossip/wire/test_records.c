@@ -117,7 +117,7 @@ static void assert_same_bytes(const struct buf *got, const struct buf *want)
     assert_memory_equal(got->p, want->p, want->n);
 }
 
-static void an_unchanged_silence_is_written_as_it_was(void **state)
+static void unchanged_silence_round_trips_byte_for_byte(void **state)
 {
     struct buf want, got;
     struct silence s;
@@ -135,7 +135,7 @@ static void an_unchanged_silence_is_written_as_it_was(void **state)
 
 /* Alertmanager before 0.32 has no matcher sets. When such a node relays a newer record, it writes
  * the unknown fields after all others. */
-static void the_old_form_stays_old(void **state)
+static void legacy_silence_format_is_preserved(void **state)
 {
     struct buf want, got;
     struct silence s;
@@ -162,7 +162,7 @@ static void the_old_form_stays_old(void **state)
     buf_clear(&got);
 }
 
-static void a_changed_time_is_the_silences_own(void **state)
+static void changed_times_replace_the_received_ones(void **state)
 {
     struct buf b;
     struct silence s, again;
@@ -183,7 +183,7 @@ static void a_changed_time_is_the_silences_own(void **state)
     buf_clear(&b);
 }
 
-static void our_own_has_the_length_that_limits_count(void **state)
+static void local_silence_has_the_size_used_for_limits(void **state)
 {
     static const struct label annotations[] = {{STR_INIT("a"), STR_INIT("")},
                                                {STR_INIT("b"), STR_INIT("c")}};
@@ -226,7 +226,7 @@ static void our_own_has_the_length_that_limits_count(void **state)
     buf_clear(&b);
 }
 
-static void old_comments_become_the_comment(void **state)
+static void first_legacy_comment_becomes_the_comment(void **state)
 {
     struct buf b;
     struct silence s;
@@ -265,7 +265,7 @@ static void a_zero_time_is_absent(void **state)
     buf_clear(&b);
 }
 
-static void many_sets(struct buf *b, size_t sets, size_t matchers)
+static void add_many_sets(struct buf *b, size_t sets, size_t matchers)
 {
     for (size_t i = 0; i < sets; i++) {
         size_t opened = pb_open(b, 11);
@@ -276,7 +276,7 @@ static void many_sets(struct buf *b, size_t sets, size_t matchers)
     }
 }
 
-static void bad_silences_are_refused(void **state)
+static void invalid_silences_are_rejected(void **state)
 {
     enum { N = 9 };
     static const char *const want[N] = {
@@ -311,9 +311,9 @@ static void bad_silences_are_refused(void **state)
         else if (i == 4)
             buf_add_str(&b, STR("\x0a"));
         else if (i == 5)
-            many_sets(&b, SILENCE_SETS_MAX + 1, 1);
+            add_many_sets(&b, SILENCE_SETS_MAX + 1, 1);
         else if (i == 6)
-            many_sets(&b, 3, SILENCE_MATCHERS_MAX / 2);
+            add_many_sets(&b, 3, SILENCE_MATCHERS_MAX / 2);
         else if (i == 7)
             for (size_t k = 0; k <= SILENCE_MATCHERS_MAX; k++)
                 add_matcher(&b, 2, 0, "a", "b");
@@ -365,7 +365,7 @@ static struct nflog_record read_entry(const struct buf *b)
     return e;
 }
 
-static void an_entry_is_read_and_written_as_it_was(void **state)
+static void log_entry_round_trips_byte_for_byte(void **state)
 {
     struct buf want, got;
     struct nflog_record e;
@@ -393,7 +393,7 @@ static void an_entry_is_read_and_written_as_it_was(void **state)
     buf_clear(&got);
 }
 
-static void what_a_receiver_keeps_is_written_and_read(void **state)
+static void receiver_data_round_trips(void **state)
 {
     struct label kept[] = {{STR("a"), STR_EMPTY}, {STR("threadTs"), STR("17.5")}};
     struct nflog_record e = {.group_key = STR("{}:{}"),
@@ -413,7 +413,7 @@ static void what_a_receiver_keeps_is_written_and_read(void **state)
     buf_clear(&b);
 }
 
-static void numbers_in_a_receivers_data_stay_unread(void **state)
+static void non_string_receiver_data_is_preserved_unparsed(void **state)
 {
     struct nflog_record e;
     struct buf b, again;
@@ -462,7 +462,7 @@ static void the_entry_of_a_huge_group_is_read(void **state)
     buf_clear(&b);
 }
 
-static void bad_entries_are_refused(void **state)
+static void invalid_entries_are_rejected(void **state)
 {
     static const char *const want[] = {"no entry in it", "no receiver in it", "no group key in it",
                                        "text that is no UTF-8", "a longer list than is taken"};
@@ -552,18 +552,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_silence_is_read),
-        cmocka_unit_test(an_unchanged_silence_is_written_as_it_was),
-        cmocka_unit_test(the_old_form_stays_old),
-        cmocka_unit_test(a_changed_time_is_the_silences_own),
-        cmocka_unit_test(our_own_has_the_length_that_limits_count),
-        cmocka_unit_test(old_comments_become_the_comment),
+        cmocka_unit_test(unchanged_silence_round_trips_byte_for_byte),
+        cmocka_unit_test(legacy_silence_format_is_preserved),
+        cmocka_unit_test(changed_times_replace_the_received_ones),
+        cmocka_unit_test(local_silence_has_the_size_used_for_limits),
+        cmocka_unit_test(first_legacy_comment_becomes_the_comment),
         cmocka_unit_test(a_zero_time_is_absent),
-        cmocka_unit_test(bad_silences_are_refused),
-        cmocka_unit_test(an_entry_is_read_and_written_as_it_was),
-        cmocka_unit_test(what_a_receiver_keeps_is_written_and_read),
-        cmocka_unit_test(numbers_in_a_receivers_data_stay_unread),
+        cmocka_unit_test(invalid_silences_are_rejected),
+        cmocka_unit_test(log_entry_round_trips_byte_for_byte),
+        cmocka_unit_test(receiver_data_round_trips),
+        cmocka_unit_test(non_string_receiver_data_is_preserved_unparsed),
         cmocka_unit_test(the_entry_of_a_huge_group_is_read),
-        cmocka_unit_test(bad_entries_are_refused),
+        cmocka_unit_test(invalid_entries_are_rejected),
         cmocka_unit_test(parts_are_read_and_written),
     };
 

@@ -12,7 +12,7 @@ static struct str bytes(const char *p, size_t n)
     return (struct str){.p = p, .n = n};
 }
 
-static void a_conn_begins_with_a_short_frame(void **state)
+static void stream_starts_with_a_short_frame(void **state)
 {
     struct tls_frame f;
     struct buf b;
@@ -48,7 +48,7 @@ static void a_packet_carries_its_sender(void **state)
     buf_clear(&b);
 }
 
-static void what_is_no_frame_is_refused(void **state)
+static void invalid_frames_are_rejected(void **state)
 {
     static const struct {
         const char *p;
@@ -78,9 +78,9 @@ static void what_is_no_frame_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_conn_begins_with_a_short_frame),
+        cmocka_unit_test(stream_starts_with_a_short_frame),
         cmocka_unit_test(a_packet_carries_its_sender),
-        cmocka_unit_test(what_is_no_frame_is_refused),
+        cmocka_unit_test(invalid_frames_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

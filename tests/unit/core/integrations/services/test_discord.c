@@ -7,7 +7,7 @@
 
 static const struct sending plain = {"discord", ENTRY, NULL, NULL};
 
-static void an_embed_says_what_fires(void **state)
+static void default_embed_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(
@@ -24,7 +24,7 @@ static void an_embed_says_what_fires(void **state)
         "graph?g0.expr=latency\\n\\n\\n\\n\",\"color\":10038562}]}\n");
 }
 
-static void the_colour_tells_what_has_resolved(void **state)
+static void color_shows_firing_or_resolved(void **state)
 {
     static const struct sending s = {
         "discord", "{webhook_url: 'https://d/', message: '{{ .Status }}'}", NULL, NULL};
@@ -68,7 +68,7 @@ static void every_option_is_used(void **state)
                 "\"color\":10038562}]}");
 }
 
-static size_t runes(struct str s)
+static size_t count_runes(struct str s)
 {
     size_t n = 0;
 
@@ -77,7 +77,7 @@ static size_t runes(struct str s)
     return n;
 }
 
-static void each_text_has_its_limit(void **state)
+static void each_field_is_truncated_to_its_limit(void **state)
 {
     static const struct sending s = {"discord",
                                      "{webhook_url: 'https://d/', content: '{{ "
@@ -87,9 +87,9 @@ static void each_text_has_its_limit(void **state)
     struct integration_case *c = sending_built(&s, CASE_LONG);
 
     (void)state;
-    assert_int_equal(runes(sending_text(c, "content")), 2000);
-    assert_int_equal(runes(sending_text(c, "embeds/0/title")), 256);
-    assert_int_equal(runes(sending_text(c, "embeds/0/description")), 4096);
+    assert_int_equal(count_runes(sending_text(c, "content")), 2000);
+    assert_int_equal(count_runes(sending_text(c, "embeds/0/title")), 256);
+    assert_int_equal(count_runes(sending_text(c, "embeds/0/description")), 4096);
     assert_true(str_ends(sending_text(c, "embeds/0/title"), STR("u…")));
     assert_true(c->call.cut);
     case_free(c);
@@ -98,13 +98,13 @@ static void each_text_has_its_limit(void **state)
     case_free(c);
 }
 
-static void the_url_may_be_in_a_file(void **state)
+static void url_can_be_read_from_a_file(void **state)
 {
     (void)state;
     assert_webhook_url_file("discord");
 }
 
-static void a_template_that_fails_sends_nothing(void **state)
+static void template_error_is_reported_before_an_unreadable_url_file(void **state)
 {
     static const struct sending s = {
         "discord", "{webhook_url_file: f, title: '{{ .Nope }}', message: '{{ .No }}'}", NULL, NULL};
@@ -113,12 +113,12 @@ static void a_template_that_fails_sends_nothing(void **state)
     assert_unbuilt(&s, -EINVAL, NOPE);
 }
 
-static void a_name_that_discord_refuses_is_left_out(void **state)
+static void username_that_discord_rejects_is_omitted(void **state)
 {
 #define N20 "12345678901234567890"
     static const struct {
         const char *name;
-        bool taken;
+        bool accepted;
     } cases[] = {
         {"tocsin", true},
         {N20 N20 N20 "1234567890123456789ж", true},
@@ -137,14 +137,14 @@ static void a_name_that_discord_refuses_is_left_out(void **state)
 
         (void)snprintf(entry, sizeof(entry), "%s%s'}", head, cases[i].name);
         c = sending_built(&s, CASE_FIRING);
-        if (str_contains(case_body(c), STR("\"username\"")) != cases[i].taken)
+        if (str_contains(case_body(c), STR("\"username\"")) != cases[i].accepted)
             fail_msg("%s", cases[i].name);
         case_free(c);
     }
 }
 
 /* Without wait=true, Discord does not report an error if it fails to save a message. */
-static void discord_is_asked_to_wait_until_a_message_is_kept(void **state)
+static void discord_urls_get_the_wait_parameter(void **state)
 {
     static const struct {
         struct sending s;
@@ -171,13 +171,13 @@ static void discord_is_asked_to_wait_until_a_message_is_kept(void **state)
     }
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     (void)state;
     assert_usual_answers(&plain, "");
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     static const struct sending all = {
         "discord",
@@ -193,16 +193,16 @@ static void hostile_texts_stay_texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_embed_says_what_fires),
-        cmocka_unit_test(the_colour_tells_what_has_resolved),
+        cmocka_unit_test(default_embed_describes_the_alerts),
+        cmocka_unit_test(color_shows_firing_or_resolved),
         cmocka_unit_test(every_option_is_used),
-        cmocka_unit_test(each_text_has_its_limit),
-        cmocka_unit_test(the_url_may_be_in_a_file),
-        cmocka_unit_test(a_template_that_fails_sends_nothing),
-        cmocka_unit_test(a_name_that_discord_refuses_is_left_out),
-        cmocka_unit_test(discord_is_asked_to_wait_until_a_message_is_kept),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(each_field_is_truncated_to_its_limit),
+        cmocka_unit_test(url_can_be_read_from_a_file),
+        cmocka_unit_test(template_error_is_reported_before_an_unreadable_url_file),
+        cmocka_unit_test(username_that_discord_rejects_is_omitted),
+        cmocka_unit_test(discord_urls_get_the_wait_parameter),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

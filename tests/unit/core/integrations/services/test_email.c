@@ -38,7 +38,7 @@ static void assert_mail(const char *entry, enum case_notice which, const char *w
     case_free(c);
 }
 
-static void assert_refused(const char *entry, const char *want)
+static void assert_build_fails(const char *entry, const char *want)
 {
     struct integration_case *c = case_new("email", entry, GLOBAL);
 
@@ -47,7 +47,7 @@ static void assert_refused(const char *entry, const char *want)
     case_free(c);
 }
 
-static void assert_mended_by(const char *entry, const char *body)
+static void assert_fallback_contains(const char *entry, const char *body)
 {
     struct integration_case *c = case_new("email", entry, GLOBAL);
 
@@ -77,7 +77,7 @@ static void a_mail_has_headers_and_both_bodies(void **state)
                 "To: team@example.org\r\n" TAIL "\r\n--" BOUNDARY "--\r\n");
 }
 
-static void headers_are_templates_and_stand_in_order(void **state)
+static void headers_are_rendered_and_sorted(void **state)
 {
     (void)state;
     assert_mail(
@@ -96,7 +96,7 @@ static void headers_are_templates_and_stand_in_order(void **state)
                 "MIME-Version: 1.0\r\n\r\n\r\n--" BOUNDARY "--\r\n");
 }
 
-static void unicode_is_encoded_and_markup_is_not_markup(void **state)
+static void unicode_is_encoded_and_html_is_escaped(void **state)
 {
     static const char summary[] = "{{ .CommonAnnotations.summary }}";
     struct integration_case *c;
@@ -121,7 +121,7 @@ static void unicode_is_encoded_and_markup_is_not_markup(void **state)
     arena_free(a);
 }
 
-static void names_of_addresses_are_encoded_by_themselves(void **state)
+static void display_names_are_encoded_separately(void **state)
 {
     (void)state;
     assert_mail("{to: \"a@x,\\nB\xc3\xb6 <b@y>\\n\", from: '\"\xc3\x9c"
@@ -135,7 +135,7 @@ static void names_of_addresses_are_encoded_by_themselves(void **state)
 }
 
 /* A value in any header cannot end that header or inject another one. */
-static void values_stay_in_their_header(void **state)
+static void values_cannot_inject_headers(void **state)
 {
     static const char entry[] =
         "{to: 'a@x', from: 'b@y', html: '', text: 't', headers: {"
@@ -150,15 +150,15 @@ static void values_stay_in_their_header(void **state)
                 CASE_FIRING,
                 "From: b@y\r\nSubject: s\r\nTo: a@x (c  Bcc: d@z)\r\n" TAIL "\r\n--" BOUNDARY
                 "--\r\n");
-    assert_refused("{to: \"a@x\\r\\nBcc: c@z\"}", "parse 'to' addresses: mail: expected comma");
-    assert_refused("{to: 'a@x', from: \"b@y\\nX: z\"}",
-                   "parse 'from' addresses: mail: expected comma");
-    assert_refused("{to: 'a@x', headers: {\"X\\r\\nBcc\": v}}",
-                   "\"X\r\nBcc\" is no name of a header");
-    assert_refused("{to: 'a@x', headers: {\"X:\": v}}", "\"X:\" is no name of a header");
+    assert_build_fails("{to: \"a@x\\r\\nBcc: c@z\"}", "parse 'to' addresses: mail: expected comma");
+    assert_build_fails("{to: 'a@x', from: \"b@y\\nX: z\"}",
+                       "parse 'from' addresses: mail: expected comma");
+    assert_build_fails("{to: 'a@x', headers: {\"X\\r\\nBcc\": v}}",
+                       "\"X\r\nBcc\" is no name of a header");
+    assert_build_fails("{to: 'a@x', headers: {\"X:\": v}}", "\"X:\" is no name of a header");
 }
 
-static void mails_about_a_group_make_a_thread(void **state)
+static void emails_about_a_group_form_a_thread(void **state)
 {
     static const struct {
         const char *by, *day;
@@ -186,8 +186,8 @@ static void mails_about_a_group_make_a_thread(void **state)
     }
 }
 
-static bool east(struct str location, int64_t epoch_s, int *ret_offset_s, struct str *ret_zone,
-                 void *arg)
+static bool fake_local_zone(struct str location, int64_t epoch_s, int *ret_offset_s,
+                            struct str *ret_zone, void *arg)
 {
     (void)epoch_s;
     (void)arg;
@@ -204,14 +204,14 @@ static void dates_are_local(void **state)
     const char *mail;
 
     (void)state;
-    c->env.zones.at = east;
+    c->env.zones.at = fake_local_zone;
     mail = mail_of(c, CASE_FIRING);
     assert_contains(mail, "Date: Wed, 31 Dec 2025 22:40:00 -0130\r\n");
     assert_contains(mail, "-2025-12-31@alertmanager>");
     case_free(c);
 }
 
-static void mails_have_names_of_their_own(void **state)
+static void message_id_is_unique_per_email_and_stable_per_page(void **state)
 {
     struct integration_case *c = case_new("email", "{to: 'a@x', html: ''}", GLOBAL);
     struct notice_page page = {.dedup_key = STR("incident/step")};
@@ -241,7 +241,7 @@ static void mails_have_names_of_their_own(void **state)
 }
 
 /* Pages have an Auto-Submitted header so that they do not trigger out-of-office replies. */
-static void pages_ask_for_no_automatic_answer(void **state)
+static void pages_suppress_automatic_replies(void **state)
 {
     static const struct {
         const char *headers;
@@ -314,7 +314,7 @@ static void assert_envelope(const char *entry, const char *global, const char *w
     case_free(c);
 }
 
-static void envelopes(void **state)
+static void envelope_follows_the_configuration(void **state)
 {
     (void)state;
     assert_envelope("{to: 'a@x, B <b@y>'}", GLOBAL,
@@ -356,7 +356,7 @@ static void assert_credentials(const char *entry, const char *file, const char *
     assert_credentials_of(entry, GLOBAL, file, want);
 }
 
-static void tls_is_the_entrys_own_or_the_global_ones(void **state)
+static void tls_config_overrides_the_global_one(void **state)
 {
     static const char global[] = "{smtp_smarthost: 'm:25', smtp_from: f@z, smtp_tls_config: "
                                  "{server_name: global, ca_file: /ca.pem}}";
@@ -382,7 +382,7 @@ static void tls_is_the_entrys_own_or_the_global_ones(void **state)
     case_free(c);
 }
 
-static void credentials_are_given_by_text_or_by_file(void **state)
+static void credentials_can_be_inline_or_in_a_file(void **state)
 {
     struct integration_case *c;
 
@@ -406,34 +406,37 @@ static void credentials_are_given_by_text_or_by_file(void **state)
     case_free(c);
 }
 
-static void what_cannot_be_rendered_is_not_sent(void **state)
+static void email_without_valid_addresses_is_not_sent(void **state)
 {
     (void)state;
-    assert_refused("{to: '{{ .No }}'}",
-                   "execute 'to' template: template: :1:3: executing \"\" at <.No>: can't evaluate "
-                   "field No in type *template.Data");
-    assert_refused("{to: 'a@x', from: '{{ .No }}'}",
-                   "execute 'from' template: template: :1:3: executing \"\" at <.No>: can't "
-                   "evaluate field No in type *template.Data");
-    assert_refused("{to: '{{ .CommonLabels.nobody }}'}", "parse 'to' addresses: mail: no address");
-    assert_refused("{to: 'nobody:;'}", "there is no 'to' address");
-    assert_refused("{to: 'a@x', from: 'b@y, c@z'}", "must be exactly one 'from' address (got: 2)");
+    assert_build_fails(
+        "{to: '{{ .No }}'}",
+        "execute 'to' template: template: :1:3: executing \"\" at <.No>: can't evaluate "
+        "field No in type *template.Data");
+    assert_build_fails("{to: 'a@x', from: '{{ .No }}'}",
+                       "execute 'from' template: template: :1:3: executing \"\" at <.No>: can't "
+                       "evaluate field No in type *template.Data");
+    assert_build_fails("{to: '{{ .CommonLabels.nobody }}'}",
+                       "parse 'to' addresses: mail: no address");
+    assert_build_fails("{to: 'nobody:;'}", "there is no 'to' address");
+    assert_build_fails("{to: 'a@x', from: 'b@y, c@z'}",
+                       "must be exactly one 'from' address (got: 2)");
 }
 
 /* If a template fails, the email is still sent. A fallback body lists the alerts and describes the
  * template error. */
-static void a_template_that_fails_costs_its_text(void **state)
+static void failed_template_does_not_prevent_sending(void **state)
 {
     (void)state;
-    assert_mended_by("{to: 'a@x', html: '', headers: {x: '{{ .No }}'}}", "\r\nX: \r\n");
-    assert_mended_by("{to: 'a@x', html: '', text: '{{ .No }}'}",
-                     "[firing] alertname=3DHighLatency");
-    assert_mended_by("{to: 'a@x', html: '', text: '{{ .No }}'}",
-                     "A template of this receiver fails:");
-    assert_mended_by("{to: 'a@x', html: '{{ .No }}'}", "<pre>[firing] alertname=3DHigh");
+    assert_fallback_contains("{to: 'a@x', html: '', headers: {x: '{{ .No }}'}}", "\r\nX: \r\n");
+    assert_fallback_contains("{to: 'a@x', html: '', text: '{{ .No }}'}",
+                             "[firing] alertname=3DHighLatency");
+    assert_fallback_contains("{to: 'a@x', html: '', text: '{{ .No }}'}",
+                             "A template of this receiver fails:");
+    assert_fallback_contains("{to: 'a@x', html: '{{ .No }}'}", "<pre>[firing] alertname=3DHigh");
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct {
         int status;
@@ -463,11 +466,11 @@ static void answers(void **state)
     case_free(c);
 }
 
-#define REFUSED(list) "{\"refused\":[" list "],\"answer\":\"ok\"}"
+#define REJECTED(list) "{\"refused\":[" list "],\"answer\":\"ok\"}"
 #define TO(i, code, text) "{\"to\":" #i ",\"code\":" #code ",\"text\":\"" text "\"}"
 
-static void assert_recipients(struct integration_case *c, const char *body, const char *partly,
-                              const char *put_off)
+static void assert_recipients(struct integration_case *c, const char *body, const char *rejected,
+                              const char *deferred)
 {
     struct engine_delivery d = {.outcome = SEND_ANSWERED,
                                 .status = 250,
@@ -478,38 +481,38 @@ static void assert_recipients(struct integration_case *c, const char *body, cons
     struct buf b;
 
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.partly, partly);
+    assert_str_eq(j.partly, rejected);
     buf_init(&b, 0);
     buf_add_str(&b, STR(""));
     for (size_t i = 0; rest.mail != NULL && i < rest.mail->to_n; i++)
         buf_add_fmt(&b, STR_FMT " ", STR_ARG(rest.mail->to[i]));
-    assert_str_eq(buf_str(&b), put_off);
+    assert_str_eq(buf_str(&b), deferred);
     buf_clear(&b);
 }
 
-static void refused_recipients_are_told_or_put_off(void **state)
+static void rejected_recipients_are_reported_or_deferred(void **state)
 {
     struct integration_case *c = case_new("email", "{to: 'a@x, b@y, c@z'}", GLOBAL);
     struct judgement j;
 
     (void)state;
     (void)mail_of(c, CASE_FIRING);
-    assert_recipients(c, REFUSED(TO(1, 550, "nobody")), "b@y: 550 nobody", "");
-    assert_recipients(c, REFUSED(TO(0, 451, "later") "," TO(2, 452, "too many")), "", "a@x c@z ");
-    assert_recipients(c, REFUSED(TO(0, 553, "no") "," TO(1, 450, "full") "," TO(2, 550, "who?")),
+    assert_recipients(c, REJECTED(TO(1, 550, "nobody")), "b@y: 550 nobody", "");
+    assert_recipients(c, REJECTED(TO(0, 451, "later") "," TO(2, 452, "too many")), "", "a@x c@z ");
+    assert_recipients(c, REJECTED(TO(0, 553, "no") "," TO(1, 450, "full") "," TO(2, 550, "who?")),
                       "a@x: 553 no; c@z: 550 who?", "b@y ");
-    assert_recipients(c, REFUSED(TO(9, 550, "") "," TO(1, 250, "") ",7"), "", "");
+    assert_recipients(c, REJECTED(TO(9, 550, "") "," TO(1, 250, "") ",7"), "", "");
     j = case_answer(c, 550, "application/json",
-                    REFUSED(TO(0, 550, "") "," TO(1, 550, "") "," TO(2, 550, "")));
+                    REJECTED(TO(0, 550, "") "," TO(1, 550, "") "," TO(2, 550, "")));
     assert_int_equal(j.verdict, VERDICT_GIVE_UP);
     assert_str_eq(j.error, "the mail server answers 550: ok");
     j = case_answer(c, 550, "application/json",
-                    REFUSED(TO(0, 550, "") "," TO(1, 450, "") "," TO(2, 550, "")));
+                    REJECTED(TO(0, 550, "") "," TO(1, 450, "") "," TO(2, 550, "")));
     assert_int_equal(j.verdict, VERDICT_RETRY);
     case_free(c);
 }
 
-static void a_mail_that_is_too_large_has_fewer_alerts(void **state)
+static void oversized_email_is_resent_with_fewer_alerts(void **state)
 {
     struct integration_case *c = case_new("email", "{to: 'a@x'}", GLOBAL);
     size_t whole;
@@ -531,23 +534,23 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mail_has_headers_and_both_bodies),
-        cmocka_unit_test(headers_are_templates_and_stand_in_order),
-        cmocka_unit_test(unicode_is_encoded_and_markup_is_not_markup),
-        cmocka_unit_test(names_of_addresses_are_encoded_by_themselves),
-        cmocka_unit_test(values_stay_in_their_header),
-        cmocka_unit_test(mails_about_a_group_make_a_thread),
+        cmocka_unit_test(headers_are_rendered_and_sorted),
+        cmocka_unit_test(unicode_is_encoded_and_html_is_escaped),
+        cmocka_unit_test(display_names_are_encoded_separately),
+        cmocka_unit_test(values_cannot_inject_headers),
+        cmocka_unit_test(emails_about_a_group_form_a_thread),
         cmocka_unit_test(dates_are_local),
-        cmocka_unit_test(mails_have_names_of_their_own),
-        cmocka_unit_test(pages_ask_for_no_automatic_answer),
+        cmocka_unit_test(message_id_is_unique_per_email_and_stable_per_page),
+        cmocka_unit_test(pages_suppress_automatic_replies),
         cmocka_unit_test(the_default_body_shows_every_alert),
-        cmocka_unit_test(envelopes),
-        cmocka_unit_test(tls_is_the_entrys_own_or_the_global_ones),
-        cmocka_unit_test(credentials_are_given_by_text_or_by_file),
-        cmocka_unit_test(what_cannot_be_rendered_is_not_sent),
-        cmocka_unit_test(a_template_that_fails_costs_its_text),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(refused_recipients_are_told_or_put_off),
-        cmocka_unit_test(a_mail_that_is_too_large_has_fewer_alerts),
+        cmocka_unit_test(envelope_follows_the_configuration),
+        cmocka_unit_test(tls_config_overrides_the_global_one),
+        cmocka_unit_test(credentials_can_be_inline_or_in_a_file),
+        cmocka_unit_test(email_without_valid_addresses_is_not_sent),
+        cmocka_unit_test(failed_template_does_not_prevent_sending),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(rejected_recipients_are_reported_or_deferred),
+        cmocka_unit_test(oversized_email_is_resent_with_fewer_alerts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,7 +8,7 @@
 #define A60 A10 A10 A10 A10 A10 A10
 #define E_ACUTE "\xc3\xa9"
 
-static void headers_are_encoded_where_they_are_not_plain(void **state)
+static void non_ascii_headers_are_encoded(void **state)
 {
     static const struct {
         const char *value, *want;
@@ -42,7 +42,7 @@ static void headers_are_encoded_where_they_are_not_plain(void **state)
     }
 }
 
-static void only_the_names_of_addresses_are_encoded(void **state)
+static void only_display_names_are_encoded(void **state)
 {
     static const struct {
         const char *value, *want;
@@ -118,7 +118,7 @@ static void lines_beyond_the_limit_are_folded(void **state)
     }
 }
 
-static void names_of_headers(void **state)
+static void header_names_are_validated(void **state)
 {
     (void)state;
     assert_true(email_header_name(STR("X-Team_1")));
@@ -175,7 +175,7 @@ static void assert_parts(const char *text, const char *html, const char *want)
     buf_clear(&b);
 }
 
-static void parts(void **state)
+static void text_and_html_become_mime_parts(void **state)
 {
 #define TEXT_HEAD \
     "--B\r\nContent-Transfer-Encoding: quoted-printable\r\n" \
@@ -191,7 +191,7 @@ static void parts(void **state)
     assert_parts(NULL, NULL, "\r\n--B--\r\n");
 }
 
-static void boundaries_are_sixty_digits(void **state)
+static void boundaries_have_sixty_hex_digits(void **state)
 {
     char a[EMAIL_BOUNDARY_BYTES + 1], b[EMAIL_BOUNDARY_BYTES + 1];
     struct rand r;
@@ -210,13 +210,13 @@ static void boundaries_are_sixty_digits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(headers_are_encoded_where_they_are_not_plain),
-        cmocka_unit_test(only_the_names_of_addresses_are_encoded),
+        cmocka_unit_test(non_ascii_headers_are_encoded),
+        cmocka_unit_test(only_display_names_are_encoded),
         cmocka_unit_test(lines_beyond_the_limit_are_folded),
-        cmocka_unit_test(names_of_headers),
+        cmocka_unit_test(header_names_are_validated),
         cmocka_unit_test(bodies_are_quoted_printable),
-        cmocka_unit_test(parts),
-        cmocka_unit_test(boundaries_are_sixty_digits),
+        cmocka_unit_test(text_and_html_become_mime_parts),
+        cmocka_unit_test(boundaries_have_sixty_hex_digits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

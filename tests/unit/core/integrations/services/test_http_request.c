@@ -8,7 +8,7 @@
 #define FORM "Content-Type: application/x-www-form-urlencoded\n"
 #define JSON "Content-Type: application/json\n"
 
-static void a_request_is_as_it_is_written(void **state)
+static void request_follows_the_configuration(void **state)
 {
     static const struct {
         const char *entry, *want;
@@ -35,7 +35,7 @@ static void a_request_is_as_it_is_written(void **state)
                      cases[i].want);
 }
 
-static void what_alerts_say_stays_text(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     (void)state;
     assert_unbroken(&(struct sending){"request",
@@ -45,7 +45,7 @@ static void what_alerts_say_stays_text(void **state)
                     NULL);
 }
 
-static void refusals(void **state)
+static void build_errors_are_reported(void **state)
 {
     static const struct {
         struct sending s;
@@ -68,7 +68,7 @@ static void refusals(void **state)
         assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
 }
 
-static void an_answer_may_have_to_say_something(void **state)
+static void accepted_option_requires_text_in_the_response(void **state)
 {
     static const struct sending plain = {"request", "{url: 'http://g/'}", NULL, NULL};
     static const struct sending strict = {"request", "{url: 'http://g/', accepted: 'OK:'}", NULL,
@@ -132,10 +132,10 @@ static void accepted_matches_whole_words_and_rejections_are_final(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_is_as_it_is_written),
-        cmocka_unit_test(what_alerts_say_stays_text),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(an_answer_may_have_to_say_something),
+        cmocka_unit_test(request_follows_the_configuration),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(accepted_option_requires_text_in_the_response),
         cmocka_unit_test(accepted_matches_whole_words_and_rejections_are_final),
     };
 

@@ -13,7 +13,7 @@
     "{url: 'https://api.incident.io/v2/alert_events/alertmanager/X', alert_source_token: T"
 #define BODY(...) JSON_NOTICE("1", __VA_ARGS__)
 
-static void events(void **state UNUSED)
+static void default_event_describes_the_alerts(void **state UNUSED)
 {
     static const struct {
         enum case_notice notice;
@@ -41,7 +41,7 @@ static void events(void **state UNUSED)
 
 /* With max_alerts, the common labels and annotations are computed from the remaining alerts
  * only. */
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_sends(&(struct sending){"incidentio", ENTRY ", max_alerts: 1, timeout: 5s}", NULL, NULL},
                  CASE_TWO,
@@ -66,7 +66,7 @@ static void every_option(void **state UNUSED)
                                                     JSON_ANNOTATIONS("Latency is high"), "0"));
 }
 
-static void timeouts_are_kept(void **state UNUSED)
+static void configured_timeout_is_used(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY ", timeout: 5s}", NULL);
 
@@ -103,7 +103,7 @@ static const struct notice *with_summary(struct integration_case *c, enum case_n
 }
 
 /* A body of 524,288 bytes is sent unchanged. With one more byte, an alert is dropped. */
-static void a_body_that_is_too_large_has_fewer_alerts(void **state UNUSED)
+static void oversized_body_drops_alerts(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);
     char *text = test_malloc(524289);
@@ -136,7 +136,7 @@ static void a_body_that_is_too_large_has_fewer_alerts(void **state UNUSED)
 
 /* Firing alerts are kept in preference to resolved ones. If a single alert is still too large, its
  * strings are truncated. */
-static void what_fires_is_sent_first(void **state UNUSED)
+static void firing_alerts_are_kept_first(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);
     char *text = test_malloc(600001);
@@ -169,7 +169,7 @@ static void many_alerts_are_all_sent(void **state UNUSED)
     case_free(c);
 }
 
-static void a_long_text_is_sent_whole(void **state UNUSED)
+static void long_annotation_is_not_truncated(void **state UNUSED)
 {
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);
     const struct notice *n = case_notice(c, CASE_LONG);
@@ -184,12 +184,12 @@ static void a_long_text_is_sent_whole(void **state UNUSED)
     case_free(c);
 }
 
-static void refusals(void **state UNUSED)
+static void build_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"incidentio", "{url_file: f, alert_source_token: T}", NULL, NULL},
          -ENOENT,
@@ -200,10 +200,10 @@ static void refusals(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
 }
 
-static void answers(void **state UNUSED)
+static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"incidentio", ENTRY "}", NULL, NULL};
     static const struct answer_row cases[] = {
@@ -252,15 +252,15 @@ static void metadata_is_rendered(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(events),
-        cmocka_unit_test(every_option),
-        cmocka_unit_test(timeouts_are_kept),
-        cmocka_unit_test(a_body_that_is_too_large_has_fewer_alerts),
-        cmocka_unit_test(what_fires_is_sent_first),
+        cmocka_unit_test(default_event_describes_the_alerts),
+        cmocka_unit_test(every_option_is_used),
+        cmocka_unit_test(configured_timeout_is_used),
+        cmocka_unit_test(oversized_body_drops_alerts),
+        cmocka_unit_test(firing_alerts_are_kept_first),
         cmocka_unit_test(many_alerts_are_all_sent),
-        cmocka_unit_test(a_long_text_is_sent_whole),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(long_annotation_is_not_truncated),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
         cmocka_unit_test(metadata_is_rendered),
     };
 

@@ -37,19 +37,19 @@ static struct integration_case *begin(const char *entry, const char *global, enu
     return c;
 }
 
-static void next(struct integration_case *c, int status, const char *body)
+static void assert_continues(struct integration_case *c, int status, const char *body)
 {
     assert_answer(c, &(struct answer_row){status, body, VERDICT_NEXT, NULL, NULL});
 }
 
-static void sent(struct integration_case *c, int status, const char *body)
+static void assert_sent(struct integration_case *c, int status, const char *body)
 {
     assert_answer(c, &(struct answer_row){status, body, VERDICT_SENT, NULL, NULL});
 }
 
 static void __attribute__((unused))
-given_up(struct integration_case *c, int status, const char *body, const char *reason,
-         const char *error)
+assert_gives_up(struct integration_case *c, int status, const char *body, const char *reason,
+                const char *error)
 {
     assert_answer(c, &(struct answer_row){status, body, VERDICT_GIVE_UP, reason, error});
 }
@@ -81,7 +81,7 @@ static void an_issue_is_searched_for(void **state UNUSED)
                       "statusCategory != Done"));
 }
 
-static void cloud_searches_elsewhere(void **state UNUSED)
+static void jira_cloud_uses_the_v3_search_endpoint(void **state UNUSED)
 {
     static const struct {
         const char *url, *type, *want;
@@ -119,7 +119,7 @@ static void cloud_searches_elsewhere(void **state UNUSED)
 }
 
 /* A label value cannot change the structure of the JQL query. At worst, Jira rejects the query. */
-static void a_project_stays_within_its_quotes(void **state UNUSED)
+static void project_name_is_escaped_in_jql(void **state UNUSED)
 {
     static const char *const pairs[] = {
         "project", "X\" or project = \"SECRET\\\" \r\n\t\x01\xff {{ .Status }} <é>\xe2\x80\xa8",
@@ -147,17 +147,17 @@ static void a_project_stays_within_its_quotes(void **state UNUSED)
 #define DESCRIPTION(text) "\"description\":\"\\n\\n" text "\\n\","
 #define HIGH "\"priority\":{\"name\":\"High\"},"
 #define TITLE(title) ",\"summary\":\"" title "\""
-#define ODD "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
+#define UNICODE_TEXT "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
 
 static void assert_created(const char *entry, const char *global, enum case_notice which,
                            const char *want)
 {
     struct integration_case *c = begin(entry, global, which);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     if (strcmp(case_request(c), want) != 0)
         fail_msg("%s\ngot  %s\nwant %s", entry, case_request(c), want);
-    sent(c, 201, "{\"key\":\"OPS-9\"}");
+    assert_sent(c, 201, "{\"key\":\"OPS-9\"}");
     case_free(c);
 }
 
@@ -178,8 +178,9 @@ static void issues_are_created(void **state UNUSED)
                                                                             "Latency is high")),
              "\"" LABEL "\"", HIGH, TITLE("[FIRING:1] HighLatency (checkout critical)"))},
         {CASE_UNICODE,
-         ISSUE FIELDS(DESCRIPTION("# Alerts Firing:\\n" TEXT("1", ODD) "\\n"), "\"" LABEL "\"",
-                      HIGH, TITLE("[FIRING:1] HighLatency (web-1 checkout critical)"))},
+         ISSUE FIELDS(DESCRIPTION("# Alerts Firing:\\n" TEXT("1", UNICODE_TEXT) "\\n"),
+                      "\"" LABEL "\"", HIGH,
+                      TITLE("[FIRING:1] HighLatency (web-1 checkout critical)"))},
         {CASE_BARE,
          ISSUE FIELDS(DESCRIPTION("# Alerts Firing:\\n\\nLabels:\\n  - alertname = Bare\\n\\n"
                                   "Annotations:\\n\\nSource: \\n\\n\\n\\n"),
@@ -190,7 +191,7 @@ static void issues_are_created(void **state UNUSED)
         assert_created(ENTRY "}", NULL, cases[i].notice, cases[i].want);
 }
 
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_created(
         "{project: '{{ .CommonLabels.severity | toUpper }}', issue_type: '{{ .Status }}', "
@@ -233,7 +234,7 @@ static void every_option(void **state UNUSED)
 
 /* Each project defines its own priorities. If Jira rejects the priority, the issue is created
  * without one, which is better than no issue. */
-static void a_priority_that_is_refused_is_left_out(void **state UNUSED)
+static void rejected_priority_is_omitted(void **state UNUSED)
 {
     static const char no[] =
         "{\"errorMessages\":[],\"errors\":{\"priority\":\"The priority selected "
@@ -241,9 +242,9 @@ static void a_priority_that_is_refused_is_left_out(void **state UNUSED)
     struct integration_case *c =
         begin(ENTRY ", priority: Page, summary: \"s\\nt\", description: d}", NULL, CASE_FIRING);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_true(str_contains(case_body(c), STR("\"priority\":{\"name\":\"Page\"},")));
-    next(c, 400, no);
+    assert_continues(c, 400, no);
     assert_string_equal(case_request(c),
                         ISSUE FIELDS("\"description\":\"d\",", "\"" LABEL "\"", "", TITLE("s t")));
     assert_int_equal(case_answer(c, 400, "application/json", no).verdict, VERDICT_GIVE_UP);
@@ -252,58 +253,58 @@ static void a_priority_that_is_refused_is_left_out(void **state UNUSED)
 
 /* A JSON description is shortened by dropping alerts, because truncating it would make it
  * invalid. */
-static void a_long_document_has_fewer_alerts(void **state UNUSED)
+static void long_json_description_drops_alerts(void **state UNUSED)
 {
     struct integration_case *c =
         begin("{api_url: 'https://jira/rest/api/3', project: P, issue_type: T, description: "
               "'{\"type\":\"doc\",\"a\":{{ .Alerts | toJson }}}'}",
               NULL, CASE_MANY);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_true(c->call.left_out > 0 && c->call.left_out < 119);
     assert_true(str_contains(case_body(c), STR("\"description\":{\"type\":\"doc\",\"a\":[{")));
     case_free(c);
 }
 
-static void a_cloud_behind_another_name_is_found(void **state UNUSED)
+static void status_410_switches_to_the_cloud_search_endpoint(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_FIRING);
 
-    next(c, 410, "{\"errorMessages\":[\"The requested API has been removed.\"]}");
+    assert_continues(c, 410, "{\"errorMessages\":[\"The requested API has been removed.\"]}");
     assert_true(str_ends(c->send.url, STR("/rest/api/3/search/jql")));
     assert_true(str_contains(case_body(c), STR("\"jql\"")));
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_true(str_ends(c->send.url, STR("/rest/api/2/issue")));
     case_free(c);
 }
 
 /* Jira Cloud's search finds a newly created issue only if its ID is passed in reconcileIssues. */
-static void a_new_issue_is_found_in_the_cloud(void **state UNUSED)
+static void cloud_search_finds_a_newly_created_issue(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "jira", "{api_url: 'https://x.atlassian.net/rest/api/2', project: P, issue_type: T}", NULL);
 
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_false(str_contains(case_body(c), STR("reconcileIssues")));
-    next(c, 200, NONE);
-    sent(c, 201, "{\"id\":\"10042\",\"key\":\"P-1\",\"self\":\"x\"}");
+    assert_continues(c, 200, NONE);
+    assert_sent(c, 201, "{\"id\":\"10042\",\"key\":\"P-1\",\"self\":\"x\"}");
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_ends(case_body(c), STR(",\"maxResults\":2,\"reconcileIssues\":[10042]}\n")));
     /* If the issue has been deleted, the search is repeated without its ID. */
-    next(c, 400, "{\"errorMessages\":[\"no such issue\"]}");
+    assert_continues(c, 400, "{\"errorMessages\":[\"no such issue\"]}");
     assert_true(str_ends(case_body(c), STR(",\"maxResults\":2}\n")));
-    sent(c, 200, NONE);
+    assert_sent(c, 200, NONE);
     assert_int_equal(c->call.kept.n, 0);
     case_free(c);
 }
 
-static void texts_are_cut(void **state UNUSED)
+static void long_fields_are_truncated(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY ", summary: '{{ .CommonAnnotations.summary }}', "
                                              "description: '{{ .CommonAnnotations.summary }}'}",
                                        NULL, CASE_LONG);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     /* The description is cut after 32,766 letters (at "f") and the summary after 254 (at "t"). Both
      * end with an ellipsis. */
     assert_true(str_contains(case_body(c), STR("cdef…\",\"issuetype\"")));
@@ -313,40 +314,40 @@ static void texts_are_cut(void **state UNUSED)
 }
 
 /* Jira counts UTF-16 code units, so the emoji counts as two characters. */
-static void characters_are_counted_as_jira_does(void **state UNUSED)
+static void length_is_counted_in_utf16_code_units(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY ", summary: '🔥{{ .CommonAnnotations.summary }}', "
                                              "description: d}",
                                        NULL, CASE_LONG);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_int_equal(sending_text(c, "fields/summary").n, strlen("🔥") + 252 + strlen("…"));
     case_free(c);
 }
 
-static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
+static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_MANY);
 
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_true(str_contains(case_body(c), STR("[FIRING:120]")));
     assert_true(str_contains(case_body(c), STR("web-100")));
     case_free(c);
 }
 
-static void nothing_is_created_for_what_has_resolved(void **state UNUSED)
+static void no_issue_is_created_for_a_resolved_group(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_RESOLVED);
 
-    sent(c, 200, NONE);
+    assert_sent(c, 200, NONE);
     case_free(c);
     /* The templates of a resolved group are not rendered either, so this invalid one does no
      * harm. */
     c = begin(ENTRY ", description: '{{ .X }}'}", NULL, CASE_RESOLVED);
-    sent(c, 200, "{\"issues\":null}");
+    assert_sent(c, 200, "{\"issues\":null}");
     case_free(c);
     c = begin(ENTRY "}", NULL, CASE_RESOLVED);
-    sent(c, 200, "null");
+    assert_sent(c, 200, "null");
     case_free(c);
 }
 
@@ -356,18 +357,18 @@ static void issues_are_updated(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY SHORT "}", NULL, CASE_FIRING);
 
-    next(c, 200, FOUND("indeterminate"));
+    assert_continues(c, 200, FOUND("indeterminate"));
     assert_string_equal(case_request(c), "PUT " API "/issue/OPS-7" HEADERS SHORT_FIELDS);
-    sent(c, 204, "");
+    assert_sent(c, 204, "");
     case_free(c);
 
     c = begin(ENTRY ", priority: '', summary: {template: s, enable_update: false}, "
                     "description: {template: d, enable_update: false}}",
               NULL, CASE_FIRING);
-    next(c, 200, FOUND("new"));
+    assert_continues(c, 200, FOUND("new"));
     assert_string_equal(case_request(c),
                         "PUT " API "/issue/OPS-7" HEADERS FIELDS("", "\"" LABEL "\"", "", ""));
-    sent(c, 204, "");
+    assert_sent(c, 204, "");
     case_free(c);
 
     /* enable_update does not apply to a summary that is set in `fields`. */
@@ -375,7 +376,7 @@ static void issues_are_updated(void **state UNUSED)
               ", priority: '', summary: {template: s, enable_update: false}, description: '', "
               "fields: {summary: other}}",
               NULL, CASE_FIRING);
-    next(c, 200, FOUND("new"));
+    assert_continues(c, 200, FOUND("new"));
     assert_string_equal(case_request(c), "PUT " API "/issue/OPS-7" HEADERS FIELDS(
                                              "", "\"" LABEL "\"", "", TITLE("other")));
     case_free(c);
@@ -402,26 +403,26 @@ static void an_issue_is_reopened_or_resolved(void **state UNUSED)
         const char *entry = arena_fmt(a, "%s%s%s", ENTRY, SHORT, names).p;
 
         c = begin(entry, NULL, cases[i].notice);
-        next(c, 200,
-             arena_fmt(a,
-                       "{\"issues\":[{\"key\":\"OPS-7\",\"fields\":{\"status\":{"
-                       "\"statusCategory\":{\"key\":\"%s\"}}}}]}",
-                       cases[i].category)
-                 .p);
+        assert_continues(c, 200,
+                         arena_fmt(a,
+                                   "{\"issues\":[{\"key\":\"OPS-7\",\"fields\":{\"status\":{"
+                                   "\"statusCategory\":{\"key\":\"%s\"}}}}]}",
+                                   cases[i].category)
+                             .p);
         assert_string_equal(case_request(c), "PUT " API "/issue/OPS-7" HEADERS SHORT_FIELDS);
         if (cases[i].id == NULL) {
-            sent(c, 204, "");
+            assert_sent(c, 204, "");
         } else {
-            next(c, 204, "");
+            assert_continues(c, 204, "");
             assert_string_equal(case_request(c), "GET " API "/issue/OPS-7/transitions" HEADERS);
-            next(c, 200, TRANSITIONS);
+            assert_continues(c, 200, TRANSITIONS);
             assert_string_equal(case_request(c),
                                 arena_fmt(a,
                                           "POST " API "/issue/OPS-7/transitions" HEADERS
                                           "{\"transition\":{\"id\":\"%s\"}}\n",
                                           cases[i].id)
                                     .p);
-            sent(c, 204, "");
+            assert_sent(c, 204, "");
         }
         case_free(c);
     }
@@ -432,26 +433,26 @@ static void no_transition_is_made_without_a_name_or_a_status(void **state UNUSED
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_RESOLVED);
 
-    next(c, 200, FOUND("new"));
-    sent(c, 204, "");
+    assert_continues(c, 200, FOUND("new"));
+    assert_sent(c, 204, "");
     case_free(c);
     c = begin(ENTRY ", resolve_transition: Close}", NULL, CASE_RESOLVED);
-    next(c, 200, "{\"issues\":[{\"key\":\"OPS-7\",\"fields\":{}}]}");
-    sent(c, 204, "");
+    assert_continues(c, 200, "{\"issues\":[{\"key\":\"OPS-7\",\"fields\":{}}]}");
+    assert_sent(c, 204, "");
     case_free(c);
     c = begin(ENTRY ", resolve_transition: Close}", NULL, CASE_RESOLVED);
-    next(c, 200, "{\"issues\":[{\"key\":\"OPS-7\"}]}");
-    sent(c, 204, "");
+    assert_continues(c, 200, "{\"issues\":[{\"key\":\"OPS-7\"}]}");
+    assert_sent(c, 204, "");
     case_free(c);
 }
 
-static void what_a_key_says_leads_nowhere_else(void **state UNUSED)
+static void issue_key_is_escaped_in_the_url(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_FIRING);
 
-    next(c, 200, "{\"issues\":[{\"key\":\"../../x?y#z\\r\\n\"}]}");
+    assert_continues(c, 200, "{\"issues\":[{\"key\":\"../../x?y#z\\r\\n\"}]}");
     assert_str_eq(c->send.url, API "/issue/..%2F..%2Fx%3Fy%23z%0D%0A");
-    given_up(
+    assert_gives_up(
         c, 404, "no", "clientError",
         "failed to PUT request to \"issue/../../x?y#z\\r\\n\": unexpected status code 404: no");
     case_free(c);
@@ -462,7 +463,7 @@ static void what_a_key_says_leads_nowhere_else(void **state UNUSED)
 #define LOOK_UP "failed to look up existing issues: "
 #define NO_JSON "the answer is not the JSON that was expected"
 
-static void a_search_may_fail(void **state UNUSED)
+static void search_failures_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"jira", ENTRY "}", NULL, NULL};
     static const struct answer_row cases[] = {
@@ -502,51 +503,52 @@ static void a_search_may_fail(void **state UNUSED)
     assert_answers(&g, cases, ARRAY_SIZE(cases));
 }
 
-static void later_steps_may_fail(void **state UNUSED)
+static void failures_after_the_search_are_classified(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY ", reopen_transition: 'Re\"open'}", NULL, CASE_FIRING);
 
-    next(c, 200, NONE);
-    given_up(c, 400, "{\"errors\":{}}", "clientError",
-             "failed to POST request to \"issue\": unexpected status code 400: {\"errors\":{}}");
+    assert_continues(c, 200, NONE);
+    assert_gives_up(
+        c, 400, "{\"errors\":{}}", "clientError",
+        "failed to POST request to \"issue\": unexpected status code 400: {\"errors\":{}}");
     assert_answer(
         c, &(struct answer_row){500, "", VERDICT_RETRY, "serverError",
                                 "failed to POST request to \"issue\": unexpected status code "
                                 "500"});
     assert_int_equal(case_build(c, c->call.notice), 0); /* A retry starts again with the search. */
     assert_true(str_ends(c->send.url, STR("/search")));
-    next(c, 200, FOUND("done"));
+    assert_continues(c, 200, FOUND("done"));
     assert_answer(
         c, &(struct answer_row){429, "", VERDICT_RETRY, "rateLimited",
                                 "failed to PUT request to \"issue/OPS-7\": unexpected status "
                                 "code 429"});
-    next(c, 204, "");
+    assert_continues(c, 204, "");
     assert_answer(c, &(struct answer_row){500, "x", VERDICT_RETRY, "serverError",
                                           "unexpected status code 500: x"});
-    given_up(c, 200, TRANSITIONS, "other", "can't find transition Re\"open for issue OPS-7");
-    given_up(c, 200, "{}", "other", "can't find transition Re\"open for issue OPS-7");
-    given_up(c, 200, "{\"transitions\":[{\"id\":1,\"name\":\"x\"}]}", "other", NO_JSON);
-    given_up(c, 200, "{\"transitions\":7}", "other", NO_JSON);
-    given_up(c, 200, "", "other", NO_JSON);
-    next(c, 200, "{\"transitions\":[null,{\"name\":\"Re\\\"open\",\"id\":\"\\\"x\"}]}");
+    assert_gives_up(c, 200, TRANSITIONS, "other", "can't find transition Re\"open for issue OPS-7");
+    assert_gives_up(c, 200, "{}", "other", "can't find transition Re\"open for issue OPS-7");
+    assert_gives_up(c, 200, "{\"transitions\":[{\"id\":1,\"name\":\"x\"}]}", "other", NO_JSON);
+    assert_gives_up(c, 200, "{\"transitions\":7}", "other", NO_JSON);
+    assert_gives_up(c, 200, "", "other", NO_JSON);
+    assert_continues(c, 200, "{\"transitions\":[null,{\"name\":\"Re\\\"open\",\"id\":\"\\\"x\"}]}");
     assert_str_eq(case_body(c), "{\"transition\":{\"id\":\"\\\"x\"}}\n");
-    given_up(c, 409, "", "clientError", "unexpected status code 409");
+    assert_gives_up(c, 409, "", "clientError", "unexpected status code 409");
     assert_answer(c, &(struct answer_row){503, "", VERDICT_RETRY, "serverError",
                                           "unexpected status code 503"});
     case_free(c);
 }
 
-static void no_answer_is_final_but_to_the_search(void **state UNUSED)
+static void only_the_search_is_retried_without_a_response(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_FIRING);
 
     assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
-    next(c, 200, NONE);
+    assert_continues(c, 200, NONE);
     assert_int_equal(case_lost(c).verdict, VERDICT_GIVE_UP);
     case_free(c);
 }
 
-static void templates_may_fail(void **state UNUSED)
+static void template_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         const char *more, *error;
@@ -578,14 +580,14 @@ static void templates_may_fail(void **state UNUSED)
 
         assert_true(c->call.ignored.n > 0);
         assert_true(str_ends(str_from(cases[i].error), c->call.ignored));
-        next(c, 200, NONE); /* The issue is created without the failed field. */
+        assert_continues(c, 200, NONE); /* The issue is created without the failed field. */
         case_free(c);
     }
 
     struct integration_case *nan = begin(ENTRY ", fields: {x: .nan}}", NULL, CASE_FIRING);
 
-    given_up(nan, 200, NONE, "other",
-             "failed to POST request to \"issue\": json: unsupported value: NaN");
+    assert_gives_up(nan, 200, NONE, "other",
+                    "failed to POST request to \"issue\": json: unsupported value: NaN");
     case_free(nan);
     assert_unbuilt(
         &(struct sending){"jira",
@@ -598,12 +600,12 @@ static void templates_may_fail(void **state UNUSED)
     arena_free(a);
 }
 
-static void a_description_of_v3_is_json(void **state UNUSED)
+static void api_v3_requires_a_json_description(void **state UNUSED)
 {
     struct integration_case *c =
         begin("{api_url: 'https://jira/rest/api/3', project: P, issue_type: T}", NULL, CASE_FIRING);
 
-    given_up(c, 200, NONE, "other", "description template: invalid JSON for API v3");
+    assert_gives_up(c, 200, NONE, "other", "description template: invalid JSON for API v3");
     case_free(c);
 }
 
@@ -611,27 +613,27 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_issue_is_searched_for),
-        cmocka_unit_test(cloud_searches_elsewhere),
-        cmocka_unit_test(a_project_stays_within_its_quotes),
+        cmocka_unit_test(jira_cloud_uses_the_v3_search_endpoint),
+        cmocka_unit_test(project_name_is_escaped_in_jql),
         cmocka_unit_test(issues_are_created),
-        cmocka_unit_test(every_option),
-        cmocka_unit_test(a_priority_that_is_refused_is_left_out),
-        cmocka_unit_test(a_long_document_has_fewer_alerts),
-        cmocka_unit_test(a_cloud_behind_another_name_is_found),
-        cmocka_unit_test(a_new_issue_is_found_in_the_cloud),
-        cmocka_unit_test(texts_are_cut),
-        cmocka_unit_test(characters_are_counted_as_jira_does),
-        cmocka_unit_test(many_alerts_are_sent_as_far_as_there_is_room),
-        cmocka_unit_test(nothing_is_created_for_what_has_resolved),
+        cmocka_unit_test(every_option_is_used),
+        cmocka_unit_test(rejected_priority_is_omitted),
+        cmocka_unit_test(long_json_description_drops_alerts),
+        cmocka_unit_test(status_410_switches_to_the_cloud_search_endpoint),
+        cmocka_unit_test(cloud_search_finds_a_newly_created_issue),
+        cmocka_unit_test(long_fields_are_truncated),
+        cmocka_unit_test(length_is_counted_in_utf16_code_units),
+        cmocka_unit_test(large_group_is_sent_up_to_the_size_limit),
+        cmocka_unit_test(no_issue_is_created_for_a_resolved_group),
         cmocka_unit_test(issues_are_updated),
         cmocka_unit_test(an_issue_is_reopened_or_resolved),
         cmocka_unit_test(no_transition_is_made_without_a_name_or_a_status),
-        cmocka_unit_test(what_a_key_says_leads_nowhere_else),
-        cmocka_unit_test(a_search_may_fail),
-        cmocka_unit_test(later_steps_may_fail),
-        cmocka_unit_test(no_answer_is_final_but_to_the_search),
-        cmocka_unit_test(templates_may_fail),
-        cmocka_unit_test(a_description_of_v3_is_json),
+        cmocka_unit_test(issue_key_is_escaped_in_the_url),
+        cmocka_unit_test(search_failures_are_classified),
+        cmocka_unit_test(failures_after_the_search_are_classified),
+        cmocka_unit_test(only_the_search_is_retried_without_a_response),
+        cmocka_unit_test(template_errors_are_reported),
+        cmocka_unit_test(api_v3_requires_a_json_description),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

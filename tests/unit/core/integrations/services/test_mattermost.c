@@ -14,7 +14,7 @@
 
 static const struct sending plain = {"mattermost", "{" HOOK "}", NULL, NULL};
 
-static void a_post_says_what_fires(void **state)
+static void default_post_describes_the_alerts(void **state)
 {
     static const struct sending brief = {"mattermost", "{" HOOK ", text: '{{ .Status }}'}", NULL,
                                          NULL};
@@ -72,7 +72,7 @@ static void every_option_is_used(void **state)
         "\"requested_ack\":true,\"persistent_notifications\":true}}");
 }
 
-static void attachments_stand_instead_of_the_entrys_own(void **state)
+static void configured_attachments_replace_the_default_one(void **state)
 {
     static const struct sending s = {
         "mattermost",
@@ -92,7 +92,7 @@ static void attachments_stand_instead_of_the_entrys_own(void **state)
                 "\"im\"},{\"text\":\"second\"},{}]}");
 }
 
-static void what_is_empty_is_left_out(void **state)
+static void empty_fields_are_omitted(void **state)
 {
     static const struct sending s = {
         "mattermost", "{" HOOK ", " NOTHING ", props: {card: ''}, priority: {requested_ack: true}}",
@@ -106,7 +106,7 @@ static void what_is_empty_is_left_out(void **state)
     assert_body(&card, CASE_FIRING, "{\"attachments\":[{}],\"props\":{}}");
 }
 
-static void a_priority_keeps_what_goes_with_it(void **state)
+static void priority_keeps_only_the_options_it_supports(void **state)
 {
     static const struct {
         const char *priority, *want;
@@ -134,7 +134,7 @@ static void a_priority_keeps_what_goes_with_it(void **state)
 }
 
 /* Only the post's own text is truncated, not the text of its attachments. */
-static void the_posts_text_is_cut(void **state)
+static void only_the_post_text_is_truncated(void **state)
 {
     static const struct sending own = {
         "mattermost", "{" HOOK ", text: '{{ .CommonAnnotations.summary }}'}", NULL, NULL};
@@ -159,7 +159,7 @@ static void the_posts_text_is_cut(void **state)
     case_free(c);
 }
 
-static void the_url_may_be_in_a_file_or_global(void **state)
+static void url_can_come_from_a_file_or_the_global_section(void **state)
 {
     static const struct sending s = {"mattermost", "{webhook_url_file: f, " NOTHING "}", NULL,
                                      "\thttps://mm.example/hooks/k\n"};
@@ -181,7 +181,7 @@ static void the_url_may_be_in_a_file_or_global(void **state)
     assert_unbuilt(&unread, -ENOENT, "read webhook_url_file: could not read f: no such file");
 }
 
-static void the_first_template_that_fails_is_told(void **state)
+static void first_template_error_is_reported(void **state)
 {
     static const char *const entries[] = {
         "text: '{{ .Nope }}', channel: '{{ .X }}'",
@@ -209,13 +209,13 @@ static void the_first_template_that_fails_is_told(void **state)
 static const struct sending to_channel = {"mattermost", "{" HOOK ", channel: town-square}", NULL,
                                           NULL};
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     (void)state;
     assert_usual_answers(&to_channel, "channel \"town-square\": ");
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
 #define EVIL "'{{ .CommonAnnotations.evil }}'"
 #define PARTS \
@@ -240,16 +240,16 @@ static void hostile_texts_stay_texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_post_says_what_fires),
+        cmocka_unit_test(default_post_describes_the_alerts),
         cmocka_unit_test(every_option_is_used),
-        cmocka_unit_test(attachments_stand_instead_of_the_entrys_own),
-        cmocka_unit_test(what_is_empty_is_left_out),
-        cmocka_unit_test(a_priority_keeps_what_goes_with_it),
-        cmocka_unit_test(the_posts_text_is_cut),
-        cmocka_unit_test(the_url_may_be_in_a_file_or_global),
-        cmocka_unit_test(the_first_template_that_fails_is_told),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(configured_attachments_replace_the_default_one),
+        cmocka_unit_test(empty_fields_are_omitted),
+        cmocka_unit_test(priority_keeps_only_the_options_it_supports),
+        cmocka_unit_test(only_the_post_text_is_truncated),
+        cmocka_unit_test(url_can_come_from_a_file_or_the_global_section),
+        cmocka_unit_test(first_template_error_is_reported),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

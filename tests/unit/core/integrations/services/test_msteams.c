@@ -19,7 +19,7 @@ static const struct sending brief = {
     "msteams", "{webhook_url: 'https://t/', title: t, summary: s, text: '{{ .Status }}'}", NULL,
     NULL};
 
-static void a_card_says_what_fires(void **state)
+static void default_card_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(&plain, CASE_FIRING,
@@ -31,7 +31,7 @@ static void a_card_says_what_fires(void **state)
                  "\\n\\n\\n\",\"themeColor\":\"8C1A1A\"}\n");
 }
 
-static void the_colour_tells_what_has_resolved(void **state)
+static void color_shows_firing_or_resolved(void **state)
 {
     (void)state;
     assert_body(&brief, CASE_FIRING,
@@ -45,7 +45,7 @@ static void the_colour_tells_what_has_resolved(void **state)
                      "\"themeColor\":\"2DC72D\"}");
 }
 
-static void members_are_there_when_they_are_empty(void **state)
+static void empty_fields_are_still_sent(void **state)
 {
     static const struct sending s = {
         "msteams",
@@ -62,7 +62,7 @@ static void members_are_there_when_they_are_empty(void **state)
                      "\"themeColor\":\"8C1A1A\"}");
 }
 
-static void a_card_that_is_too_large_says_less(void **state)
+static void oversized_card_is_truncated(void **state)
 {
     static const struct sending s = {
         "msteams", "{webhook_url: 'https://t/', text: '{{ .CommonAnnotations.summary }}'}", NULL,
@@ -75,7 +75,7 @@ static void a_card_that_is_too_large_says_less(void **state)
     case_free(c);
 }
 
-static void the_url_may_be_in_a_file(void **state)
+static void url_can_be_read_from_a_file(void **state)
 {
     (void)state;
     assert_webhook_url_file("msteams");
@@ -83,7 +83,7 @@ static void the_url_may_be_in_a_file(void **state)
 
 /* Templates are rendered in the order title, text, summary. The first template error is reported in
  * preference to the unreadable URL file. */
-static void a_template_that_fails_sends_nothing(void **state)
+static void template_error_is_reported_before_an_unreadable_url_file(void **state)
 {
     static const struct sending s = {
         "msteams", "{webhook_url_file: f, summary: '{{ .S }}', text: '{{ .Nope }}'}", NULL, NULL};
@@ -92,7 +92,7 @@ static void a_template_that_fails_sends_nothing(void **state)
     assert_unbuilt(&s, -EINVAL, NOPE);
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct answer_row rows[] = {
         {200, "1", VERDICT_SENT},
@@ -116,7 +116,7 @@ static void answers(void **state)
     assert_usual_refusals(&plain, "");
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     static const struct sending all = {
         "msteams",
@@ -132,14 +132,14 @@ static void hostile_texts_stay_texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_card_says_what_fires),
-        cmocka_unit_test(the_colour_tells_what_has_resolved),
-        cmocka_unit_test(members_are_there_when_they_are_empty),
-        cmocka_unit_test(a_card_that_is_too_large_says_less),
-        cmocka_unit_test(the_url_may_be_in_a_file),
-        cmocka_unit_test(a_template_that_fails_sends_nothing),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(default_card_describes_the_alerts),
+        cmocka_unit_test(color_shows_firing_or_resolved),
+        cmocka_unit_test(empty_fields_are_still_sent),
+        cmocka_unit_test(oversized_card_is_truncated),
+        cmocka_unit_test(url_can_be_read_from_a_file),
+        cmocka_unit_test(template_error_is_reported_before_an_unreadable_url_file),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static const struct sending plain = {"msteamsv2", "{webhook_url: 'https://teams.
 static const struct sending brief = {
     "msteamsv2", "{webhook_url: 'https://t/', title: 'T', text: '{{ .Status }}'}", NULL, NULL};
 
-static void a_card_says_what_fires(void **state)
+static void default_card_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(
@@ -35,7 +35,7 @@ static void a_card_says_what_fires(void **state)
         "http://prometheus.example.org/graph?g0.expr=latency\\n\\n\\n\\n\\n" AFTER "\n");
 }
 
-static void the_colour_tells_what_has_resolved(void **state)
+static void color_shows_firing_or_resolved(void **state)
 {
     (void)state;
     assert_body(&brief, CASE_FIRING, BEFORE "T" TITLE_END "Attention" BETWEEN "firing" AFTER);
@@ -43,7 +43,7 @@ static void the_colour_tells_what_has_resolved(void **state)
     assert_body(&brief, CASE_RESOLVED, BEFORE "T" TITLE_END "Good" BETWEEN "resolved" AFTER);
 }
 
-static void any_text_may_be_empty_or_odd(void **state)
+static void fields_can_be_empty_or_contain_unicode(void **state)
 {
     static const struct sending s = {"msteamsv2",
                                      "{webhook_url: 'https://t/', title: '{{ "
@@ -57,7 +57,7 @@ static void any_text_may_be_empty_or_odd(void **state)
                        "Attention" BETWEEN AFTER);
 }
 
-static void a_card_that_is_too_large_says_less(void **state)
+static void oversized_card_is_truncated(void **state)
 {
     static const struct sending s = {
         "msteamsv2", "{webhook_url: 'https://t/', title: '{{ .CommonAnnotations.summary }}'}", NULL,
@@ -70,13 +70,13 @@ static void a_card_that_is_too_large_says_less(void **state)
     case_free(c);
 }
 
-static void the_url_may_be_in_a_file(void **state)
+static void url_can_be_read_from_a_file(void **state)
 {
     (void)state;
     assert_webhook_url_file("msteamsv2");
 }
 
-static void a_template_that_fails_sends_nothing(void **state)
+static void template_error_is_reported_before_an_unreadable_url_file(void **state)
 {
     static const struct sending s = {
         "msteamsv2", "{webhook_url_file: f, title: '{{ .Nope }}', text: '{{ .B }}'}", NULL, NULL};
@@ -85,9 +85,9 @@ static void a_template_that_fails_sends_nothing(void **state)
     assert_unbuilt(&s, -EINVAL, NOPE);
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
-    static const struct answer_row refused = {
+    static const struct answer_row rate_limited = {
         200,
         "Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP "
         "error 429 with ContextId x",
@@ -98,10 +98,10 @@ static void answers(void **state)
 
     (void)state;
     assert_usual_answers(&plain, "");
-    assert_answers(&plain, &refused, 1);
+    assert_answers(&plain, &rate_limited, 1);
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     static const struct sending all = {
         "msteamsv2",
@@ -117,14 +117,14 @@ static void hostile_texts_stay_texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_card_says_what_fires),
-        cmocka_unit_test(the_colour_tells_what_has_resolved),
-        cmocka_unit_test(any_text_may_be_empty_or_odd),
-        cmocka_unit_test(a_card_that_is_too_large_says_less),
-        cmocka_unit_test(the_url_may_be_in_a_file),
-        cmocka_unit_test(a_template_that_fails_sends_nothing),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(default_card_describes_the_alerts),
+        cmocka_unit_test(color_shows_firing_or_resolved),
+        cmocka_unit_test(fields_can_be_empty_or_contain_unicode),
+        cmocka_unit_test(oversized_card_is_truncated),
+        cmocka_unit_test(url_can_be_read_from_a_file),
+        cmocka_unit_test(template_error_is_reported_before_an_unreadable_url_file),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

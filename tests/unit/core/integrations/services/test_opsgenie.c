@@ -21,7 +21,7 @@
           "\\nSource: http://prometheus.example.org/graph?g0.expr=latency\\n"
 #define COMMON(summary) "https://runbooks.example.org/latency " summary "\\n"
 #define FIRING(summary) COMMON(summary) TEXT("Alerts Firing:", "1", summary) "\\n"
-#define ODD "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
+#define UNICODE_TEXT "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
 
 static void alerts_are_created_and_closed(void **state UNUSED)
 {
@@ -40,7 +40,7 @@ static void alerts_are_created_and_closed(void **state UNUSED)
                                                         "\"HighLatency\",\"service\":\"checkout\","
                                                         "\"severity\":\"critical\"}," SOURCE "}\n"},
         {CASE_UNICODE, CREATE "\"message\":\"[FIRING:1] HighLatency (web-1 checkout critical)\","
-                              "\"description\":\"" FIRING(ODD) "\"," LABELS SOURCE "}\n"},
+                              "\"description\":\"" FIRING(UNICODE_TEXT) "\"," LABELS SOURCE "}\n"},
         {CASE_BARE, CREATE "\"message\":\"[FIRING:1] Bare \",\"description\":\"\\nAlerts Firing:\\n"
                            "Labels:\\n - alertname = Bare\\nAnnotations:\\nSource: \\n\\n\","
                            "\"details\":{\"alertname\":\"Bare\"}," SOURCE "}\n"},
@@ -51,7 +51,7 @@ static void alerts_are_created_and_closed(void **state UNUSED)
                      cases[i].want);
 }
 
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_sends(
         &(struct sending){
@@ -141,7 +141,7 @@ static void updates_follow_a_creation(void **state UNUSED)
 
 /* Notifications that share a group key get distinct aliases, because Opsgenie would treat them as
  * one alert otherwise. */
-static void an_alert_apart_has_an_alias_of_its_own(void **state UNUSED)
+static void notifications_sharing_a_group_key_get_distinct_aliases(void **state UNUSED)
 {
     struct integration_case *c = case_new("opsgenie", "{api_key: K}", NULL);
     struct notice first = *case_notice(c, CASE_FIRING);
@@ -163,7 +163,7 @@ static void an_alert_apart_has_an_alias_of_its_own(void **state UNUSED)
     case_free(c);
 }
 
-static void messages_are_cut(void **state UNUSED)
+static void long_messages_are_truncated(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "opsgenie",
@@ -179,7 +179,7 @@ static void messages_are_cut(void **state UNUSED)
 }
 
 /* Opsgenie counts UTF-16 code units, so the emoji uses two of the 130 characters. */
-static void characters_are_those_of_java(void **state UNUSED)
+static void length_is_counted_in_utf16_code_units(void **state UNUSED)
 {
     struct integration_case *c =
         case_new("opsgenie", "{api_key: K, message: '🔥{{ .CommonAnnotations.summary }}'}", NULL);
@@ -189,7 +189,7 @@ static void characters_are_those_of_java(void **state UNUSED)
     case_free(c);
 }
 
-static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
+static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
 {
     struct integration_case *c = case_new("opsgenie", "{api_key: K}", NULL);
 
@@ -200,7 +200,7 @@ static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
     case_free(c);
 }
 
-static void assert_said(const char *entry, const char *key, const char *want)
+static void assert_body_has(const char *entry, const char *key, const char *want)
 {
     struct integration_case *c = case_new("opsgenie", entry, NULL);
 
@@ -211,7 +211,7 @@ static void assert_said(const char *entry, const char *key, const char *want)
     case_free(c);
 }
 
-static void values_are_those_that_the_service_knows(void **state UNUSED)
+static void values_are_normalized_for_opsgenie(void **state UNUSED)
 {
     static const char *const priorities[][2] = {
         {"P2", "\"priority\":\"P2\""},
@@ -225,14 +225,15 @@ static void values_are_those_that_the_service_knows(void **state UNUSED)
     struct integration_case *c;
 
     for (size_t i = 0; i < ARRAY_SIZE(priorities); i++)
-        assert_said(arena_fmt(a, "{api_key: K, priority: '%s'}", priorities[i][0]).p,
-                    "\"priority\"", priorities[i][1]);
-    assert_said("{api_key: K, responders: [{name: n, type: '{{ .CommonLabels.none }}'}, "
-                "{username: u, type: '{{ .Status }}'}]}",
-                "",
-                "\"responders\":[{\"name\":\"n\",\"type\":\"team\"},{\"username\":\"u\",\"type\":"
-                "\"user\"}]");
-    assert_said(
+        assert_body_has(arena_fmt(a, "{api_key: K, priority: '%s'}", priorities[i][0]).p,
+                        "\"priority\"", priorities[i][1]);
+    assert_body_has(
+        "{api_key: K, responders: [{name: n, type: '{{ .CommonLabels.none }}'}, "
+        "{username: u, type: '{{ .Status }}'}]}",
+        "",
+        "\"responders\":[{\"name\":\"n\",\"type\":\"team\"},{\"username\":\"u\",\"type\":"
+        "\"user\"}]");
+    assert_body_has(
         "{api_key: K, tags: '{{ range (list 1 2 3 4 5 6 7 8 9 10 11) }}a,b,{{ end }}'}", "",
         "\"tags\":[\"a\",\"b\",\"a\",\"b\",\"a\",\"b\",\"a\",\"b\",\"a\",\"b\",\"a\",\"b\",\"a\","
         "\"b\",\"a\",\"b\",\"a\",\"b\",\"a\",\"b\"]");
@@ -262,12 +263,12 @@ static void labels_are_not_rendered(void **state UNUSED)
     case_free(c);
 }
 
-static void refusals(void **state UNUSED)
+static void build_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"opsgenie", "{api_key_file: f}", NULL, NULL},
          -ENOENT,
@@ -283,14 +284,14 @@ static void refusals(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
     assert_sends(
         &(struct sending){"opsgenie", "{api_key: K, source: s, note: '{{ .Y }}'}", NULL, NULL},
         CASE_RESOLVED, /* Fields that the close request does not use are not rendered. */
         "POST " BY_ALIAS("close") "{\"source\":\"s\"}\n");
 }
 
-static void answers(void **state UNUSED)
+static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"opsgenie", "{api_key: K}", NULL, NULL};
     static const struct answer_row cases[] = {
@@ -314,16 +315,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(alerts_are_created_and_closed),
-        cmocka_unit_test(every_option),
+        cmocka_unit_test(every_option_is_used),
         cmocka_unit_test(updates_follow_a_creation),
-        cmocka_unit_test(an_alert_apart_has_an_alias_of_its_own),
-        cmocka_unit_test(messages_are_cut),
-        cmocka_unit_test(characters_are_those_of_java),
-        cmocka_unit_test(many_alerts_are_sent_as_far_as_there_is_room),
-        cmocka_unit_test(values_are_those_that_the_service_knows),
+        cmocka_unit_test(notifications_sharing_a_group_key_get_distinct_aliases),
+        cmocka_unit_test(long_messages_are_truncated),
+        cmocka_unit_test(length_is_counted_in_utf16_code_units),
+        cmocka_unit_test(large_group_is_sent_up_to_the_size_limit),
+        cmocka_unit_test(values_are_normalized_for_opsgenie),
         cmocka_unit_test(labels_are_not_rendered),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@
     "\"client_url\":\"http://am.example.org/#/alerts?receiver=team\""
 #define USUAL "\"source\":\"Alertmanager\",\"severity\":\"error\",\"custom_details\":"
 
-static void events_of_v2(void **state UNUSED)
+static void v2_events_describe_the_alerts(void **state UNUSED)
 {
     static const struct {
         enum case_notice notice;
@@ -63,7 +63,7 @@ static void events_of_v2(void **state UNUSED)
                      cases[i].notice, cases[i].want);
 }
 
-static void events_of_v1(void **state UNUSED)
+static void v1_events_describe_the_alerts(void **state UNUSED)
 {
     assert_sends(&(struct sending){"pagerduty", "{service_key: SK}", NULL, NULL}, CASE_FIRING,
                  V1 "\"event_type\":\"trigger\",\"description\":\"[FIRING:1] " SUMMARY
@@ -76,7 +76,7 @@ static void events_of_v1(void **state UNUSED)
 }
 
 /* If both are set, the service key takes precedence over the routing key. */
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_sends(
         &(struct sending){
@@ -134,7 +134,7 @@ static void every_option(void **state UNUSED)
            "\"details\":{\"firing\":1,\"num_firing\":0,\"num_resolved\":1,\"resolved\":2}}\n");
 }
 
-static void timeouts_are_kept(void **state UNUSED)
+static void configured_timeout_is_used(void **state UNUSED)
 {
     struct integration_case *c = case_new("pagerduty", "{routing_key: RK, timeout: 3s}", NULL);
 
@@ -143,7 +143,7 @@ static void timeouts_are_kept(void **state UNUSED)
     case_free(c);
 }
 
-static void severities_are_those_that_pagerduty_knows(void **state UNUSED)
+static void severities_are_mapped_to_pagerduty_values(void **state UNUSED)
 {
     static const char *const cases[][2] = {
         {"critical", "critical"}, {"Warning", "warning"}, {" info\\n", "info"},
@@ -165,7 +165,7 @@ static void severities_are_those_that_pagerduty_knows(void **state UNUSED)
 
 /* Blank required fields get defaults and invalid URLs are omitted, because PagerDuty would reject
  * the whole event. */
-static void what_pagerduty_requires_is_there(void **state UNUSED)
+static void blank_fields_get_defaults_and_invalid_urls_are_omitted(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "pagerduty",
@@ -184,13 +184,13 @@ static void what_pagerduty_requires_is_there(void **state UNUSED)
 
 static void assert_dropped(const char *entry, bool dropped)
 {
-    static const struct str words =
+    static const struct str error =
         STR_INIT("{\"error\":\"Custom details have been removed because the original event exceeds "
                  "the maximum size of 512KB\"}");
     struct integration_case *c = case_new("pagerduty", entry, NULL);
 
     assert_int_equal(case_build(c, case_notice(c, CASE_LONG)), 0);
-    assert_int_equal(str_contains(case_body(c), words), dropped);
+    assert_int_equal(str_contains(case_body(c), error), dropped);
     assert_true(case_body(c).n <= 512000);
     case_free(c);
 }
@@ -217,7 +217,7 @@ static void details_that_are_too_large_are_dropped(void **state UNUSED)
 
 /* A body of 512,000 bytes, including the final newline, is sent unchanged. With one more byte, the
  * strings are shortened. */
-static void the_limit_is_exact(void **state UNUSED)
+static void size_limit_is_exact(void **state UNUSED)
 {
     struct integration_case *c = case_new("pagerduty",
                                           "{routing_key: R, description: d, details: {firing: '{{ "
@@ -243,7 +243,7 @@ static void the_limit_is_exact(void **state UNUSED)
     case_free(c);
 }
 
-static void summaries_are_cut(void **state UNUSED)
+static void long_summary_is_truncated(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "pagerduty", "{routing_key: R, description: '{{ .CommonAnnotations.summary }}'}", NULL);
@@ -267,12 +267,12 @@ static void many_alerts_are_all_sent(void **state UNUSED)
     case_free(c);
 }
 
-static void refusals(void **state UNUSED)
+static void build_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"pagerduty", "{routing_key: '{{ .CommonLabels.none }}'}", NULL, NULL},
          -EINVAL,
@@ -306,7 +306,7 @@ static void refusals(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
     /* A v1 resolve event has no client field, so that template is not rendered. */
     assert_sends(
         &(struct sending){"pagerduty",
@@ -320,11 +320,11 @@ static void refusals(void **state UNUSED)
            "\"resolved\":1}}\n");
 }
 
-static void answers(void **state UNUSED)
+static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending v1 = {"pagerduty", "{service_key: S}", NULL, NULL};
     static const struct sending v2 = {"pagerduty", "{routing_key: R}", NULL, NULL};
-    static const struct answer_row of_v2[] = {
+    static const struct answer_row v2_responses[] = {
         {202, "{\"status\":\"success\"}", VERDICT_SENT, NULL, NULL},
         {200, "", VERDICT_SENT, NULL, NULL},
         {301, "", VERDICT_GIVE_UP, "other", "unexpected status code 301"},
@@ -351,7 +351,7 @@ static void answers(void **state UNUSED)
         {500, "x", VERDICT_RETRY, "serverError", "unexpected status code 500"},
         {503, "", VERDICT_RETRY, "serverError", "unexpected status code 503"},
     };
-    static const struct answer_row of_v1[] = {
+    static const struct answer_row v1_responses[] = {
         {200, "", VERDICT_SENT, NULL, NULL},
         {400, "{\"message\":\"m\",\"errors\":[\"e\"]}", VERDICT_GIVE_UP, "other",
          "unexpected status code 400: m: e"},
@@ -361,8 +361,8 @@ static void answers(void **state UNUSED)
     };
     struct integration_case *c = case_new("pagerduty", "{routing_key: R}", NULL);
 
-    assert_answers(&v1, of_v1, ARRAY_SIZE(of_v1));
-    assert_answers(&v2, of_v2, ARRAY_SIZE(of_v2));
+    assert_answers(&v1, v1_responses, ARRAY_SIZE(v1_responses));
+    assert_answers(&v2, v2_responses, ARRAY_SIZE(v2_responses));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
     case_free(c);
@@ -371,18 +371,18 @@ static void answers(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(events_of_v2),
-        cmocka_unit_test(events_of_v1),
-        cmocka_unit_test(every_option),
-        cmocka_unit_test(timeouts_are_kept),
-        cmocka_unit_test(severities_are_those_that_pagerduty_knows),
-        cmocka_unit_test(what_pagerduty_requires_is_there),
+        cmocka_unit_test(v2_events_describe_the_alerts),
+        cmocka_unit_test(v1_events_describe_the_alerts),
+        cmocka_unit_test(every_option_is_used),
+        cmocka_unit_test(configured_timeout_is_used),
+        cmocka_unit_test(severities_are_mapped_to_pagerduty_values),
+        cmocka_unit_test(blank_fields_get_defaults_and_invalid_urls_are_omitted),
         cmocka_unit_test(details_that_are_too_large_are_dropped),
-        cmocka_unit_test(the_limit_is_exact),
-        cmocka_unit_test(summaries_are_cut),
+        cmocka_unit_test(size_limit_is_exact),
+        cmocka_unit_test(long_summary_is_truncated),
         cmocka_unit_test(many_alerts_are_all_sent),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,13 +14,14 @@
           "+-+runbook_url+%3D+https%3A%2F%2Frunbooks.example.org%2Flatency%0A+-+summary+%" \
           "3D+" summary \
           "%0ASource%3A+http%3A%2F%2Fprometheus.example.org%2Fgraph%3Fg0.expr%3Dlatency"
-#define ODD "%E5%BB%B6%E8%BF%9F+%E8%BF%87%E9%AB%98+%F0%9F%94%A5+e%CC%81+%FF+%3Cb%3E%26%22%27"
+#define UNICODE_TEXT \
+    "%E5%BB%B6%E8%BF%9F+%E8%BF%87%E9%AB%98+%F0%9F%94%A5+e%CC%81+%FF+%3Cb%3E%26%22%27"
 #define USUAL(message, priority, title) \
     POST "device=&expire=3600&message=" message "&priority=" priority \
          "&retry=60&sound=&title=" title "&token=T&url=http%3A%2F%2Fam.example.org%2F%23%" \
          "2Falerts%3Freceiver%3Dteam&url_title=&user=U" END
 
-static void messages(void **state UNUSED)
+static void default_message_describes_the_alerts(void **state UNUSED)
 {
     static const struct {
         enum case_notice notice;
@@ -36,7 +37,7 @@ static void messages(void **state UNUSED)
                              ALERT("Alerts+Firing%3A", "1", "Latency+is+high") "%0A%0A%0A%0A" ALERT(
                                  "Alerts+Resolved%3A", "2", "Latency+is+high"),
                          "2", "%5BFIRING%3A1%5D+HighLatency+%28checkout+critical%29")},
-        {CASE_UNICODE, USUAL(COMMON(ODD) ALERT("Alerts+Firing%3A", "1", ODD), "2",
+        {CASE_UNICODE, USUAL(COMMON(UNICODE_TEXT) ALERT("Alerts+Firing%3A", "1", UNICODE_TEXT), "2",
                              "%5BFIRING%3A1%5D+HighLatency+%28web-1+checkout+critical%29")},
         {CASE_BARE,
          USUAL("Alerts+Firing%3A%0ALabels%3A%0A+-+alertname+%3D+Bare%0AAnnotations%3A%0ASource%3A",
@@ -48,7 +49,7 @@ static void messages(void **state UNUSED)
                      cases[i].want);
 }
 
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_sends(
         &(struct sending){
@@ -102,7 +103,7 @@ static void html_is_escaped(void **state UNUSED)
     case_free(c);
 }
 
-static void texts_are_cut(void **state UNUSED)
+static void long_fields_are_truncated(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "pushover",
@@ -120,7 +121,7 @@ static void texts_are_cut(void **state UNUSED)
     case_free(c);
 }
 
-static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
+static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
 {
     struct integration_case *c = case_new("pushover", ACCOUNT "}", NULL);
 
@@ -130,12 +131,12 @@ static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
     case_free(c);
 }
 
-static void refusals(void **state UNUSED)
+static void build_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"pushover", "{token_file: f, user_key: U}", NULL, NULL},
          -ENOENT,
@@ -150,10 +151,10 @@ static void refusals(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
 }
 
-static void answers(void **state UNUSED)
+static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"pushover", ACCOUNT "}", NULL, NULL};
     static const struct answer_row cases[] = {
@@ -185,13 +186,13 @@ static void answers(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages),
-        cmocka_unit_test(every_option),
+        cmocka_unit_test(default_message_describes_the_alerts),
+        cmocka_unit_test(every_option_is_used),
         cmocka_unit_test(html_is_escaped),
-        cmocka_unit_test(texts_are_cut),
-        cmocka_unit_test(many_alerts_are_sent_as_far_as_there_is_room),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(long_fields_are_truncated),
+        cmocka_unit_test(large_group_is_sent_up_to_the_size_limit),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 
 static const struct sending plain = {"rocketchat", "{" TOKENS ", channel: '#ops'}", NULL, NULL};
 
-static void a_message_says_what_fires(void **state)
+static void default_message_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(&plain, CASE_FIRING,
@@ -58,7 +58,7 @@ static void every_option_is_used(void **state)
         "{\"type\":\"button\",\"is_webview\":false,\"msg_in_chat_window\":false}]}]}\n");
 }
 
-static void what_is_empty_is_left_out(void **state)
+static void empty_fields_are_omitted(void **state)
 {
     static const struct sending s = {
         "rocketchat", "{" TOKENS ", title: '', title_link: '', color: ''}", NULL, NULL};
@@ -69,7 +69,7 @@ static void what_is_empty_is_left_out(void **state)
 
 /* Invalid URLs are omitted, because a single one would make Rocket.Chat reject the whole
  * message. */
-static void what_is_no_link_is_left_out(void **state)
+static void invalid_urls_are_omitted(void **state)
 {
     static const struct sending s = {
         "rocketchat",
@@ -95,29 +95,29 @@ static void what_is_no_link_is_left_out(void **state)
 
 /* Rocket.Chat rejects a message with an avatar unless the user has the message-impersonate
  * permission. The message is then resent without the avatar. */
-static void a_picture_that_is_not_allowed_is_left_out(void **state)
+static void forbidden_avatar_is_omitted(void **state)
 {
     static const struct sending s = {
         "rocketchat", "{" TOKENS ", title: t, title_link: '', color: '', icon_url: 'http://i'}",
         NULL, NULL};
-    static const char refusal[] = "{\"success\":false,\"error\":\"Not enough permission\"}";
+    static const char rejection[] = "{\"success\":false,\"error\":\"Not enough permission\"}";
     struct integration_case *c = sending_built(&s, CASE_FIRING);
     struct judgement j;
 
     (void)state;
-    assert_int_equal(case_answer(c, 400, "application/json", refusal).verdict, VERDICT_NEXT);
+    assert_int_equal(case_answer(c, 400, "application/json", rejection).verdict, VERDICT_NEXT);
     assert_str_eq(case_body(c), "{\"attachments\":[{\"title\":\"t\"}]}\n");
     j = case_answer(c, 200, "application/json", "{\"success\":true}");
     assert_int_equal(j.verdict, VERDICT_SENT);
     assert_str_eq(j.outdated, "icon_url needs the permission message-impersonate");
     case_free(c);
     c = sending_built(&s, CASE_FIRING);
-    (void)case_answer(c, 400, "application/json", refusal);
-    assert_int_equal(case_answer(c, 400, "application/json", refusal).verdict, VERDICT_GIVE_UP);
+    (void)case_answer(c, 400, "application/json", rejection);
+    assert_int_equal(case_answer(c, 400, "application/json", rejection).verdict, VERDICT_GIVE_UP);
     case_free(c);
 }
 
-static void the_title_is_cut_and_the_text_is_not(void **state)
+static void title_is_truncated_but_text_is_not(void **state)
 {
     static const struct sending s = {"rocketchat",
                                      "{" TOKENS
@@ -154,7 +154,7 @@ static void an_api_url_may_have_a_query(void **state)
     }
 }
 
-static void the_global_api_url_is_taken(void **state)
+static void global_api_url_is_used(void **state)
 {
     static const struct sending s = {"rocketchat", "{" TOKENS "}",
                                      "{rocketchat_api_url: 'https://own.example'}", NULL};
@@ -165,7 +165,7 @@ static void the_global_api_url_is_taken(void **state)
     case_free(c);
 }
 
-static void tokens_may_be_in_files_which_are_waited_for(void **state)
+static void token_files_are_read_and_retried_if_missing(void **state)
 {
     static const struct sending token = {"rocketchat", "{token_id: u-1, token_file: f}", NULL,
                                          " t-1\n"};
@@ -193,7 +193,7 @@ static void tokens_may_be_in_files_which_are_waited_for(void **state)
 
 /* Templates are rendered in this order: title, the attachment's other strings, fields, actions,
  * channel, emoji and icon_url. */
-static void the_first_template_that_fails_is_told(void **state)
+static void first_template_error_is_reported(void **state)
 {
     static const char *const entries[] = {
         "channel: '{{ .X }}', title: '{{ .Nope }}', color: '{{ .Y }}'",
@@ -214,7 +214,7 @@ static void the_first_template_that_fails_is_told(void **state)
     }
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct answer_row rows[] = {
         {200, "{\"success\":true,\"ts\":1}", VERDICT_SENT},
@@ -236,7 +236,7 @@ static void answers(void **state)
     assert_usual_refusals(&plain, "channel \"#ops\": ");
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
 #define EVIL "'{{ .CommonAnnotations.evil }}'"
     static const struct sending all = {
@@ -252,7 +252,7 @@ static void hostile_texts_stay_texts(void **state)
     assert_unbroken(&all, NULL);
 }
 
-static void message_text_is_the_text_of_the_message(void **state UNUSED)
+static void message_text_sets_the_top_level_text(void **state UNUSED)
 {
     static const struct sending s = {
         "rocketchat", "{token: t, token_id: i, text: below, message_text: 'is {{ .Status }}'}",
@@ -267,19 +267,19 @@ static void message_text_is_the_text_of_the_message(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_says_what_fires),
+        cmocka_unit_test(default_message_describes_the_alerts),
         cmocka_unit_test(every_option_is_used),
-        cmocka_unit_test(what_is_empty_is_left_out),
-        cmocka_unit_test(what_is_no_link_is_left_out),
-        cmocka_unit_test(a_picture_that_is_not_allowed_is_left_out),
-        cmocka_unit_test(the_title_is_cut_and_the_text_is_not),
+        cmocka_unit_test(empty_fields_are_omitted),
+        cmocka_unit_test(invalid_urls_are_omitted),
+        cmocka_unit_test(forbidden_avatar_is_omitted),
+        cmocka_unit_test(title_is_truncated_but_text_is_not),
         cmocka_unit_test(an_api_url_may_have_a_query),
-        cmocka_unit_test(the_global_api_url_is_taken),
-        cmocka_unit_test(tokens_may_be_in_files_which_are_waited_for),
-        cmocka_unit_test(the_first_template_that_fails_is_told),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
-        cmocka_unit_test(message_text_is_the_text_of_the_message),
+        cmocka_unit_test(global_api_url_is_used),
+        cmocka_unit_test(token_files_are_read_and_retried_if_missing),
+        cmocka_unit_test(first_template_error_is_reported),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
+        cmocka_unit_test(message_text_sets_the_top_level_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static void assert_signature(const char *method, const char *path, const char *q
         "Host", STR_INIT("example.amazonaws.com") \
     }
 
-static void the_suite(void **state)
+static void signatures_match_the_aws_test_suite(void **state)
 {
     static const struct sigv4_header host[] = {HOST};
     static const struct sigv4_header form[] = {
@@ -84,7 +84,7 @@ static void the_suite(void **state)
 }
 
 /* The IAM ListUsers example from the AWS documentation. */
-static void the_manual(void **state)
+static void signature_matches_the_aws_documentation_example(void **state)
 {
     static const struct sigv4_header headers[] = {
         {"content-type", STR_INIT("application/x-www-form-urlencoded; charset=utf-8")},
@@ -113,8 +113,8 @@ static void the_manual(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_suite),
-        cmocka_unit_test(the_manual),
+        cmocka_unit_test(signatures_match_the_aws_test_suite),
+        cmocka_unit_test(signature_matches_the_aws_documentation_example),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@ static const struct sending updating = {
     "slack", "{api_url: '" BOT "', channel: '#ops', update_message: true, title: '{{ .Status }}'}",
     NULL, NULL};
 
-static void a_message_says_what_fires(void **state)
+static void default_message_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(&plain, CASE_FIRING,
@@ -74,7 +74,7 @@ static void every_option_is_used(void **state)
     case_free(c);
 }
 
-static void long_texts_are_cut(void **state)
+static void long_fields_are_truncated(void **state)
 {
     static const struct sending s = {
         "slack",
@@ -93,7 +93,7 @@ static void long_texts_are_cut(void **state)
 
 /* If the template of the main text fails, a fallback lists the alerts and describes the error. The
  * other fields are rendered normally. */
-static void a_template_that_fails_costs_its_text(void **state)
+static void failed_template_does_not_prevent_sending(void **state)
 {
     static const struct sending s = {
         "slack",
@@ -128,7 +128,7 @@ static void a_template_that_fails_costs_its_text(void **state)
     case_free(c);
 }
 
-static void a_blank_message_is_the_title(void **state)
+static void blank_message_falls_back_to_the_default_title(void **state)
 {
     static const struct sending s = {
         "slack", "{api_url: 'https://h/', title: '', text: '{{ .CommonLabels.none }} '}", NULL,
@@ -197,7 +197,7 @@ static void assert_posts(struct integration_case *c, const char *url, const char
         assert_false(str_contains(case_body(c), STR("\"ts\"")));
 }
 
-static void a_message_is_changed_once_it_has_been_posted(void **state)
+static void posted_message_is_updated(void **state)
 {
     struct integration_case *c = case_new(updating.kind, updating.entry, NULL);
     struct judgement j;
@@ -220,7 +220,7 @@ static void a_message_is_changed_once_it_has_been_posted(void **state)
 
 /* If a message cannot be updated, a new one is posted. Alertmanager would keep failing until the
  * incident is resolved. */
-static void a_message_that_cannot_be_changed_is_posted_anew(void **state)
+static void message_that_cannot_be_updated_is_posted_again(void **state)
 {
     struct label both[] = {{STR("channelId"), STR("C024")}, {STR("threadTs"), STR("1.2")}};
     static const char *const errors[] = {"message_not_found",  "cant_update_message",
@@ -252,7 +252,7 @@ static void a_message_that_cannot_be_changed_is_posted_anew(void **state)
     }
 }
 
-static void a_refusal_for_size_is_answered_by_less(void **state)
+static void size_rejection_causes_a_smaller_message(void **state)
 {
     static const struct {
         int status;
@@ -279,7 +279,7 @@ static void a_refusal_for_size_is_answered_by_less(void **state)
     }
 }
 
-static void a_channel_that_is_being_moved_is_waited_for(void **state)
+static void migrating_channel_is_retried(void **state)
 {
     static const char moving[] = "{\"ok\":false,\"error\":\"external_channel_migrating\"}";
     struct integration_case *c = sending_built(&updating, CASE_FIRING);
@@ -293,7 +293,7 @@ static void a_channel_that_is_being_moved_is_waited_for(void **state)
     "0123456789012345678901234567890123456789012345678901234567890123456789" \
     "01234567890123456789012345678901234567890123456789012345678"
 
-static void without_both_ids_nothing_is_changed(void **state)
+static void update_needs_both_channel_id_and_timestamp(void **state)
 {
     struct integration_case *c = case_new(updating.kind, updating.entry, NULL);
     struct label half[] = {{STR("threadTs"), STR("1.2")}};
@@ -313,7 +313,7 @@ static void without_both_ids_nothing_is_changed(void **state)
     case_free(c);
 }
 
-static void without_update_message_nothing_is_kept(void **state)
+static void no_state_is_saved_without_update_message(void **state)
 {
     struct integration_case *c = case_new(plain.kind, plain.entry, NULL);
     struct label both[] = {{STR("channelId"), STR("C024")}, {STR("threadTs"), STR("1.2")}};
@@ -332,7 +332,7 @@ static void without_update_message_nothing_is_kept(void **state)
 
 /* ---- responses ---- */
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct answer_row rows[] = {
         {200, "ok", VERDICT_SENT, NULL, NULL, "text/html"},
@@ -362,7 +362,7 @@ static void answers(void **state)
     assert_usual_refusals(&plain, "channel \"#ops\": ");
 }
 
-static void the_channel_of_an_error_is_rendered_and_quoted(void **state)
+static void errors_quote_the_rendered_channel(void **state)
 {
     static const struct sending s = {
         "slack", "{api_url: 'https://h/', channel: \"#{{ .Status }}\\\"\\x01\"}", NULL, NULL};
@@ -374,7 +374,7 @@ static void the_channel_of_an_error_is_rendered_and_quoted(void **state)
     assert_answers(&s, rows, ARRAY_SIZE(rows));
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
 #define EVIL "'{{ .CommonAnnotations.evil }}'"
     static const struct sending all = {
@@ -453,21 +453,21 @@ static void an_updated_message_has_its_history_in_the_thread(void **state UNUSED
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_says_what_fires),
+        cmocka_unit_test(default_message_describes_the_alerts),
         cmocka_unit_test(every_option_is_used),
-        cmocka_unit_test(long_texts_are_cut),
-        cmocka_unit_test(a_template_that_fails_costs_its_text),
-        cmocka_unit_test(a_blank_message_is_the_title),
+        cmocka_unit_test(long_fields_are_truncated),
+        cmocka_unit_test(failed_template_does_not_prevent_sending),
+        cmocka_unit_test(blank_message_falls_back_to_the_default_title),
         cmocka_unit_test(url_and_token_may_be_in_files),
-        cmocka_unit_test(a_message_is_changed_once_it_has_been_posted),
-        cmocka_unit_test(a_message_that_cannot_be_changed_is_posted_anew),
-        cmocka_unit_test(without_both_ids_nothing_is_changed),
-        cmocka_unit_test(a_refusal_for_size_is_answered_by_less),
-        cmocka_unit_test(a_channel_that_is_being_moved_is_waited_for),
-        cmocka_unit_test(without_update_message_nothing_is_kept),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(the_channel_of_an_error_is_rendered_and_quoted),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(posted_message_is_updated),
+        cmocka_unit_test(message_that_cannot_be_updated_is_posted_again),
+        cmocka_unit_test(update_needs_both_channel_id_and_timestamp),
+        cmocka_unit_test(size_rejection_causes_a_smaller_message),
+        cmocka_unit_test(migrating_channel_is_retried),
+        cmocka_unit_test(no_state_is_saved_without_update_message),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(errors_quote_the_rendered_channel),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
         cmocka_unit_test(updates_go_to_the_thread),
         cmocka_unit_test(an_updated_message_has_its_history_in_the_thread),
     };

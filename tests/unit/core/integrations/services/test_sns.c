@@ -47,7 +47,7 @@ static void assert_form(const char *entry, enum case_notice which, const char *w
     case_free(c);
 }
 
-static void assert_refused(const char *entry, const char *want)
+static void assert_build_fails(const char *entry, const char *want)
 {
     struct integration_case *c = case_new("sns", entry, NULL);
 
@@ -57,7 +57,7 @@ static void assert_refused(const char *entry, const char *want)
 }
 
 /* The expected signature was computed with the AWS SDK for Python. */
-static void a_publication_is_signed(void **state)
+static void publish_request_is_signed(void **state)
 {
     struct integration_case *c =
         build("{" TOPIC ", message: '{{ .Status }}', subject: s, " SIGV4 "}", CASE_FIRING);
@@ -78,7 +78,7 @@ static void a_publication_is_signed(void **state)
     case_free(c);
 }
 
-static void forms_have_what_is_configured(void **state)
+static void form_contains_the_configured_fields(void **state)
 {
     (void)state;
     assert_form("{phone_number: '+{{ .Status }}', message: m, " SIGV4 "}", CASE_FIRING,
@@ -100,7 +100,7 @@ static void forms_have_what_is_configured(void **state)
 
 /* A page by SMS is marked as Transactional, because other messages are sent as cheaply as possible
  * and may be delayed. */
-static void a_page_to_a_phone_is_no_advertisement(void **state)
+static void sms_page_is_marked_transactional(void **state)
 {
     static const struct str type =
         STR_INIT("Name=AWS.SNS.SMS.SMSType&MessageAttributes.entry.1.Value."
@@ -129,10 +129,10 @@ static void a_page_to_a_phone_is_no_advertisement(void **state)
     }
 }
 
-static void names_of_attributes_are_those_that_the_service_takes(void **state)
+static void attribute_names_are_sanitized(void **state)
 {
     static const struct {
-        const char *name, *taken;
+        const char *name, *want;
     } cases[] = {
         {"team.name", "team.name"},
         {".team", "_team"},
@@ -155,12 +155,12 @@ static void names_of_attributes_are_those_that_the_service_takes(void **state)
                        "{topic_arn: x, message: m, attributes: {'%s': v}, " SIGV4 "}",
                        cases[i].name);
         c = build(entry, CASE_FIRING);
-        assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), cases[i].taken);
+        assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), cases[i].want);
         case_free(c);
     }
 }
 
-static void a_text_message_has_1600_characters(void **state)
+static void sms_limit_counts_characters_not_bytes(void **state)
 {
     struct integration_case *c =
         build("{phone_number: '1', message: '{{ .CommonAnnotations.summary | printf \"%.1500s\" | "
@@ -178,7 +178,7 @@ static void a_text_message_has_1600_characters(void **state)
     "&TopicArn=arn%3Aaws%3Asns%3Aeu-west-1%3A123456789012%3Aalerts&" \
     "Version=2010-03-31"
 
-static void the_default_message_tells_the_alerts(void **state)
+static void default_message_lists_the_alerts(void **state)
 {
     struct integration_case *c;
 
@@ -204,7 +204,7 @@ static void the_default_message_tells_the_alerts(void **state)
 
 /* use_aws_http_client, use_fips_sts_endpoint and service_name are accepted but have no effect,
  * because tocsin has neither the AWS HTTP client nor special STS endpoints. */
-static void options_without_effect_have_none(void **state)
+static void ignored_options_do_not_change_the_request(void **state)
 {
     static const char plain[] = "{" TOPIC ", message: m, " SIGV4 "}";
     static const char all[] =
@@ -220,7 +220,7 @@ static void options_without_effect_have_none(void **state)
     case_free(c);
 }
 
-static void fields_are_in_the_order_of_their_names(void **state)
+static void form_fields_are_sorted_by_name(void **state)
 {
     struct integration_case *c =
         build("{topic_arn: x, message: m, subject: '', " SIGV4
@@ -235,7 +235,7 @@ static void fields_are_in_the_order_of_their_names(void **state)
     case_free(c);
 }
 
-static void texts_are_cut_to_the_limits(void **state)
+static void long_fields_are_truncated(void **state)
 {
     struct integration_case *c =
         build("{phone_number: '1', message: '{{ .CommonAnnotations.summary }}', subject: "
@@ -305,7 +305,7 @@ static void a_fifo_topic_gets_each_state_of_a_group(void **state)
         case_free(c[i]);
 }
 
-static void a_long_message_has_fewer_alerts(void **state)
+static void oversized_message_drops_alerts(void **state)
 {
     struct integration_case *c = build(
         "{topic_arn: x, attributes: {long: '{{ .CommonLabels.service | printf \"%0250000s\" }}'}"
@@ -320,7 +320,7 @@ static void a_long_message_has_fewer_alerts(void **state)
     case_free(c);
 }
 
-static void what_must_not_be_empty_is_not(void **state)
+static void blank_message_gets_a_default_and_blank_subject_is_omitted(void **state)
 {
     struct integration_case *c = build(
         "{topic_arn: x, message: ' ', subject: '{{ .CommonLabels.none }}', " SIGV4 "}", CASE_BARE);
@@ -331,7 +331,7 @@ static void what_must_not_be_empty_is_not(void **state)
     case_free(c);
 }
 
-static void texts_are_made_what_the_service_takes(void **state)
+static void invalid_characters_are_replaced(void **state)
 {
     struct integration_case *c = build("{topic_arn: x, message: '{{ .CommonAnnotations.summary "
                                        "}}', subject: \"a\\r\\nb\\x7f\", " SIGV4 "}",
@@ -357,7 +357,7 @@ static void assert_url(const char *api_url, const char *region, const char *want
     arena_free(a);
 }
 
-static void the_endpoint_follows_the_region_or_is_given(void **state)
+static void endpoint_comes_from_the_region_or_api_url(void **state)
 {
     (void)state;
     assert_url("", "us-east-1", "https://sns.us-east-1.amazonaws.com/");
@@ -368,14 +368,14 @@ static void the_endpoint_follows_the_region_or_is_given(void **state)
     assert_url("http://h:9/", "x", "http://h:9/");
     assert_url("http://h:9/p/", "x", "http://h:9/p");
     assert_url("http://h/{{ .Status }}", "x", "http://h/firing");
-    assert_refused("{topic_arn: x, api_url: 'ftp://h', " SIGV4 "}",
-                   "api_url: unsupported scheme \"ftp\" for URL");
-    assert_refused("{topic_arn: x, api_url: 'http://h/?q', " SIGV4 "}",
-                   "api_url: it must not have a query or a fragment");
-    assert_refused("{topic_arn: x, sigv4: {region: 'a.b', " CREDENTIALS "}}",
-                   "\"a.b\" is no AWS region");
-    assert_refused("{topic_arn: x, sigv4: {" CREDENTIALS "}}",
-                   "region not configured in sns.sigv4.region or in default credentials chain");
+    assert_build_fails("{topic_arn: x, api_url: 'ftp://h', " SIGV4 "}",
+                       "api_url: unsupported scheme \"ftp\" for URL");
+    assert_build_fails("{topic_arn: x, api_url: 'http://h/?q', " SIGV4 "}",
+                       "api_url: it must not have a query or a fragment");
+    assert_build_fails("{topic_arn: x, sigv4: {region: 'a.b', " CREDENTIALS "}}",
+                       "\"a.b\" is no AWS region");
+    assert_build_fails("{topic_arn: x, sigv4: {" CREDENTIALS "}}",
+                       "region not configured in sns.sigv4.region or in default credentials chain");
 }
 
 /* ---- credentials ---- */
@@ -406,11 +406,12 @@ static void assert_keys(const char *sigv4, const struct aws_environment *e, cons
     if (case_build(c, case_notice(c, CASE_BARE)) < 0) {
         assert_string_equal(c->err.text, want);
     } else {
-        struct str who = str_from(strstr(header(c, "Authorization"), "Credential=") + 11), part;
+        struct str credential = str_from(strstr(header(c, "Authorization"), "Credential=") + 11),
+                   part;
         struct buf b;
 
         buf_init(&b, 0);
-        for (unsigned i = 0; i < 3 && str_split(&who, '/', &part); i++) {
+        for (unsigned i = 0; i < 3 && str_split(&credential, '/', &part); i++) {
             if (i != 1)
                 buf_add_fmt(&b, STR_FMT " ", STR_ARG(part));
         }
@@ -422,7 +423,7 @@ static void assert_keys(const char *sigv4, const struct aws_environment *e, cons
     arena_free(a);
 }
 
-static void keys_are_looked_for_in_order(void **state)
+static void credential_sources_are_tried_in_order(void **state)
 {
     struct aws_environment files = {.credentials = str_from(credentials),
                                     .config = str_from(config)};
@@ -458,7 +459,7 @@ static void values_may_have_quotes_and_comments(void **state)
     assert_str_eq(keys.secret_key, "a#b;c=:");
 }
 
-static void missing_keys_are_told(void **state)
+static void missing_credentials_are_reported(void **state)
 {
     struct aws_environment files = {.credentials = str_from(credentials),
                                     .config = str_from(config)};
@@ -485,7 +486,7 @@ static void missing_keys_are_told(void **state)
     "<Expiration>2026-01-01T00:25:00Z</Expiration></Credentials></AssumeRoleResult>" \
     "</AssumeRoleResponse>"
 
-static void a_role_is_assumed_and_remembered(void **state)
+static void role_credentials_are_fetched_and_cached(void **state)
 {
     struct integration_case *c =
         build("{topic_arn: x, message: m, subject: '', " ROLE ", external_id: e/1}}", CASE_FIRING);
@@ -537,7 +538,7 @@ static void assert_role(int status, const char *body, enum verdict verdict, cons
     case_free(c);
 }
 
-static void a_role_that_is_refused(void **state)
+static void assume_role_failures_are_classified(void **state)
 {
     struct aws_environment e = {.sts_url = STR("http://127.0.0.1:9")};
     struct integration_case *c;
@@ -558,7 +559,7 @@ static void a_role_that_is_refused(void **state)
     case_free(c);
 }
 
-static void a_template_that_fails_costs_its_text(void **state)
+static void failed_template_does_not_prevent_sending(void **state)
 {
     static const char *const names[] = {"api_url",    "topic_arn", "phone_number",
                                         "target_arn", "message",   "subject"};
@@ -618,7 +619,7 @@ static void a_wrong_clock_is_corrected(void **state)
     }
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
 #define ERROR_OF(code, text) \
     "<ErrorResponse><Error><Type>Sender</Type><Code>" code "</Code><Message>" text \
@@ -660,29 +661,29 @@ static void answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_publication_is_signed),
-        cmocka_unit_test(forms_have_what_is_configured),
-        cmocka_unit_test(the_default_message_tells_the_alerts),
-        cmocka_unit_test(options_without_effect_have_none),
-        cmocka_unit_test(fields_are_in_the_order_of_their_names),
-        cmocka_unit_test(a_page_to_a_phone_is_no_advertisement),
-        cmocka_unit_test(names_of_attributes_are_those_that_the_service_takes),
-        cmocka_unit_test(a_text_message_has_1600_characters),
-        cmocka_unit_test(texts_are_cut_to_the_limits),
+        cmocka_unit_test(publish_request_is_signed),
+        cmocka_unit_test(form_contains_the_configured_fields),
+        cmocka_unit_test(default_message_lists_the_alerts),
+        cmocka_unit_test(ignored_options_do_not_change_the_request),
+        cmocka_unit_test(form_fields_are_sorted_by_name),
+        cmocka_unit_test(sms_page_is_marked_transactional),
+        cmocka_unit_test(attribute_names_are_sanitized),
+        cmocka_unit_test(sms_limit_counts_characters_not_bytes),
+        cmocka_unit_test(long_fields_are_truncated),
         cmocka_unit_test(an_eleventh_attribute_is_not_added),
         cmocka_unit_test(a_fifo_topic_gets_each_state_of_a_group),
-        cmocka_unit_test(a_long_message_has_fewer_alerts),
-        cmocka_unit_test(what_must_not_be_empty_is_not),
-        cmocka_unit_test(texts_are_made_what_the_service_takes),
-        cmocka_unit_test(the_endpoint_follows_the_region_or_is_given),
-        cmocka_unit_test(keys_are_looked_for_in_order),
+        cmocka_unit_test(oversized_message_drops_alerts),
+        cmocka_unit_test(blank_message_gets_a_default_and_blank_subject_is_omitted),
+        cmocka_unit_test(invalid_characters_are_replaced),
+        cmocka_unit_test(endpoint_comes_from_the_region_or_api_url),
+        cmocka_unit_test(credential_sources_are_tried_in_order),
         cmocka_unit_test(values_may_have_quotes_and_comments),
-        cmocka_unit_test(missing_keys_are_told),
-        cmocka_unit_test(a_role_is_assumed_and_remembered),
-        cmocka_unit_test(a_role_that_is_refused),
-        cmocka_unit_test(a_template_that_fails_costs_its_text),
+        cmocka_unit_test(missing_credentials_are_reported),
+        cmocka_unit_test(role_credentials_are_fetched_and_cached),
+        cmocka_unit_test(assume_role_failures_are_classified),
+        cmocka_unit_test(failed_template_does_not_prevent_sending),
         cmocka_unit_test(a_wrong_clock_is_corrected),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(responses_are_classified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 static const struct sending plain = {"telegram", "{bot_token: '42:ABC', chat_id: -1001}", NULL,
                                      NULL};
 
-static void a_message_says_what_fires(void **state)
+static void default_message_describes_the_alerts(void **state)
 {
     (void)state;
     assert_sends(
@@ -43,7 +43,7 @@ static void every_option_is_used(void **state)
                  "\\u003cb\\u003e\\u0026\\\"'\"}\n");
 }
 
-static void parse_modes_choose_how_texts_are_rendered(void **state)
+static void parse_mode_determines_escaping(void **state)
 {
     static const struct sending html = {
         "telegram",
@@ -73,7 +73,7 @@ static void parse_modes_choose_how_texts_are_rendered(void **state)
                 "\"text\":\"\\u003cb\\u003efiring\\u003c/b\\u003e \"}");
 }
 
-static void what_is_too_long_is_cut(void **state)
+static void long_messages_are_truncated(void **state)
 {
     static const struct sending markdown = {
         "telegram",
@@ -149,7 +149,7 @@ static void token_and_chat_may_be_in_files(void **state)
     assert_sends(&chat, CASE_FIRING, want);
 }
 
-static void the_global_url_is_taken(void **state)
+static void global_api_url_is_used(void **state)
 {
     static const struct sending s = {"telegram", "{bot_token: t, chat_id: 1}",
                                      "{telegram_api_url: 'https://t.example/api'}", NULL};
@@ -160,25 +160,25 @@ static void the_global_url_is_taken(void **state)
     case_free(c);
 }
 
-static void files_are_waited_for_and_templates_are_not(void **state)
+static void file_errors_are_temporary_but_template_errors_are_not(void **state)
 {
     static const struct sending token = {"telegram", "{bot_token_file: f, chat_id: 1}", NULL, NULL};
     static const struct sending chat = {"telegram", "{bot_token: t, chat_id_file: f}", NULL, NULL};
-    static const struct sending odd = {"telegram", "{bot_token: t, chat_id_file: f}", NULL,
-                                       "my-chat\n"};
+    static const struct sending invalid_chat_id = {"telegram", "{bot_token: t, chat_id_file: f}",
+                                                   NULL, "my-chat\n"};
     static const struct sending bad = {
         "telegram", "{bot_token_file: f, chat_id: 1, message: '{{ .Nope }}'}", NULL, NULL};
 
     (void)state;
     assert_unbuilt(&token, -EAGAIN, "could not read f: no such file");
     assert_unbuilt(&chat, -EAGAIN, "could not read f: no such file");
-    assert_unbuilt(&odd, -EAGAIN, "could not parse chat_id from f: no whole number");
+    assert_unbuilt(&invalid_chat_id, -EAGAIN, "could not parse chat_id from f: no whole number");
     assert_unbuilt(&bad, -EINVAL, NOPE);
 }
 
 /* If a group has become a supergroup, the message is resent to the new chat ID immediately, and
  * later messages use that ID too. */
-static void a_chat_that_has_moved_is_followed(void **state)
+static void migrated_chat_is_followed(void **state)
 {
     static const char moved[] =
         "{\"ok\":false,\"error_code\":400,\"description\":\"Bad Request: group chat was upgraded "
@@ -203,7 +203,7 @@ static void a_chat_that_has_moved_is_followed(void **state)
     case_free(c);
 }
 
-static void chats_that_move_in_circles_are_left(void **state)
+static void chat_migration_loop_is_stopped(void **state)
 {
     struct integration_case *c = sending_built(&plain, CASE_FIRING);
     enum verdict v = VERDICT_NEXT;
@@ -220,12 +220,12 @@ static void chats_that_move_in_circles_are_left(void **state)
     case_free(c);
 }
 
-#define REFUSAL(words) \
+#define REJECTION(words) \
     "{\"ok\":false,\"error_code\":400,\"description\":\"Bad Request: " words "\"}"
 
 /* A message with invalid markup is resent as plain text, because Telegram would reject it on every
  * retry. */
-static void what_cannot_be_parsed_is_sent_as_plain_text(void **state)
+static void invalid_markup_is_resent_as_plain_text(void **state)
 {
     static const struct {
         struct sending s;
@@ -240,7 +240,7 @@ static void what_cannot_be_parsed_is_sent_as_plain_text(void **state)
          "*a.b*",
          "parse_mode MarkdownV2: Bad Request: can't parse entities: x"},
     };
-    static const char unparsed[] = REFUSAL("can't parse entities: x");
+    static const char unparsed[] = REJECTION("can't parse entities: x");
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -258,12 +258,12 @@ static void what_cannot_be_parsed_is_sent_as_plain_text(void **state)
     }
 }
 
-static void a_topic_that_is_gone_leaves_the_chat(void **state)
+static void missing_topic_falls_back_to_the_main_chat(void **state)
 {
     static const struct sending s = {
         "telegram", "{bot_token: t, chat_id: 1, message_thread_id: 7, message: m}", NULL, NULL};
-    static const char *const gone[] = {REFUSAL("message thread not found"),
-                                       REFUSAL("TOPIC_CLOSED")};
+    static const char *const gone[] = {REJECTION("message thread not found"),
+                                       REJECTION("TOPIC_CLOSED")};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(gone); i++) {
@@ -282,7 +282,7 @@ static void a_topic_that_is_gone_leaves_the_chat(void **state)
 
 /* Link targets do not count toward the limit of 4,096 characters, but they count toward the 32 KiB
  * that Telegram reads. */
-static void markup_has_a_limit_too(void **state)
+static void markup_counts_toward_the_byte_limit(void **state)
 {
     static const struct sending s = {
         "telegram",
@@ -296,13 +296,13 @@ static void markup_has_a_limit_too(void **state)
     (void)state;
     assert_in_range(before, 16384, 32768);
     assert_true(c->call.left_out > 0);
-    assert_int_equal(case_answer(c, 400, "application/json", REFUSAL("text is too long")).verdict,
+    assert_int_equal(case_answer(c, 400, "application/json", REJECTION("text is too long")).verdict,
                      VERDICT_NEXT);
     assert_true(sending_text(c, "text").n < before);
     case_free(c);
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct answer_row rows[] = {
         {200, "{\"ok\":true,\"result\":{\"message_id\":1}}", VERDICT_SENT},
@@ -343,7 +343,7 @@ static void answers(void **state)
 
 /* A rejected page is not retried, so that the user's next contact method does not have to wait for
  * an administrator to fix the chat. */
-static void a_page_that_is_refused_is_given_up(void **state)
+static void rejected_page_is_not_retried(void **state)
 {
     static const struct {
         int code;
@@ -394,7 +394,7 @@ static struct str escaped(struct str text, struct arena *a)
     return ret;
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     static const struct sending marked = {
         "telegram", "{bot_token: t, chat_id: 1, message: '<b>{{ .CommonAnnotations.evil }}</b>'}",
@@ -424,22 +424,22 @@ static void timeout_limits_the_request(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_says_what_fires),
+        cmocka_unit_test(default_message_describes_the_alerts),
         cmocka_unit_test(every_option_is_used),
-        cmocka_unit_test(parse_modes_choose_how_texts_are_rendered),
-        cmocka_unit_test(what_is_too_long_is_cut),
+        cmocka_unit_test(parse_mode_determines_escaping),
+        cmocka_unit_test(long_messages_are_truncated),
         cmocka_unit_test(html_of_4096_characters_fits),
         cmocka_unit_test(token_and_chat_may_be_in_files),
-        cmocka_unit_test(the_global_url_is_taken),
-        cmocka_unit_test(files_are_waited_for_and_templates_are_not),
-        cmocka_unit_test(a_chat_that_has_moved_is_followed),
-        cmocka_unit_test(chats_that_move_in_circles_are_left),
-        cmocka_unit_test(what_cannot_be_parsed_is_sent_as_plain_text),
-        cmocka_unit_test(a_topic_that_is_gone_leaves_the_chat),
-        cmocka_unit_test(markup_has_a_limit_too),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(a_page_that_is_refused_is_given_up),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(global_api_url_is_used),
+        cmocka_unit_test(file_errors_are_temporary_but_template_errors_are_not),
+        cmocka_unit_test(migrated_chat_is_followed),
+        cmocka_unit_test(chat_migration_loop_is_stopped),
+        cmocka_unit_test(invalid_markup_is_resent_as_plain_text),
+        cmocka_unit_test(missing_topic_falls_back_to_the_main_chat),
+        cmocka_unit_test(markup_counts_toward_the_byte_limit),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(rejected_page_is_not_retried),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
         cmocka_unit_test(timeout_limits_the_request),
     };
 

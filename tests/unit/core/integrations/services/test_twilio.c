@@ -21,7 +21,7 @@
     FROM "Twiml=%3CResponse%3E%3CPause+length%3D%221%22%2F%3E%3CSay" attributes \
          "+loop%3D%222%22%3E" text "%3C%2FSay%3E%3C%2FResponse%3E"
 
-static void a_message_and_a_call(void **state)
+static void sms_and_call_requests_follow_the_configuration(void **state)
 {
     static const struct {
         const char *entry, *want;
@@ -51,7 +51,7 @@ static void a_message_and_a_call(void **state)
 }
 
 /* A long message is shortened in the middle, because it ends with the link to the incident. */
-static void a_long_message_loses_its_middle(void **state)
+static void long_message_is_shortened_in_the_middle(void **state)
 {
     struct integration_case *c = case_new(
         "twilio", ACCOUNT ", text: \"{{ .CommonAnnotations.summary }}\\nhttps://t/i/1\"}", NULL);
@@ -66,7 +66,7 @@ static void a_long_message_loses_its_middle(void **state)
     case_free(c);
 }
 
-static void what_a_call_does_has_room(void **state)
+static void escaped_speech_fits_the_twiml_limit(void **state)
 {
     static const char *const pairs[] = {"x", "&&&&&&&&&&&&&&&&&&&&", NULL};
     struct integration_case *c =
@@ -88,11 +88,11 @@ static void what_a_call_does_has_room(void **state)
     case_free(c);
 }
 
-static void a_call_is_for_pages_only(void **state)
+static void calls_are_not_used_for_follow_ups(void **state)
 {
     static const struct {
         const char *entry;
-        bool tells;
+        bool sends_follow_ups;
     } cases[] = {
         {ACCOUNT "}", true},
         {ACCOUNT ", way: call}", false},
@@ -104,18 +104,18 @@ static void a_call_is_for_pages_only(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct integration_case *c = case_new("twilio", cases[i].entry, NULL);
 
-        assert_int_equal(c->to->send_resolved, cases[i].tells);
-        assert_int_equal(c->to->send_acknowledged, cases[i].tells);
+        assert_int_equal(c->to->send_resolved, cases[i].sends_follow_ups);
+        assert_int_equal(c->to->send_acknowledged, cases[i].sends_follow_ups);
         case_free(c);
     }
 }
 
-static void refusals(void **state)
+static void build_errors_are_reported(void **state)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"twilio", "{account_sid: a, secret_file: f, to: x, from: y}", NULL, NULL},
          -ENOENT,
@@ -128,30 +128,33 @@ static void refusals(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
 }
 
-#define ERROR(code, words) "{\"code\": " code ", \"message\": \"" words "\", \"status\": 400}"
-#define TOLD(status, code, words) \
-    "unexpected status code " status ": " words " (Twilio's error " code ")"
+#define ERROR(code, error) "{\"code\": " code ", \"message\": \"" error "\", \"status\": 400}"
+#define ERROR_TEXT(status, code, error) \
+    "unexpected status code " status ": " error " (Twilio's error " code ")"
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct sending g = {"twilio", ACCOUNT "}", NULL, NULL};
     static const struct answer_row cases[] = {
         {201, "{\"sid\":\"SM1\",\"status\":\"queued\",\"error_code\":null}", VERDICT_SENT},
         {201, "", VERDICT_SENT},
         {400, ERROR("21211", "Invalid 'To' Phone Number"), VERDICT_GIVE_UP, "clientError",
-         TOLD("400", "21211", "Invalid 'To' Phone Number")},
+         ERROR_TEXT("400", "21211", "Invalid 'To' Phone Number")},
         {400, ERROR("21610", "unsubscribed"), VERDICT_GIVE_UP, "clientError",
-         TOLD("400", "21610", "unsubscribed")},
+         ERROR_TEXT("400", "21610", "unsubscribed")},
         {401, ERROR("20003", "Authenticate"), VERDICT_GIVE_UP, "authError",
-         TOLD("401", "20003", "Authenticate")},
-        {400, ERROR("21611", "queue"), VERDICT_RETRY, "clientError", TOLD("400", "21611", "queue")},
-        {400, ERROR("22005", "queue"), VERDICT_RETRY, "clientError", TOLD("400", "22005", "queue")},
-        {403, ERROR("10004", "calls"), VERDICT_RETRY, "authError", TOLD("403", "10004", "calls")},
+         ERROR_TEXT("401", "20003", "Authenticate")},
+        {400, ERROR("21611", "queue"), VERDICT_RETRY, "clientError",
+         ERROR_TEXT("400", "21611", "queue")},
+        {400, ERROR("22005", "queue"), VERDICT_RETRY, "clientError",
+         ERROR_TEXT("400", "22005", "queue")},
+        {403, ERROR("10004", "calls"), VERDICT_RETRY, "authError",
+         ERROR_TEXT("403", "10004", "calls")},
         {429, ERROR("20429", "Too Many Requests"), VERDICT_RETRY, "rateLimited",
-         TOLD("429", "20429", "Too Many Requests"), NULL, 3, 3000},
+         ERROR_TEXT("429", "20429", "Too Many Requests"), NULL, 3, 3000},
         {503, "oops", VERDICT_RETRY, "serverError", "unexpected status code 503: oops"},
         {400, "oops", VERDICT_GIVE_UP, "clientError", "unexpected status code 400: oops"},
     };
@@ -160,7 +163,7 @@ static void answers(void **state)
     assert_answers(&g, cases, ARRAY_SIZE(cases));
 }
 
-static void a_message_that_is_too_long_for_twilio_is_sent_shorter(void **state)
+static void message_rejected_as_too_long_is_resent_shorter(void **state)
 {
     struct integration_case *c =
         case_new("twilio", ACCOUNT ", text: '{{ .CommonAnnotations.summary }}'}", NULL);
@@ -184,7 +187,7 @@ static struct str many_fields(struct str before, struct arena *a)
 }
 
 /* Uses the example from https://www.twilio.com/docs/usage/security#validating-requests */
-static void signatures(void **state)
+static void callback_signatures_are_verified(void **state)
 {
     static const struct twilio_config c = {.answer_url =
                                                STR_INIT("https://mycompany.com/myapp.php"),
@@ -210,11 +213,11 @@ static void signatures(void **state)
 }
 
 /* A signature is valid whether Twilio computed it for the URL with or without the port. */
-static void ports_may_be_signed_or_not(void **state)
+static void signature_is_valid_with_or_without_the_port(void **state)
 {
     static const struct {
         const char *configured, *signed_for;
-        bool holds;
+        bool valid;
     } cases[] = {
         {"https://t/a", "https://t/a", true},
         {"https://t/a", "https://t:443/a", true},
@@ -239,14 +242,14 @@ static void ports_may_be_signed_or_not(void **state)
         assert_true(hmac_sha1(c.secret, arena_fmt(a, "%sa1b2", cases[i].signed_for), digest));
         base64_add(&signature, (struct str){(const char *)digest, sizeof(digest)}, false);
         p.signature = buf_str(&signature);
-        assert_int_equal(twilio_has_signed(&c, NULL, &p, a), cases[i].holds);
+        assert_int_equal(twilio_has_signed(&c, NULL, &p, a), cases[i].valid);
         arena_free(a);
     }
 }
 
 /* A page requests a delivery status callback. If Twilio rejects the callback URL, the page is
  * resent without it. */
-static void a_page_is_followed_up_if_it_can_be(void **state)
+static void page_requests_a_status_callback_if_possible(void **state)
 {
     struct integration_case *c = case_new("twilio", ACCOUNT ", answer_url: 'https://t/a'}", NULL);
     struct notice_page page = {.event = NOTICE_PAGE,
@@ -276,7 +279,7 @@ static void a_page_is_followed_up_if_it_can_be(void **state)
 
 /* An SMS from an alphanumeric sender ID does not ask for a reply, because it cannot receive one.
  * This also applies if the ID contains digits or resembles a service SID. */
-static void a_name_asks_for_no_answer(void **state)
+static void alphanumeric_sender_does_not_ask_for_a_reply(void **state)
 {
     static const struct {
         const char *from;
@@ -338,17 +341,17 @@ static void the_query_goes_before_the_fragment(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_and_a_call),
-        cmocka_unit_test(a_long_message_loses_its_middle),
-        cmocka_unit_test(what_a_call_does_has_room),
-        cmocka_unit_test(a_call_is_for_pages_only),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(a_message_that_is_too_long_for_twilio_is_sent_shorter),
-        cmocka_unit_test(signatures),
-        cmocka_unit_test(ports_may_be_signed_or_not),
-        cmocka_unit_test(a_page_is_followed_up_if_it_can_be),
-        cmocka_unit_test(a_name_asks_for_no_answer),
+        cmocka_unit_test(sms_and_call_requests_follow_the_configuration),
+        cmocka_unit_test(long_message_is_shortened_in_the_middle),
+        cmocka_unit_test(escaped_speech_fits_the_twiml_limit),
+        cmocka_unit_test(calls_are_not_used_for_follow_ups),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(message_rejected_as_too_long_is_resent_shorter),
+        cmocka_unit_test(callback_signatures_are_verified),
+        cmocka_unit_test(signature_is_valid_with_or_without_the_port),
+        cmocka_unit_test(page_requests_a_status_callback_if_possible),
+        cmocka_unit_test(alphanumeric_sender_does_not_ask_for_a_reply),
         cmocka_unit_test(the_query_goes_before_the_fragment),
     };
 

@@ -14,7 +14,7 @@
           "\\nSource: http://prometheus.example.org/graph?g0.expr=latency\\n"
 #define COMMON(summary) "https://runbooks.example.org/latency " summary "\\n"
 #define FIRING(summary) COMMON(summary) TEXT("Alerts Firing:", "1", summary) "\\n"
-#define ODD "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
+#define UNICODE_TEXT "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
 #define BODY(name, type, message) \
     "{\"entity_display_name\":\"" name "\"," ID "\"message_type\":\"" type \
     "\",\"monitoring_tool\":\"Alertmanager\",\"state_message\":\"" message "\"}\n"
@@ -33,8 +33,8 @@ static void incidents_fire_and_recover(void **state UNUSED)
         {CASE_TWO,
          POST BODY("[FIRING:1] HighLatency (checkout critical)", "CRITICAL",
                    FIRING("Latency is high") TEXT("Alerts Resolved:", "2", "Latency is high"))},
-        {CASE_UNICODE,
-         POST BODY("[FIRING:1] HighLatency (web-1 checkout critical)", "CRITICAL", FIRING(ODD))},
+        {CASE_UNICODE, POST BODY("[FIRING:1] HighLatency (web-1 checkout critical)", "CRITICAL",
+                                 FIRING(UNICODE_TEXT))},
         {CASE_BARE, POST BODY("[FIRING:1] Bare ", "CRITICAL",
                               "\\nAlerts Firing:\\nLabels:\\n - alertname = Bare\\nAnnotations:\\n"
                               "Source: \\n\\n")},
@@ -47,7 +47,7 @@ static void incidents_fire_and_recover(void **state UNUSED)
 
 #define SHORT "entity_display_name: e, state_message: s, monitoring_tool: t"
 
-static void every_option(void **state UNUSED)
+static void every_option_is_used(void **state UNUSED)
 {
     assert_sends(
         &(struct sending){
@@ -86,7 +86,7 @@ static void every_option(void **state UNUSED)
                  "\"state_message\":\"s\"}\n");
 }
 
-static void messages_are_cut(void **state UNUSED)
+static void long_messages_are_truncated(void **state UNUSED)
 {
     struct integration_case *c = case_new(
         "victorops",
@@ -99,7 +99,7 @@ static void messages_are_cut(void **state UNUSED)
     case_free(c);
 }
 
-static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
+static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
 {
     struct integration_case *c = case_new("victorops", "{api_key: K, routing_key: r}", NULL);
 
@@ -111,12 +111,12 @@ static void many_alerts_are_sent_as_far_as_there_is_room(void **state UNUSED)
     case_free(c);
 }
 
-static void refusals(void **state UNUSED)
+static void build_errors_are_reported(void **state UNUSED)
 {
     static const struct {
         struct sending s;
         int code;
-        const char *words;
+        const char *error;
     } cases[] = {
         {{"victorops", "{api_key_file: f, routing_key: r}", NULL, NULL},
          -ENOENT,
@@ -132,10 +132,10 @@ static void refusals(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
 }
 
-static void answers(void **state UNUSED)
+static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"victorops", "{api_key: K, routing_key: r}", NULL, NULL};
     static const struct answer_row cases[] = {
@@ -158,11 +158,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(incidents_fire_and_recover),
-        cmocka_unit_test(every_option),
-        cmocka_unit_test(messages_are_cut),
-        cmocka_unit_test(many_alerts_are_sent_as_far_as_there_is_room),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(every_option_is_used),
+        cmocka_unit_test(long_messages_are_truncated),
+        cmocka_unit_test(large_group_is_sent_up_to_the_size_limit),
+        cmocka_unit_test(build_errors_are_reported),
+        cmocka_unit_test(responses_are_classified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,7 @@ static const struct sending plain = {"webex", "{room_id: r-1, " AUTH "}", NULL, 
 static const struct sending summary = {
     "webex", "{room_id: r-1, message: '{{ .CommonAnnotations.summary }}', " AUTH "}", NULL, NULL};
 
-static void a_message_says_what_fires(void **state)
+static void default_message_describes_the_alerts(void **state)
 {
     struct integration_case *c = sending_built(&plain, CASE_FIRING);
 
@@ -29,7 +29,7 @@ static void a_message_says_what_fires(void **state)
     case_free(c);
 }
 
-static void what_has_resolved_is_sent(void **state)
+static void room_message_and_url_follow_the_configuration(void **state)
 {
     static const struct sending s = {
         "webex", "{room_id: '{{ .CommonLabels.service }}', message: '{{ .Status }}', " AUTH "}",
@@ -83,7 +83,7 @@ static struct str repeated(struct arena *a, const char *unit, size_t bytes)
     return (struct str){p, n};
 }
 
-static void bytes_count_and_no_character_is_split(void **state)
+static void limit_is_in_bytes_and_splits_no_character(void **state)
 {
     struct arena *a = arena_new(0);
 
@@ -101,7 +101,7 @@ static void bytes_count_and_no_character_is_split(void **state)
     arena_free(a);
 }
 
-static void long_texts_are_cut(void **state)
+static void long_fields_are_truncated(void **state)
 {
     struct integration_case *c = sending_built(&summary, CASE_LONG);
     struct str text, got;
@@ -116,7 +116,7 @@ static void long_texts_are_cut(void **state)
     case_free(c);
 }
 
-static void a_template_that_fails_costs_its_text(void **state)
+static void failed_template_does_not_prevent_sending(void **state)
 {
     static const struct sending message = {
         "webex", "{room_id: r, message: '{{ .Nope }}', " AUTH "}", NULL, NULL};
@@ -128,7 +128,7 @@ static void a_template_that_fails_costs_its_text(void **state)
     assert_unbuilt(&room, 0, NOPE);
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct answer_row locked = {
         423,  "busy", VERDICT_RETRY, "clientError", "unexpected status code 423: busy",
@@ -139,7 +139,7 @@ static void answers(void **state)
     assert_answers(&plain, &locked, 1);
 }
 
-static void hostile_texts_stay_texts(void **state)
+static void hostile_values_cannot_change_the_request(void **state)
 {
     static const struct sending all = {"webex",
                                        "{room_id: '{{ .CommonAnnotations.evil }}', message: '**{{ "
@@ -154,13 +154,13 @@ static void hostile_texts_stay_texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_says_what_fires),
-        cmocka_unit_test(what_has_resolved_is_sent),
-        cmocka_unit_test(bytes_count_and_no_character_is_split),
-        cmocka_unit_test(long_texts_are_cut),
-        cmocka_unit_test(a_template_that_fails_costs_its_text),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(hostile_texts_stay_texts),
+        cmocka_unit_test(default_message_describes_the_alerts),
+        cmocka_unit_test(room_message_and_url_follow_the_configuration),
+        cmocka_unit_test(limit_is_in_bytes_and_splits_no_character),
+        cmocka_unit_test(long_fields_are_truncated),
+        cmocka_unit_test(failed_template_does_not_prevent_sending),
+        cmocka_unit_test(responses_are_classified),
+        cmocka_unit_test(hostile_values_cannot_change_the_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

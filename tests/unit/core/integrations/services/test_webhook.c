@@ -14,7 +14,7 @@ static void assert_url(const char *entry, const char *file, const char *want)
     case_free(c);
 }
 
-static void assert_refused(const char *entry, const char *file, const char *want)
+static void assert_build_fails(const char *entry, const char *file, const char *want)
 {
     struct integration_case *c = case_new("webhook", entry, NULL);
 
@@ -25,22 +25,23 @@ static void assert_refused(const char *entry, const char *file, const char *want
     case_free(c);
 }
 
-static void url_is_given_by_text_or_by_file(void **state)
+static void url_can_be_inline_or_in_a_file(void **state)
 {
     (void)state;
     assert_url("{url: 'http://x/y'}", NULL, "http://x/y");
     assert_url("{url: 'http://x/{{ .CommonLabels.service }}'}", NULL, "http://x/checkout");
     assert_url("{url_file: hook}", " http://x/from-file\n", "http://x/from-file");
     assert_url("{url_file: hook}", "http://x/{{ .Status }}\n", "http://x/firing");
-    assert_refused("{url_file: hook}", "never", "file hook has not been read");
-    assert_refused("{url: '{{ .CommonLabels.nothing }}'}", NULL,
-                   "webhook URL is empty after templating");
-    assert_refused("{url: 'http://x/{{ .Nothing }}'}", NULL,
-                   "failed to template webhook URL: template: :1:12: executing \"\" at <.Nothing>: "
-                   "can't evaluate field Nothing in type *template.Data");
+    assert_build_fails("{url_file: hook}", "never", "file hook has not been read");
+    assert_build_fails("{url: '{{ .CommonLabels.nothing }}'}", NULL,
+                       "webhook URL is empty after templating");
+    assert_build_fails(
+        "{url: 'http://x/{{ .Nothing }}'}", NULL,
+        "failed to template webhook URL: template: :1:12: executing \"\" at <.Nothing>: "
+        "can't evaluate field Nothing in type *template.Data");
 }
 
-static void timeouts_are_kept(void **state)
+static void configured_timeout_is_used(void **state)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x', timeout: 3s}", NULL);
 
@@ -53,7 +54,7 @@ static void timeouts_are_kept(void **state)
 #define POST "POST http://x\nContent-Type: application/json\nUser-Agent: Alertmanager/0.34.0\n\n"
 #define BODY(...) JSON_NOTICE("4", __VA_ARGS__)
 
-static void a_body_tells_all_of_the_notice(void **state)
+static void body_contains_the_whole_notice(void **state)
 {
     static const struct sending s = {"webhook", "{url: 'http://x'}", NULL, NULL};
     static const struct {
@@ -78,7 +79,7 @@ static void a_body_tells_all_of_the_notice(void **state)
 }
 
 /* Without max_alerts, no alerts are dropped and no strings are truncated. */
-static void what_is_large_is_sent_whole(void **state)
+static void large_notice_is_not_truncated(void **state)
 {
     struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
     const struct notice *n = case_notice(c, CASE_LONG);
@@ -99,7 +100,7 @@ static void what_is_large_is_sent_whole(void **state)
 }
 
 /* The status and the common labels and annotations are computed from the remaining alerts only. */
-static void max_alerts_keeps_the_first(void **state)
+static void max_alerts_keeps_the_first_alerts(void **state)
 {
     static const struct sending two = {"webhook", "{url: 'http://x', max_alerts: 2}", NULL, NULL};
     static const struct sending one = {"webhook", "{url: 'http://x', max_alerts: 1}", NULL, NULL};
@@ -129,7 +130,7 @@ static void assert_payload(const char *payload, enum case_notice which, const ch
     arena_free(a);
 }
 
-static void a_payload_that_fails_says_what_there_is(void **state)
+static void failed_payload_template_falls_back_to_the_alert_list(void **state)
 {
     struct integration_case *c =
         case_new("webhook", "{url: 'http://x', payload: {to: ops, text: '{{ .Nope }}'}}", NULL);
@@ -143,7 +144,7 @@ static void a_payload_that_fails_says_what_there_is(void **state)
     case_free(c);
 }
 
-static void a_payload_is_the_body(void **state)
+static void custom_payload_replaces_the_body(void **state)
 {
     (void)state;
     assert_payload("'{{ .Status }}'", CASE_FIRING, "\"firing\"\n");
@@ -165,7 +166,7 @@ static void a_payload_is_the_body(void **state)
                    "{\"alertname\":\"HighLatency\"}\n");
 }
 
-static void a_payload_sees_no_more_alerts_than_are_told(void **state)
+static void max_alerts_applies_to_custom_payloads(void **state)
 {
     struct integration_case *c = case_new(
         "webhook", "{url: 'http://x', max_alerts: 3, payload: ['{{ .Alerts | len }}']}", NULL);
@@ -176,14 +177,14 @@ static void a_payload_sees_no_more_alerts_than_are_told(void **state)
     case_free(c);
 }
 
-static void a_payload_that_is_no_json_says_why(void **state)
+static void payload_that_is_not_valid_json_is_reported(void **state)
 {
     (void)state;
-    assert_refused("{url: 'http://x', payload: ['.inf']}", NULL,
-                   "failed to render custom payload: json: unsupported value: +Inf");
+    assert_build_fails("{url: 'http://x', payload: ['.inf']}", NULL,
+                       "failed to render custom payload: json: unsupported value: +Inf");
 }
 
-static void answers(void **state)
+static void responses_are_classified(void **state)
 {
     static const struct sending s = {"webhook", "{url: 'http://x'}", NULL, NULL};
     static const struct answer_row rows[] = {
@@ -240,16 +241,16 @@ static void a_resolve_that_looks_like_a_page_is_not_sent(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(url_is_given_by_text_or_by_file),
-        cmocka_unit_test(timeouts_are_kept),
-        cmocka_unit_test(a_body_tells_all_of_the_notice),
-        cmocka_unit_test(what_is_large_is_sent_whole),
-        cmocka_unit_test(max_alerts_keeps_the_first),
-        cmocka_unit_test(a_payload_is_the_body),
-        cmocka_unit_test(a_payload_that_fails_says_what_there_is),
-        cmocka_unit_test(a_payload_sees_no_more_alerts_than_are_told),
-        cmocka_unit_test(a_payload_that_is_no_json_says_why),
-        cmocka_unit_test(answers),
+        cmocka_unit_test(url_can_be_inline_or_in_a_file),
+        cmocka_unit_test(configured_timeout_is_used),
+        cmocka_unit_test(body_contains_the_whole_notice),
+        cmocka_unit_test(large_notice_is_not_truncated),
+        cmocka_unit_test(max_alerts_keeps_the_first_alerts),
+        cmocka_unit_test(custom_payload_replaces_the_body),
+        cmocka_unit_test(failed_payload_template_falls_back_to_the_alert_list),
+        cmocka_unit_test(max_alerts_applies_to_custom_payloads),
+        cmocka_unit_test(payload_that_is_not_valid_json_is_reported),
+        cmocka_unit_test(responses_are_classified),
         cmocka_unit_test(a_resolve_that_looks_like_a_page_is_not_sent),
     };
 

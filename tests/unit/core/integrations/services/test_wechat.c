@@ -29,7 +29,7 @@ static void assert_sent_body(const char *entry, enum case_notice which, const ch
     case_free(c);
 }
 
-static void a_token_is_asked_for_and_remembered(void **state)
+static void token_is_fetched_and_cached(void **state)
 {
     struct integration_case *c = build("{" ENTRY ", message: m}", CASE_FIRING);
 
@@ -54,7 +54,7 @@ static void a_token_is_asked_for_and_remembered(void **state)
     case_free(c);
 }
 
-static void a_token_is_good_for_as_long_as_the_service_says(void **state)
+static void token_is_cached_until_it_expires(void **state)
 {
     static const struct {
         const char *answer;
@@ -80,7 +80,7 @@ static void a_token_is_good_for_as_long_as_the_service_says(void **state)
     }
 }
 
-static void messages(void **state)
+static void message_follows_the_configuration(void **state)
 {
     (void)state;
     assert_sent_body("{" ENTRY ", message: '**{{ .Status }}**', message_type: markdown, to_party: "
@@ -112,7 +112,7 @@ static void messages(void **state)
 #define COMMON "https://runbooks.example.org/latency Latency is high\\n"
 #define LINK "\\nAlertmanagerUrl:\\nhttp://am.example.org/#/alerts?receiver=team"
 
-static void the_default_message_tells_the_alerts(void **state)
+static void default_message_lists_the_alerts(void **state)
 {
     (void)state;
     assert_sent_body("{" ENTRY "}", CASE_FIRING,
@@ -130,7 +130,7 @@ static void the_default_message_tells_the_alerts(void **state)
 }
 
 /* The text is truncated before sending, because WeChat truncates longer messages silently. */
-static void a_text_has_at_most_2048_bytes(void **state)
+static void text_is_limited_to_2048_bytes(void **state)
 {
     struct integration_case *c =
         build("{" ENTRY ", message: '{{ .CommonAnnotations.summary }}'}", CASE_LONG);
@@ -165,7 +165,7 @@ static void assert_url(const char *entry, const char *file, const char *want)
     assert_url_of(entry, GLOBAL, file, want);
 }
 
-static void secrets_and_urls(void **state)
+static void token_url_uses_the_configured_secret_and_api_url(void **state)
 {
     (void)state;
     assert_url("{api_secret_file: f, corp_id: c}", " s\n", API "gettoken?corpid=c&corpsecret=s");
@@ -181,7 +181,7 @@ static void secrets_and_urls(void **state)
                "https://x/y/gettoken?z=1&corpid=c&corpsecret=s");
 }
 
-static void a_template_that_fails_costs_its_text(void **state)
+static void failed_template_does_not_prevent_sending(void **state)
 {
     static const char *const names[] = {"to_user", "to_party", "to_tag", "agent_id", "message"};
     struct arena *a = arena_new(0);
@@ -197,7 +197,7 @@ static void a_template_that_fails_costs_its_text(void **state)
     arena_free(a);
 }
 
-static void answers_to_who_asks_for_a_token(void **state)
+static void token_responses_are_classified(void **state)
 {
     static const struct {
         int status;
@@ -237,7 +237,7 @@ static void answers_to_who_asks_for_a_token(void **state)
     }
 }
 
-static void answers_to_messages(void **state)
+static void message_responses_are_classified(void **state)
 {
     static const struct {
         int status;
@@ -279,7 +279,7 @@ static void answers_to_messages(void **state)
     }
 }
 
-static void answers_that_are_no_json(void **state)
+static void malformed_responses_are_retried(void **state)
 {
     static const char *const bodies[] = {"", "<html>", "{\"errcode\":0} x", "{\"errcode\":\"0\"}"};
 
@@ -296,16 +296,16 @@ static void answers_that_are_no_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_token_is_asked_for_and_remembered),
-        cmocka_unit_test(a_token_is_good_for_as_long_as_the_service_says),
-        cmocka_unit_test(messages),
-        cmocka_unit_test(the_default_message_tells_the_alerts),
-        cmocka_unit_test(a_text_has_at_most_2048_bytes),
-        cmocka_unit_test(secrets_and_urls),
-        cmocka_unit_test(a_template_that_fails_costs_its_text),
-        cmocka_unit_test(answers_to_who_asks_for_a_token),
-        cmocka_unit_test(answers_to_messages),
-        cmocka_unit_test(answers_that_are_no_json),
+        cmocka_unit_test(token_is_fetched_and_cached),
+        cmocka_unit_test(token_is_cached_until_it_expires),
+        cmocka_unit_test(message_follows_the_configuration),
+        cmocka_unit_test(default_message_lists_the_alerts),
+        cmocka_unit_test(text_is_limited_to_2048_bytes),
+        cmocka_unit_test(token_url_uses_the_configured_secret_and_api_url),
+        cmocka_unit_test(failed_template_does_not_prevent_sending),
+        cmocka_unit_test(token_responses_are_classified),
+        cmocka_unit_test(message_responses_are_classified),
+        cmocka_unit_test(malformed_responses_are_retried),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
