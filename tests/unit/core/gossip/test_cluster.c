@@ -199,14 +199,14 @@ static void test_one_join_reconnects_after_dead_peers_are_removed(void **state)
         gossip_net_run(net, 150000);
         for (int i = 5; i < 10; i++) {
             assert_false(gossip_net_sees(net, 0, i, GOSSIP_ALIVE));
-            assert_true(gossip_find(net->v[0].g, str_from(gossip_net_name(i))) ==
-                        NULL); /* The dead node has been removed. */
+            /* The dead node has been removed. */
+            assert_true(gossip_find(net->v[0].g, str_from(gossip_net_name(i))) == NULL);
         }
         partition_at(net, 10);
         gossip_net_join(net, 7, 2);
         gossip_net_run(net, 15000);
-        for (int k = 0; k < 9 && gossip_net_strangers(net) > 0;
-             k++) /* Gossip may miss a node, but state exchanges reach it. */
+        /* Gossip may miss a node, but state exchanges reach it. */
+        for (int k = 0; k < 9 && gossip_net_strangers(net) > 0; k++)
             gossip_net_run(net, 15000);
         assert_int_equal(gossip_net_strangers(net), 0);
         gossip_net_free(net);
