@@ -1,5 +1,6 @@
-/* Runs a scenario: a text of deeds and expectations, in virtual time over the simulator's world
- * without chance. One a line; README.md has the words. Prints what was not met; 1 if anything. */
+/* Runs a scenario, which is a text file with one action or expectation per line, in the simulator
+ * without random faults. README.md describes the syntax. Prints the expectations that failed, and
+ * exits with status 1 if there are any. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
@@ -7,7 +8,8 @@
 
 #define LINE_MAX 400
 #define WORDS_MAX 12
-#define START_MS (60 * MS_PER_S) /* nodes have met by then; a scenario's clock starts here */
+/* Time 0 of a scenario. The nodes have connected to each other by then. */
+#define START_MS (60 * MS_PER_S)
 
 struct expectation {
     int line;
@@ -42,7 +44,7 @@ static int64_t time_of(const struct scenario *sc, int line, const char *word)
     return START_MS + (int64_t)(v * (*end == 'm' ? 60000 : 1000));
 }
 
-/* ---- deeds ---- */
+/* ---- Actions ---- */
 
 static int site_of(struct sim *s, const char *name)
 {
@@ -62,7 +64,8 @@ static struct sim_alert *alert_of(struct sim *s, int site, const char *name)
     return work_alert(s, site, name, "db", "platform", "critical");
 }
 
-/* a: a node, a site, or a global; b: a global or `*`. */
+/* Partitions or reconnects links between the two tiers. `a` is a node or a site, and `b` is a node
+ * of the other tier or `*` for all of them. */
 static void cut(struct sim *s, const char *a, const char *b, bool on)
 {
     for (int i = 0; i < s->nodes_n; i++) {
@@ -76,7 +79,7 @@ static void cut(struct sim *s, const char *a, const char *b, bool on)
     }
 }
 
-/* +10m, -3h: that a clock is ahead, from now on. */
+/* Parses a clock offset such as +10m or -3h into milliseconds. */
 static int64_t ahead_of(const char *word)
 {
     char *end;
@@ -85,7 +88,9 @@ static int64_t ahead_of(const char *word)
     return (int64_t)(v * (*end == 'h' ? 3600000 : *end == 'm' ? 60000 : 1000));
 }
 
-/* who: a node, a site, or `*`, which is as good as all Prometheus the other way round. */
+/* Sets the wall clock offset of a node, a site, or `*` for all nodes. Shifting all nodes is
+ * equivalent to shifting every Prometheus server in the opposite direction. Returns false if no
+ * node matches. */
 static bool set_clocks(struct sim *s, const char *who, int64_t ahead_ms)
 {
     bool any = false;
@@ -158,7 +163,8 @@ static void on_deed(struct sim *s, struct sim_event *e)
     }
 }
 
-static void on_minute(struct sim *s, struct sim_event *e) /* Prometheus repeats itself */
+/* Resends all alerts, as Prometheus does every minute. */
+static void on_minute(struct sim *s, struct sim_event *e)
 {
     (void)e;
     for (int i = 0; i < s->sites_n; i++)
@@ -166,7 +172,7 @@ static void on_minute(struct sim *s, struct sim_event *e) /* Prometheus repeats 
     sim_file(s, s->now + MS_PER_MIN, on_minute);
 }
 
-/* ---- expectations ---- */
+/* ---- Expectations ---- */
 
 static bool has_sites(const char *sites, const char *wanted)
 {
@@ -212,7 +218,8 @@ static uint64_t count(const struct scenario *sc, const struct expectation *e, in
     return n;
 }
 
-/* expect N|some|no page|answer|site WHO from T to T [sites A,B] */
+/* Checks one expectation and prints it if it fails. The syntax is:
+ *   expect N|some|no page|answer|site WHO from T to T [sites A,B] */
 static void judge(struct scenario *sc, const struct expectation *e)
 {
     const char *from = option(e, "from"), *to = option(e, "to"), *much = e->words[1];
@@ -235,7 +242,7 @@ static void judge(struct scenario *sc, const struct expectation *e)
            e->words[2], e->words[3], from, to, n);
 }
 
-/* ---- reading ---- */
+/* ---- Parsing ---- */
 
 static void read_line(struct scenario *sc, char *text, int line)
 {
@@ -265,7 +272,8 @@ static void read_line(struct scenario *sc, char *text, int line)
         sc->end = max_i64(sc->end, time_of(sc, line, option(e, "to")));
 }
 
-/* What the nodes have to know before they start. */
+/* Returns whether any line starts with `begin`. This finds the `with` options, which are needed
+ * before the nodes start. */
 static bool has_line(FILE *f, const char *begin)
 {
     char text[LINE_MAX];

@@ -1,10 +1,11 @@
-/* What the nodes' APIs show at the end of a run. */
+/* Queries the API of every node at the end of a run and records the alerts, incidents and silences
+ * that it returns. */
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 
-#define STORIES 20 /* of each node */
+#define STORIES 20 /* Maximum number of incident timelines fetched from each node. */
 
 static struct str text(struct json_object *o, const char *key)
 {
@@ -52,10 +53,11 @@ static const char *sites(struct sim *s, struct json_object *o)
     return ret;
 }
 
-/* What has just happened may be on its way to the others. */
+/* Records an incident's timeline. Entries made after the faults ended are left out, because they
+ * may still be replicating to the other nodes. */
 static void on_story(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
-    int64_t until_wall_ms = SIM_WALL_START + s->h.heal_at; /* the same for all */
+    int64_t until_wall_ms = SIM_WALL_START + s->h.heal_at; /* All nodes use the same cutoff. */
     struct json_object *o = NULL, *timeline = NULL;
     struct buf b;
 

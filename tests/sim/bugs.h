@@ -1,6 +1,6 @@
-/* Planted bugs: each proves that a judge of the simulator can see. The release build of
- * the simulator has them all in its copy of the sources (tests/sim/bugs), each behind
- * `if (BUG(name))`, and selects one. */
+/* Planted bugs, which prove that the simulator's checkers can detect real failures. The release
+ * build of the simulator applies all patches in tests/sim/bugs to a copy of the sources. Each bug
+ * is guarded by `if (BUG(name))`, and at most one is enabled at a time. */
 #pragma once
 
 enum bug {

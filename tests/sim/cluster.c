@@ -1,7 +1,10 @@
-/* The cluster of a site's edges, and that of the global nodes: packets, streams and names, over the
- * same links as all else. Edges are near to each other. Packets are lost, late, overtaken and
- * doubled; a stream's bytes come whole and in their order, or it breaks. A crash loses both ends of
- * a process's streams, a paused process hears everything when it goes on. */
+/* Simulates the gossip transport (packets, TCP connections and name resolution) between the edges
+ * of a site and between the global nodes. It uses the same links as all other traffic, but the
+ * latency between edges is low.
+ *
+ * Packets can be lost, delayed, reordered and duplicated. A connection either delivers all bytes in
+ * order or breaks. A crash closes both ends of the process's connections, and a paused process
+ * receives everything when it resumes. */
 #include "tests/sim/sim.h"
 
 #include "common/base/queue.h"
@@ -10,14 +13,18 @@
 
 #include <stdio.h>
 
-#define NEAR_MS H_CLUSTER_MS       /* at most, there or back */
-#define GIVE_UP_MS (10 * MS_PER_S) /* to connect through a cut, or send into one */
-#define SEEDS_BY_DEFAULT_TIMERS 16 /* every so manyth */
-#define SEEDS_WITH_FRESH_NAMES 4   /* the same: names are new in each life */
-#define SEEDS_WITHOUT_GLOBALS 4    /* the same: the global nodes have no cluster */
+#define NEAR_MS H_CLUSTER_MS /* Maximum one-way latency between edges. */
+/* Timeout for connecting or sending across a network partition. */
+#define GIVE_UP_MS (10 * MS_PER_S)
+#define SEEDS_BY_DEFAULT_TIMERS 16 /* One seed in this many uses the default gossip timers. */
+/* In one seed in this many, an edge gets a new member name at each start. */
+#define SEEDS_WITH_FRESH_NAMES 4
+/* In one seed in this many, the global nodes do not form a cluster. */
+#define SEEDS_WITHOUT_GLOBALS 4
 #define CLUSTER_PORT 9094
 
-struct item { /* of what one end of a stream will hear, in this order */
+/* An event queued for in-order delivery to one end of a connection. */
+struct item {
     TAILQ_ENTRY(item) link;
     enum cluster_event what;
     char *bytes;
@@ -27,15 +34,15 @@ struct item { /* of what one end of a stream will hear, in this order */
 struct end {
     int node;
     unsigned life;
-    uint64_t id;     /* the engine's; 0: not yet, or refused */
-    bool over;       /* is told nothing any more */
-    int64_t last_at; /* when what was filed last arrives */
+    uint64_t id;     /* The engine's connection ID, or 0 if the connection has not been accepted. */
+    bool over;       /* This end receives no more events. */
+    int64_t last_at; /* Arrival time of the last queued event. */
     TAILQ_HEAD(items, item) items;
 };
 
 struct sim_conn {
     uint64_t number;
-    struct end v[2]; /* who connected, and to whom */
+    struct end v[2]; /* The client end and the server end. */
     bool broken;
     UT_hash_handle hh;
 };
@@ -50,7 +57,7 @@ bool cluster_of_globals(const struct sim *s)
     return !s->o.quiet && s->globals_n > 1 && s->o.seed % SEEDS_WITHOUT_GLOBALS != 3;
 }
 
-/* ---- links ---- */
+/* ---- Links ---- */
 
 static bool cut(const struct sim *s, int a, int b)
 {
@@ -64,7 +71,7 @@ static int64_t delay(struct sim *s, int from, int to)
         rand_between(&s->rand.cluster, 1, NEAR_MS) + (s->nodes[to].edge ? 0 : s->latency_ms);
 
     if (rand_chance(&s->rand.cluster, 100))
-        ms += rand_between(&s->rand.cluster, 0, 400); /* a long tail, so that packets overtake */
+        ms += rand_between(&s->rand.cluster, 0, 400); /* Occasional long delays reorder packets. */
     if (l->clog_until > s->now)
         ms += rand_between(&s->rand.cluster, 0, l->clog_ms);
     return ms;
@@ -76,7 +83,7 @@ static struct gossip_address address_of(const struct sim_node *n)
         .n = 4, .bytes = {10, 0, 0, (uint8_t)(n->index + 1)}, .port = CLUSTER_PORT};
 }
 
-/* -1: nobody's. */
+/* Returns the index of the node with the address, or -1 if there is none. */
 static int node_of(const struct sim *s, const struct gossip_address *a)
 {
     int i = a->n == 4 ? a->bytes[3] - 1 : -1;
@@ -100,9 +107,10 @@ static char *copy(struct str bytes)
     return p;
 }
 
-/* ---- packets ---- */
+/* ---- Packets ---- */
 
-static void on_packet(struct sim *s, struct sim_event *e) /* a: from */
+/* e->a is the sending node. */
+static void on_packet(struct sim *s, struct sim_event *e)
 {
     struct sim_node *n = &s->nodes[e->node];
 
@@ -115,7 +123,9 @@ static void on_packet(struct sim *s, struct sim_event *e) /* a: from */
                                         .bytes = {.p = e->text, .n = e->text_n}});
 }
 
-static void not_in_time(struct sim *s, int to) /* for the judge of what edges tell */
+/* Records a lost or late packet to an edge, because the checkers allow duplicate or late
+ * notifications after one. */
+static void not_in_time(struct sim *s, int to)
 {
     if (s->nodes[to].edge)
         *VEC_PUSH(&s->h.losses) = (struct h_loss){.t = s->now, .to = to};
@@ -151,7 +161,7 @@ static void send_packet(struct sim *s, const struct sim_node *from, const struct
         fly(s, from->index, to, p->bytes);
 }
 
-/* ---- streams ---- */
+/* ---- Connections ---- */
 
 static void free_items(struct end *e)
 {
@@ -209,7 +219,8 @@ static struct sim_conn *find_end(struct sim *s, const struct sim_node *n, uint64
     return NULL;
 }
 
-static void on_item(struct sim *s, struct sim_event *ev) /* a: connection, b: end */
+/* e->a is the connection number, and e->b is the end that receives the event. */
+static void on_item(struct sim *s, struct sim_event *ev)
 {
     struct sim_conn *t = find(s, ev->a);
     struct end *e = t != NULL ? &t->v[ev->b] : NULL;
@@ -226,7 +237,7 @@ static void on_item(struct sim *s, struct sim_event *ev) /* a: connection, b: en
                                            .conn_id = e->id,
                                            .bytes = {.p = i->bytes, .n = i->n}};
         e->over = i->what == CLUSTER_CLOSED;
-        step(s, &s->nodes[e->node], &in); /* which may end the stream */
+        step(s, &s->nodes[e->node], &in); /* The step may free the connection. */
     }
     free(i->bytes);
     free(i);
@@ -235,7 +246,8 @@ static void on_item(struct sim *s, struct sim_event *ev) /* a: connection, b: en
         free_if_over(s, t);
 }
 
-/* The end hears that at the time, but not before what was filed first. */
+/* Queues an event for one end of a connection. It arrives at `at`, but never before an event that
+ * was queued earlier. */
 static void tell(struct sim *s, struct sim_conn *t, int end, int64_t at, enum cluster_event what,
                  struct str bytes)
 {
@@ -260,7 +272,7 @@ static bool passable(const struct sim *s, const struct sim_conn *t)
     return !t->broken && !cut(s, a, b) && !cut(s, b, a);
 }
 
-/* Nothing passes any more; both ends find out after a while. */
+/* Breaks the connection, so that it carries no more data. Both ends get a timeout later. */
 static void break_conn(struct sim *s, struct sim_conn *t)
 {
     if (t->broken)
@@ -343,7 +355,8 @@ static void do_conn(struct sim *s, struct sim_node *n, const struct gossip_conn_
         free_if_over(s, t);
 }
 
-/* Its kernel tells those whom it can reach. */
+/* Closes the connections of a node whose process has exited. Reachable peers get a reset, and the
+ * other peers get a timeout. */
 void cluster_node_down(struct sim *s, const struct sim_node *n)
 {
     struct sim_conn *t, *next;
@@ -368,7 +381,7 @@ void cluster_node_down(struct sim *s, const struct sim_node *n)
     }
 }
 
-/* ---- names, and all of a step ---- */
+/* ---- Name resolution and engine output ---- */
 
 static void on_resolved(struct sim *s, struct sim_event *e)
 {
@@ -384,7 +397,8 @@ static void on_resolved(struct sim *s, struct sim_event *e)
              .what = CLUSTER_RESOLVED, .addresses = v, .addresses_n = (size_t)peers});
 }
 
-/* The daemon ends when its peers have been told; a global node's stays for the edges. */
+/* Schedules the exit of a stopping edge once it has left the cluster. A global node keeps running,
+ * because it still serves the edges. */
 static void has_left(struct sim *s, struct sim_node *n)
 {
     if (!n->edge || !n->stopping || n->left)
@@ -410,7 +424,8 @@ void cluster_carry_out(struct sim *s, struct sim_node *n, const struct engine_cl
 static void set_timers(const struct sim *s, struct gossip_timing *timing,
                        int64_t *settle_timeout_ms)
 {
-    if (s->o.seed % SEEDS_BY_DEFAULT_TIMERS != 5) { /* calmer: this costs time in every run */
+    if (s->o.seed % SEEDS_BY_DEFAULT_TIMERS != 5) {
+        /* Most seeds use slower timers, because gossip costs CPU time in every run. */
         timing->gossip_interval_ms = MS_PER_S;
         timing->probe_interval_ms = 4 * MS_PER_S;
         *settle_timeout_ms = 20 * MS_PER_S;

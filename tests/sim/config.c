@@ -1,4 +1,5 @@
-/* The files that the nodes run by, as text, so that the real loaders read them. */
+/* Generates the configuration files of the nodes as YAML text, so that the production loaders parse
+ * them. */
 #include "tests/sim/escalation/escalation.h"
 #include "tests/sim/workloads/verdicts.h"
 
@@ -68,7 +69,7 @@ static const char global_head_cuts[] =
 int64_t config_delay_ms(const struct sim *s, const struct h_page *p)
 {
     if (s->nodes[p->node].edge)
-        return 4 * MS_PER_MIN; /* standby_yml */
+        return 4 * MS_PER_MIN; /* The delay in standby_yml. */
     if (s->o.people)
         return shifts_delay_ms(p);
     if (strcmp(p->receiver, "sre-pager") == 0)
@@ -94,7 +95,7 @@ void config_make(struct sim *s)
         return;
     }
     buf_add_str(&b, STR("receivers:\n"));
-    for (size_t i = 0; i < names_n; i++) /* they hear of no end */
+    for (size_t i = 0; i < names_n; i++) /* These receivers get no resolved notifications. */
         buf_add_fmt(&b,
                     "- {name: %s, webhook_configs: [{url: 'http://%s/page', send_resolved: "
                     "false}]}\n",
@@ -132,7 +133,7 @@ static void fail(const struct config_report *r)
     abort();
 }
 
-/* Of an edge without a global tier. */
+/* Returns the configuration for --verdicts, where the edge has no global tier. */
 static struct edge_config *config_routes(const struct sim *s)
 {
     struct edge_config *c = NULL;

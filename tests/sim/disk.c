@@ -92,7 +92,8 @@ void disk_put(struct disk *d, const struct engine_output *o)
     }
 }
 
-/* Sets or removes; what was there goes to ret_old. Takes op's texts. */
+/* Writes or deletes a row and returns its previous state in ret_old. Takes ownership of the key and
+ * value in `op`. */
 static void write_op(struct disk *d, struct disk_op *op, struct disk_op *ret_old)
 {
     struct disk_row *r;
@@ -185,7 +186,7 @@ uint64_t disk_regress(struct disk *d, size_t ops)
     while (ops > 0 && d->undo.n > 0) {
         uint64_t txn = d->undo.v[d->undo.n - 1].txn;
 
-        /* whole transactions */
+        /* Roll back whole transactions only. */
         while (d->undo.n > 0 && d->undo.v[d->undo.n - 1].txn == txn) {
             struct disk_op old = d->undo.v[--d->undo.n].old, now;
 

@@ -1,5 +1,6 @@
-/* The nemesis: faults of random kind, place, time and length. Each seed has a random choice of
- * kinds (a swarm), so that some runs dwell on a few. Every fault ends by the time of the heal. */
+/* Injects faults of random kind, location, time and duration. Each seed uses a random subset of the
+ * fault kinds (swarm testing), so that some runs concentrate on a few of them. All faults end with
+ * the fault phase of the run. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
@@ -25,7 +26,8 @@ static int random_global(struct sim *s)
     return sim_global(s, (int)rand_below(dice(s), (uint64_t)s->globals_n));
 }
 
-static int random_node(struct sim *s) /* globals as often as edges */
+/* Picks a global node as often as an edge. */
+static int random_node(struct sim *s)
 {
     return rand_chance(dice(s), 5000) ? random_edge(s) : random_global(s);
 }
@@ -41,7 +43,7 @@ int64_t fault_length(struct sim *s, int64_t low, int64_t high)
     return min_i64(high, v + (int64_t)rand_below(dice(s), (uint64_t)v));
 }
 
-/* ---- links ---- */
+/* ---- Link faults ---- */
 
 static void cut_site(struct sim *s, int site, bool on)
 {
@@ -83,7 +85,7 @@ static void lose(struct sim *s, const struct sim_fault *f, bool on)
     }
 }
 
-/* ---- begin and end ---- */
+/* ---- Starting and ending a fault ---- */
 
 static enum receiver_mood mood_of(enum mark_kind k)
 {
@@ -113,7 +115,8 @@ static void down_with(struct sim *s, struct sim_node *n, const struct sim_fault 
         node_stop(s, n);
         return;
     }
-    if (f->kind == MARK_FAULT_CRASH && f->flag) { /* at the worst moment */
+    if (f->kind == MARK_FAULT_CRASH && f->flag) {
+        /* Delay the crash until the next write or page, which is the worst moment. */
         n->crash_on = n->edge || f->amount > 0 ? 1 : 2;
         return;
     }
@@ -121,7 +124,7 @@ static void down_with(struct sim *s, struct sim_node *n, const struct sim_fault 
     if (f->kind == MARK_FAULT_REGRESS) {
         history_store_lost(s, n, disk_regress(&n->disk, (size_t)f->amount));
         n->regressed = true;
-        if (f->flag) /* what it said before, when its rows have begun anew */
+        if (f->flag) /* Replay an old batch after the node has restarted its row numbering. */
             net_repeat_batch(s, n, rand_between(dice(s), 20 * MS_PER_S, 300 * MS_PER_S));
     }
     if (f->kind == MARK_FAULT_WIPE) {
@@ -243,16 +246,16 @@ static void end(struct sim *s, const struct sim_fault *f)
     case MARK_FAULT_CLOG:
     case MARK_FAULT_EDGES_CLOG:
     case MARK_FAULT_GLOBALS_CLOG:
-        break; /* over by itself */
+        break; /* These faults expire automatically. */
     default:
         s->receivers[f->other].mood = MOOD_WELL;
         break;
     }
 }
 
-/* ---- choosing ---- */
+/* ---- Choosing faults ---- */
 
-/* Two edges of one site, in any order. */
+/* Picks two different edges of one site, in random order. */
 static void choose_edges(struct sim *s, struct sim_fault *f)
 {
     int k = (int)rand_between(dice(s), 1, s->edges_n - 1), first;
@@ -300,7 +303,8 @@ static int64_t choose(struct sim *s, enum mark_kind kind, struct sim_fault *ret)
     case MARK_FAULT_CUT_SITE:
         ret->other = (int)rand_below(r, (uint64_t)s->sites_n);
         break;
-    case MARK_FAULT_OUTAGE: /* alerts end and begin anew meanwhile, and people have acknowledged */
+    /* The outage is long enough for acknowledged alerts to resolve and fire again. */
+    case MARK_FAULT_OUTAGE:
         ret->other = (int)rand_below(r, (uint64_t)s->sites_n);
         ms = rand_between(r, 8 * MS_PER_MIN, 30 * MS_PER_MIN);
         break;
@@ -375,7 +379,8 @@ bool fault_begin(struct sim *s, const struct sim_fault *f, int64_t until)
     return true;
 }
 
-static void on_begin(struct sim *s, struct sim_event *e) /* a: kind, b: the last moment */
+/* e->a is the kind of fault, and e->b is the time by which it must end. */
+static void on_begin(struct sim *s, struct sim_event *e)
 {
     for (int tries = 0; tries <= 20; tries++) {
         struct sim_fault f;
@@ -392,7 +397,8 @@ static void on_heal(struct sim *s, struct sim_event *e)
     faults_heal(s);
 }
 
-/* Within a cluster: they are on top of the others, for nothing but the cluster minds. */
+/* Schedules faults on the links within a cluster. They are added on top of the other faults,
+ * because they affect only the cluster. */
 static void cluster_faults(struct sim *s, enum mark_kind first, int64_t from, int64_t to)
 {
     struct rand *r = &s->rand.cluster;
@@ -425,7 +431,7 @@ void faults_start(struct sim *s, int64_t from, int64_t to)
         e->a = kinds[rand_below(r, kinds_n)];
         e->b = (uint64_t)to;
     }
-    /* Stores that lose what they had: rare, one of a kind a seed. */
+    /* Database losses are rare. A seed has at most one rollback and one wipe. */
     for (int k = MARK_FAULT_REGRESS; k <= MARK_FAULT_WIPE; k++) {
         struct sim_event *e;
 

@@ -79,7 +79,7 @@ void history_violation(struct sim *s, int64_t t, const char *invariant, const ch
     sim_trace(s, "VIOLATION %s %s", invariant, v->text);
 }
 
-/* ---- ledger ---- */
+/* ---- Ledger ---- */
 
 static void ledger_marks(struct sim *s, const struct ledger_row *r)
 {
@@ -259,13 +259,14 @@ void history_crashed(struct sim *s, struct sim_node *n)
 void history_store_lost(struct sim *s, const struct sim_node *n, uint64_t kept)
 {
     VEC_EACH (&s->h.ledger, struct h_ledger, l) {
-        /* With none kept of the last life, older ones may be gone as well. */
+        /* If no transaction of the last process survived, those of earlier processes may be lost
+         * too. */
         if (l->node == n->index && (l->life == n->life ? l->txn > kept : kept == 0))
             l->forgotten = true;
     }
 }
 
-/* ---- promises, held against the disk at the moment they leave ---- */
+/* ---- Comparing responses with the disk when they are sent ---- */
 
 static bool durable(const struct sim_node *n, const struct sim_alert *a, bool firing)
 {
@@ -307,18 +308,20 @@ void history_posted(struct sim *s, const struct sim_node *n, const struct sim_ca
 
     if (!n->edge || strcmp(c->path, "/api/v2/alerts") != 0)
         return;
-    if (p == NULL) { /* a late copy, which may overtake what is not yet answered */
+    if (p == NULL) {
+        /* This is a delayed duplicate, which may override a request that is still pending. */
         VEC_EACH (&s->alerts, struct sim_alert, a)
             a->told[n->index] = 0;
         return;
     }
     for (size_t i = 0; i < p->n; i++) {
         struct sim_alert *a = &s->alerts.v[p->v[i].alert];
-        /* By a clock that is behind, an end just past still lies ahead: no transition yet. */
+        /* If the edge's clock is behind, a recent end time is still in its future, so the alert has
+         * not resolved there yet. */
         bool ended = s->now + n->wall_offset_ms >= a->ends_at;
 
         heard(s, n, a, p->v[i].firing, ended);
-        /* The edge may ignore a resolve that the next firing has overtaken. */
+        /* The edge may ignore a resolve that arrives after the next firing. */
         if (a->firing && s->h.turns.v[a->turn].heard_at[n->index % s->edges_n] != 0)
             ended = false;
         a->told[n->index] = p->v[i].firing ? 2 : ended ? 1 : 0;
@@ -338,7 +341,7 @@ void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
         uint8_t said = p->v[i].firing ? 2 : 1;
 
         if (strcmp(a->severity, "warning") == 0 || a->told[n->index] != said)
-            continue; /* stays here, or a later word has overtaken this one */
+            continue; /* The alert is not forwarded, or a later POST has changed its state. */
         *VEC_PUSH(&s->h.answers) =
             (struct h_answer){.t = s->now,
                               .posted_at = c->sent_at,
@@ -351,7 +354,7 @@ void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
     }
 }
 
-/* The version that the edge has just promised to keep. */
+/* Records the version of the silence that is on the edge's disk. */
 static void silence_on_disk(struct sim *s, const struct sim_node *n, struct str id)
 {
     const struct disk_row *r = disk_find(&n->disk, EDGE_ROW_SILENCE, id);
@@ -373,7 +376,8 @@ static void silence_on_disk(struct sim *s, const struct sim_node *n, struct str 
     json_object_put(o);
 }
 
-/* A POST names the silence that it made, and may have ended the one that it was asked to change. */
+/* Checks the silence IDs in both the request and the response, because a POST that edits a silence
+ * may expire it and create a new one. */
 void history_silence(struct sim *s, const struct sim_node *n, const struct sim_call *c)
 {
     static const char one[] = "/api/v2/silence/";

@@ -1,5 +1,8 @@
-/* What happened, as the world saw it: the checkers' only evidence. Texts are interned, so equal
- * texts are equal pointers; times are the world's true milliseconds unless a name says mono. */
+/* The history of a run, which records the events that the checkers examine afterwards.
+ *
+ * The history owns its strings and interns them, so equal strings can be compared by pointer. Times
+ * are in milliseconds of simulation time, not of a node's clock, unless a member is documented
+ * otherwise. */
 #pragma once
 
 #include "common/base/map.h"
@@ -19,60 +22,62 @@ struct text {
     UT_hash_handle hh;
 };
 
-/* A ledger row as a node emitted it. */
+/* A ledger row emitted by a node. */
 struct h_ledger {
     int64_t t;
     int node;
     unsigned life, store_life;
-    uint64_t txn;   /* the row's effects are in transactions up to this one */
-    bool lost;      /* a crash forgot that transaction */
-    bool forgotten; /* it was on the disk, and the store lost it: restored from a copy, or wiped */
+    uint64_t txn;   /* The row's effects are stored in transactions up to this one. */
+    bool lost;      /* A crash lost the row's transaction before it was written. */
+    bool forgotten; /* The row was written, but the database was later rolled back or wiped. */
     enum ledger_verdict verdict;
     uint64_t fp, epoch, seq, ver, generation;
     const char *site, *stream, *peer, *incident, *target, *reason, *cause, *what;
     unsigned phase, round, step;
-    int64_t until; /* true time */
+    int64_t until; /* Converted to simulation time. */
 };
 
-/* What a ledger row says of one alert, in verdicts.c's worlds. */
+/* The verdict of a ledger row on one alert. Recorded only with --verdicts. */
 struct h_said {
     int64_t t;
     int node;
     uint64_t fp;
     enum ledger_verdict verdict;
-    bool firing; /* it is among those that fire */
+    bool firing; /* The row lists the alert as firing. */
     const char *target, *cause;
 };
 
-/* A page or notification as a receiver got it, or as its sender let it go. */
+/* A page or notification that a node sent to a receiver, and its delivery result. */
 struct h_page {
-    int64_t sent_at, got_at; /* got_at −1: never arrived */
+    int64_t sent_at, got_at; /* got_at is -1 if the request never arrived. */
     int node;
     unsigned life;
-    bool accepted; /* the receiver took it, whatever the sender learned */
-    int status;    /* told to the sender; 0: none */
-    bool page;     /* has the member `tocsin` */
+    bool accepted; /* The receiver accepted it, even if the sender got no response. */
+    int status;    /* HTTP status returned to the sender, or 0 if there is none. */
+    bool page;     /* True for a page, whose JSON body has a `tocsin` member. */
     bool cancelled;
     uint64_t send_id;
     const char *receiver, *incident, *target, *reason, *duplicate, *severity, *sites, *team;
-    const char *key;     /* dedup key; of a notification, the group's */
-    const char *told;    /* " +aid" of what fires, " -aid" of what has ended, and a blank */
-    const char *foreign; /* an alert shown under another site than its own; NULL: none */
+    const char *key; /* The dedup key of a page, or the group key of a notification. */
+    /* The alerts in the message, as " +aid" for each firing alert and " -aid" for each resolved
+     * alert, followed by a space. */
+    const char *told;
+    const char *foreign; /* The first alert that is labeled with the wrong site, or NULL. */
     uint64_t generation;
     unsigned phase, round, step;
 };
 
-/* A critical transition answered 200 by an edge. */
+/* A state change of a forwarded alert that an edge accepted with status 200. */
 struct h_answer {
     int64_t t, posted_at;
     int node;
     uint64_t fp;
     const char *aid;
     bool firing;
-    bool durable; /* the disk said so when the answer left */
+    bool durable; /* The change was on disk when the response was sent. */
 };
 
-/* A 200 of a global node to a batch, with what its disk held at that moment. */
+/* A global node's 200 response to a batch, with the stream position on its disk at that moment. */
 struct h_receipt {
     int64_t t;
     int node;
@@ -80,39 +85,42 @@ struct h_receipt {
     uint64_t epoch, cursor, disk_epoch, disk_cursor;
 };
 
-/* A version of a silence: as an edge's disk had it when it was answered, or as an edge shows it at
- * the end. */
+/* A version of a silence. It is read either from an edge's disk when the edge accepts a change, or
+ * from the edge's API at the end of the run. */
 struct h_silence {
     int64_t t;
     int node;
     unsigned store_life;
     const char *id, *comment;
-    int64_t updated_ms, ends_ms; /* wall */
+    int64_t updated_ms, ends_ms; /* Wall clock times. */
 };
 
-#define H_EDGES_MAX 3 /* a site */
+#define H_EDGES_MAX 3 /* Maximum number of edges per site. */
 
-/* An alert begins to fire, or ends, as Prometheus says to all edges of the site. */
+/* A transition of an alert in Prometheus, either to firing or to resolved. */
 struct h_turn {
     int64_t t;
     size_t alert;
     bool firing;
-    int64_t heard_at[H_EDGES_MAX]; /* by each edge of the site; 0: not yet */
-    int64_t
-        known_at[H_EDGES_MAX]; /* the same; an end only once it has passed by that edge's clock */
+    /* When each edge of the site received the transition, or 0 if it has not. */
+    int64_t heard_at[H_EDGES_MAX];
+    /* Like heard_at, except that a resolve counts only once its end time has passed on the edge's
+     * clock. */
+    int64_t known_at[H_EDGES_MAX];
 };
 
-#define H_CLUSTER_MS 3 /* that a packet between edges takes at most, when nothing is wrong */
+#define H_CLUSTER_MS 3 /* Maximum latency of a packet between edges when there is no fault. */
 
-/* A packet of the cluster that did not arrive, or later than that, without a cut; or a copy of
- * alerts that came late. */
+/* A gossip packet that was lost or took longer than H_CLUSTER_MS although the link was not
+ * partitioned. If stale_alerts is set, it is an outdated POST of alerts that arrived late
+ * instead. */
 struct h_loss {
     int64_t t;
     int to;
     bool stale_alerts;
 };
 
-/* What a person did. */
+/* An action that a user requested, such as an acknowledgement, and the response status. */
 struct h_act {
     int64_t t;
     int node;
@@ -120,19 +128,21 @@ struct h_act {
     uint64_t generation;
     int status;
     bool effective;
-    int64_t asked_at; /* this and the next of acks in cuts.c only */
-    size_t page;      /* that they answer */
+    int64_t asked_at; /* When the request was sent. Set only with --cuts. */
+    size_t page;      /* Index of the page that the user responded to. Set only with --cuts. */
 };
 
-/* Somebody takes over from whoever is on call. */
+/* A schedule override, by which a user takes over from the person on call. */
 struct h_override {
-    int64_t asked_at, answered_at; /* answered_at −1: not yet */
-    int64_t to;                    /* it ends then, by the clock of the one who asked */
-    int node, status;              /* status 0: no answer, it may hold or not */
+    int64_t asked_at, answered_at; /* answered_at is -1 until the request completes. */
+    int64_t to;                    /* When the override ends, by the requester's clock. */
+    /* status is 0 if no response arrived, in which case the override may or may not apply. */
+    int node, status;
     const char *schedule, *user;
 };
 
-struct h_standby { /* an edge begins to stand by, or ends it */
+/* An edge entered or left standby. */
+struct h_standby {
     int64_t t;
     int node;
     bool on;
@@ -141,14 +151,14 @@ struct h_standby { /* an edge begins to stand by, or ends it */
 struct h_fault {
     int64_t from, to;
     enum mark_kind kind;
-    int node, other; /* −1: all or none */
+    int node, other; /* -1 if the fault applies to all nodes or to none. */
 };
 
 struct h_life {
     int node;
     unsigned life, store_life;
-    int64_t from, to; /* to −1: still up */
-    int64_t stop_at;  /* told to stop; 0: never */
+    int64_t from, to; /* `to` is -1 while the process is running. */
+    int64_t stop_at;  /* When a shutdown was requested, or 0 if it never was. */
     bool wiped, regressed;
     const char *uuid;
 };
@@ -159,7 +169,7 @@ struct violation {
     char *text;
 };
 
-/* An incident as a global's API shows it at the end. */
+/* An incident as returned by a global node's API at the end of the run. */
 struct h_incident {
     int node;
     const char *id, *state, *severity, *team, *sites, *terminal;
@@ -167,12 +177,14 @@ struct h_incident {
     const char *dedup_key;
 };
 
-struct h_story { /* … and its timeline there */
+/* An incident's timeline as returned by a global node's API at the end of the run. */
+struct h_story {
     int node;
     const char *id, *text;
 };
 
-struct h_view { /* an alert as a node's API shows it at the end */
+/* An alert as returned by a node's API at the end of the run. */
+struct h_view {
     int node;
     const char *site, *aid;
 };
@@ -201,8 +213,8 @@ struct history {
     HISTORY(h_view, views);
     HISTORY(h_turn, turns);
     HISTORY(h_loss, losses);
-    HISTORY(h_silence, silences);      /* answered 200 */
-    HISTORY(h_silence, silence_views); /* at the end */
+    HISTORY(h_silence, silences);      /* Versions that an edge accepted with status 200. */
+    HISTORY(h_silence, silence_views); /* Versions that the edges return at the end of the run. */
     uint64_t marks[MARKS];
     uint64_t episodes, posts, requests, foreign_sent;
     uint64_t duplicates_flagged, duplicates_excused, pages_accepted;
@@ -217,22 +229,23 @@ struct engine_output;
 void history_clear(struct history *h);
 const char *history_text(struct history *h, struct str s);
 void history_ledger(struct sim *s, struct sim_node *n, const struct engine_output *o);
-/* What the node's log says: marks, and whether an edge stands by. */
+/* Records coverage marks and standby transitions from the node's log messages. */
 void history_logs(struct sim *s, const struct sim_node *n, const struct engine_output *o);
 struct sim_call;
-/* An alert begins to fire, or ends. An edge takes in a POST of alerts: from now on that is the last
- * word it was given. */
+/* Records that an alert fires or resolves in Prometheus. */
 void history_turn(struct sim *s, size_t alert, bool firing);
+/* Records that an edge received a POST of alerts, which becomes its latest state for each alert. */
 void history_posted(struct sim *s, const struct sim_node *n, const struct sim_call *c);
-/* An edge's 200 to a POST of alerts leaves: is what it promises on the disk? */
+/* Records an edge's response to a POST of alerts, and whether the accepted alerts are on disk at
+ * that moment. */
 void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c);
-/* An edge's 200 to a change of a silence leaves. */
+/* Records the stored version of a silence when an edge accepts a change to it with status 200. */
 void history_silence(struct sim *s, const struct sim_node *n, const struct sim_call *c);
-/* A global's 200 to a batch leaves. */
+/* Records a global node's 200 response to a batch, with the stream position on its disk. */
 void history_receipt(struct sim *s, struct sim_node *n, struct str body, const struct sim_call *c);
 void history_crashed(struct sim *s, struct sim_node *n);
-/* The store has just lost what was on it; of the last life's transactions it has those up to
- * kept. */
+/* Flags the ledger rows that the node's database has just lost. `kept` is the newest surviving
+ * transaction of the node's last process. */
 void history_store_lost(struct sim *s, const struct sim_node *n, uint64_t kept);
 void history_mark(struct sim *s, enum mark_kind m);
 void history_violation(struct sim *s, int64_t t, const char *invariant, const char *fmt, ...)

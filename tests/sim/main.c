@@ -1,4 +1,5 @@
-/* tests/sim: runs seeds and judges them. Use tests/sim/run, which builds this. */
+/* The simulator's command line. It runs seeds, reports violations and coverage, and tests the
+ * planted bugs. Use tests/sim/run, which builds the simulator first. */
 #include "tests/sim/checks/check.h"
 
 #include "tests/sim/bugs.h"
@@ -11,9 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SHOWN_MAX 12 /* violations of a seed */
+#define SHOWN_MAX 12 /* Maximum number of violations printed for each seed. */
 
-/* Cheaper reports: these runs allocate without end. */
+/* Reduces the overhead of AddressSanitizer, because the simulator makes a very large number of
+ * allocations. */
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {
@@ -118,7 +120,7 @@ static void report(const struct sim *s, const char *bug)
                bug != NULL ? " --bug " : "", bug != NULL ? bug : "");
 }
 
-/* ---- planted bugs ---- */
+/* ---- Planted bugs ---- */
 
 enum bug bug_selected;
 
@@ -130,7 +132,8 @@ static const struct {
 #undef PLANTED
 };
 
-/* Each with a space after it, so that I1 is not found in I11. */
+/* Appends the names of the failed checkers to `names`. Each name ends with a space, so that a
+ * search for I1 does not match I11. */
 static void add_names(const struct sim *s, char *names, size_t size)
 {
     VEC_EACH (&s->h.violations, const struct violation, v) {
@@ -142,7 +145,7 @@ static void add_names(const struct sim *s, char *names, size_t size)
     }
 }
 
-/* By judges who read cuts.c's worlds, and those with people on call. */
+/* Returns whether the bug's checker runs only with --cuts or --people. */
 static bool shows_in_cuts(enum bug bug)
 {
     return strstr("late tiers kept shifts ", bugs[bug].judge) != NULL;
@@ -153,12 +156,15 @@ static bool shows_with_people(enum bug bug)
     return strcmp("shifts ", bugs[bug].judge) == 0;
 }
 
-/* Whether its judge sees the bug; prints who else does, and whether one alone does in some seed. */
+/* Runs seeds with the bug enabled and returns whether its checker detects it. Also prints which
+ * other checkers detect it, and whether a single checker was the only one to do so in some seed. */
 static bool hunt(struct sim_options o, enum bug bug, uint64_t seeds)
 {
     char all[64] = "", first[64] = "", alone[64] = "";
     uint64_t found = 0;
-    bool by_ends = bug == BUG_old_end; /* shows in such ends alone, while nothing is wrong */
+    /* This bug appears only with the workload in workloads/resolving_alerts.c, and only without
+     * faults. */
+    bool by_ends = bug == BUG_old_end;
 
     bug_selected = bug;
     o.faults = o.faults && !by_ends;
@@ -201,7 +207,7 @@ static bool hunt(struct sim_options o, enum bug bug, uint64_t seeds)
 
 struct hunted {
     const struct sim_options *o;
-    const char *name; /* NULL: all */
+    const char *name; /* The bug to test, or NULL for all bugs. */
     uint64_t seeds;
 };
 
@@ -227,7 +233,7 @@ static int hunt_all(const struct hunted *h, size_t jobs)
     return !ok;
 }
 
-/* ---- seeds ---- */
+/* ---- Running seeds ---- */
 
 static void summary(const struct totals *t, int64_t took_ms)
 {
@@ -363,7 +369,8 @@ int main(int argc, char **argv)
                                             {"escalation", no_argument, NULL, 'e'},
                                             {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
-    uint64_t bug_seeds = 40; /* the hunt ends at the first that sees it; some need a rare world */
+    /* Some bugs need a rare situation. The search stops early once the bug is detected. */
+    uint64_t bug_seeds = 40;
     int c;
 
     while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {

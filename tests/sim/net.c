@@ -1,12 +1,14 @@
-/* The network: requests between nodes, and from people and programs to nodes. A request that is
- * lost, or whose answer is, ends by the sender's timeout; a clogged one may arrive after that; a
- * stray copy may arrive much later. Who asks is what the link knows, never what the bytes say. */
+/* Simulates HTTP requests between nodes, and from users and external clients to nodes.
+ *
+ * If a request or its response is lost, the sender times out. A request on a congested link may
+ * arrive after that timeout, and a duplicate may arrive much later. The sender's identity always
+ * comes from the connection, never from the request body. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
 
 #define WEB_TIMEOUT_MS (10 * MS_PER_S)
-#define RECORD_MAX 500 /* of an ended call's answer in a trace */
+#define RECORD_MAX 500 /* Maximum length of a response in a trace. */
 
 static struct sim_call *find(struct sim *s, uint64_t id)
 {
@@ -67,7 +69,7 @@ static int64_t delay(struct sim *s, const struct sim_link *l)
     int64_t ms = rand_between(&s->rand.net, s->latency_ms, 2 * s->latency_ms);
 
     if (!s->o.quiet && rand_chance(&s->rand.net, 100))
-        ms += rand_between(&s->rand.net, 0, 2000); /* a long tail, so that requests overtake */
+        ms += rand_between(&s->rand.net, 0, 2000); /* Occasional long delays reorder requests. */
     if (l->clog_until > s->now)
         ms += rand_between(&s->rand.net, 0, l->clog_ms);
     return ms;
@@ -78,7 +80,7 @@ static bool lost(struct sim *s, const struct sim_link *l)
     return l->cut > 0 || rand_chance(&s->rand.net, (unsigned)s->loss_per_10000 + l->loss_per_10000);
 }
 
-/* ---- the caller hears ---- */
+/* ---- Completing a request at the client ---- */
 
 static void deliver(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
@@ -124,12 +126,14 @@ static void tell_gone(struct sim *s, struct sim_call *c)
 {
     bool cut = link_of(s, c->from, c->to)->cut > 0;
 
-    /* Without a word from the other side the server finds out by its own deadline. */
+    /* Across a network partition, the server notices that the client is gone only when its own
+     * timeout expires. */
     sim_file_for(s, s->now + (cut ? 60 * MS_PER_S : s->latency_ms), on_gone, &s->nodes[c->to])->a =
         c->id;
 }
 
-static void on_end(struct sim *s, struct sim_event *e) /* a: call, b: outcome */
+/* e->a is the call ID, and e->b is the outcome. */
+static void on_end(struct sim *s, struct sim_event *e)
 {
     struct sim_call *c = find(s, e->a);
 
@@ -150,12 +154,12 @@ static void end_at(struct sim *s, struct sim_call *c, int64_t at, enum send_outc
 {
     struct sim_event *e = sim_file(s, at, on_end);
 
-    e->node = c->from; /* a stopped caller hears it later */
+    e->node = c->from; /* If the client is paused, the event waits until it resumes. */
     e->a = c->id;
     e->b = outcome;
 }
 
-/* ---- the callee hears ---- */
+/* ---- Delivering a request to the server ---- */
 
 static void on_arrive(struct sim *s, struct sim_event *e)
 {
@@ -165,7 +169,7 @@ static void on_arrive(struct sim *s, struct sim_event *e)
     if (c == NULL)
         return;
     c->flying = false;
-    if (n->engine == NULL) { /* reset */
+    if (n->engine == NULL) { /* The server is down, so the connection is reset. */
         if (!c->done && link_of(s, c->to, c->from)->cut == 0)
             end_at(s, c, s->now + s->latency_ms, SEND_AMBIGUOUS);
         free_if_over(s, c);
@@ -235,7 +239,7 @@ void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r)
         end_at(s, c, s->now + delay(s, back), SEND_ANSWERED);
 }
 
-/* ---- sending ---- */
+/* ---- Sending ---- */
 
 static void split_url(struct sim_call *c, struct str url)
 {
@@ -263,7 +267,8 @@ static void mark_request(struct sim *s, const struct sim_call *c)
     }
 }
 
-/* From an edge to a global node, as its certificate names it. */
+/* Creates a call from an edge to a global node, authenticated with the identity in the edge's
+ * certificate. */
 static struct sim_call *peer_call(struct sim *s, const struct sim_node *from, int to)
 {
     struct sim_call *c = new_call(s, from->index, to);
@@ -293,13 +298,14 @@ static void copy_later(struct sim *s, const struct sim_call *c, int64_t after_ms
     d->body = xstrndup(c->body, c->body_n);
     d->body_n = c->body_n;
     history_mark(s, MARK_NET_DUPLICATE);
-    if (strcmp(c->path, "/api/v2/alerts") == 0) /* what was so is said again later */
+    /* The duplicate will deliver outdated alert states. */
+    if (strcmp(c->path, "/api/v2/alerts") == 0)
         *VEC_PUSH(&s->h.losses) =
             (struct h_loss){.t = s->now + after_ms, .to = c->to, .stale_alerts = true};
     arrive_at(s, d, s->now + after_ms);
 }
 
-/* For net_repeat_batch: the call itself is gone once it is answered. */
+/* Saves a copy of the batch for net_repeat_batch(), because the call is freed when it completes. */
 static void remember_batch(struct sim *s, const struct sim_call *c)
 {
     struct sim_node *n = &s->nodes[c->from];
@@ -326,7 +332,8 @@ void net_repeat_batch(struct sim *s, struct sim_node *from, int64_t after_ms)
     free_call(s, c);
 }
 
-/* An older request with alerts that arrives behind a newer one says what was so before. */
+/* Records when a POST of alerts overtakes an older one, because the older one then delivers
+ * outdated alert states. */
 static void note_order(struct sim *s, const struct sim_call *c, int64_t at)
 {
     struct sim_node *to = &s->nodes[c->to];
@@ -346,19 +353,21 @@ static void dispatch(struct sim *s, struct sim_call *c, int64_t timeout_ms)
 
     end_at(s, c, s->now + timeout_ms, SEND_AMBIGUOUS);
     if (s->nodes[c->to].engine == NULL && !cut) {
-        end_at(s, c, s->now + 2 * s->latency_ms, SEND_NOT_SENT); /* refused */
+        end_at(s, c, s->now + 2 * s->latency_ms, SEND_NOT_SENT); /* Connection refused. */
         left = false;
     } else if (cut && rand_chance(&s->rand.net, 5000)) {
-        end_at(s, c, s->now + min_i64(timeout_ms, 3 * MS_PER_S), SEND_NOT_SENT); /* no connection */
+        /* Cannot connect. */
+        end_at(s, c, s->now + min_i64(timeout_ms, 3 * MS_PER_S), SEND_NOT_SENT);
         left = false;
-    } else if (!lost(s, l)) { /* over a connection that stood before */
+    } else if (!lost(s, l)) { /* The request uses an existing connection. */
         int64_t at = s->now + delay(s, l);
 
         note_order(s, c, at);
         arrive_at(s, c, at);
     }
-    /* Batches above all: theirs is the order that matters. Of what never left its machine there is
-     * no copy: a sender that is told so takes back what the request said, a grant for one. */
+    /* Duplicate batches more often than other requests, because their order matters most. A request
+     * that was never sent is not duplicated, because the sender then withdraws its contents, such
+     * as a grant of paging duty. */
     if (rand_chance(&s->rand.net,
                     (unsigned)s->dup_per_10000 * (strstr(c->path, "/batches") != NULL ? 6 : 1)) &&
         left)

@@ -1,5 +1,5 @@
-/* A node's shell: what common/daemon does around the same engine, with clocks and a disk of its
- * own. */
+/* Runs the engine of one node, as common/daemon does in production, but with simulated clocks and a
+ * simulated disk. */
 #include "tests/sim/sim.h"
 
 #include "edge/core/edge.h"
@@ -9,9 +9,10 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define STOP_MAX_MS (10 * MS_PER_S) /* who has not left the cluster by then is killed */
+/* An edge that has not left the cluster this long after a shutdown request is terminated. */
+#define STOP_MAX_MS (10 * MS_PER_S)
 
-/* ---- clocks ---- */
+/* ---- Clocks ---- */
 
 static int64_t mono_at(const struct sim_node *n, int64_t t)
 {
@@ -36,7 +37,7 @@ int64_t node_mono_to_true(const struct sim_node *n, int64_t mono_ms)
     return t;
 }
 
-/* ---- the disk ---- */
+/* ---- Disk ---- */
 
 static void on_commit(struct sim *s, struct sim_event *e);
 
@@ -75,7 +76,7 @@ void node_disk_state(struct sim *s, struct sim_node *n, enum store_result state)
         commit_soon(s, n);
 }
 
-/* ---- steps ---- */
+/* ---- Engine steps ---- */
 
 static void on_wake(struct sim *s, struct sim_event *e)
 {
@@ -115,7 +116,8 @@ static void show_logs(struct sim *s, const struct sim_node *n, const struct engi
     }
 }
 
-/* In the order of engine.h: rows, sends, replies, wake-up. */
+/* Executes the engine's output in the order that engine.h requires: rows, sends, replies, and the
+ * next wake-up. */
 static void carry_out(struct sim *s, struct sim_node *n, const struct engine_output *o)
 {
     if (o->rows_n > 0)
@@ -174,7 +176,7 @@ void node_request(struct sim *s, struct sim_node *n, const struct sim_call *c)
     node_step(s, n, &in);
 }
 
-/* ---- life ---- */
+/* ---- Starting and stopping ---- */
 
 static void on_health(struct sim *s, struct sim_event *e)
 {
@@ -248,7 +250,7 @@ void node_start(struct sim *s, struct sim_node *n)
     n->disk.durable_txn = 0;
     n->disk.committing = false;
     VEC_EACH (&n->disk.undo, struct disk_undo, u)
-        u->txn = 0; /* numbers begin again */
+        u->txn = 0; /* Transaction numbers restart with each process. */
     in.start = (struct engine_start){
         .fresh = !n->disk.ever_used, .clean = n->clean && !n->regressed, .regressed = n->regressed};
     rand_uuid(&s->rand.engine, in.start.uuid);
@@ -316,7 +318,7 @@ static void on_stopped(struct sim *s, struct sim_event *e)
     struct sim_node *n = &s->nodes[e->node];
 
     if (n->disk.state == STORE_OK)
-        disk_crash(&n->disk, SIZE_MAX); /* the store is closed: all of it is written */
+        disk_crash(&n->disk, SIZE_MAX); /* A clean shutdown writes all pending transactions. */
     else
         disk_crash(&n->disk, 0);
     sim_trace(s, "%-8s has stopped", n->id);

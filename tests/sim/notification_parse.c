@@ -1,4 +1,5 @@
-/* What a notification to a datacenter's own receiver says: which alerts fire, which have ended. */
+/* Parses the body of a notification or page to record which alerts it reports as firing and which
+ * as resolved. */
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
@@ -36,15 +37,16 @@ void note_read(struct sim *s, struct h_page *p, struct json_object *o)
         buf_add_char(&b, str_eq_c(text(alert, "status"), "firing") ? '+' : '-');
         if (text(labels, "instance").n > 0)
             buf_add_str(&b, text(labels, "instance"));
-        else /* an alert about tocsin itself */
+        else /* Alerts about tocsin itself have no instance label. */
             buf_add_str(&b, text(alert, "fingerprint"));
         words[n++] = history_text(&s->h, buf_str(&b));
     }
-    qsort(words, n, sizeof(words[0]), compare); /* edges may list them in another order */
+    /* Sort the alerts, because different edges may list them in different orders. */
+    qsort(words, n, sizeof(words[0]), compare);
     buf_reset(&b);
     for (size_t i = 0; i < n; i++)
         buf_add_fmt(&b, " %s", words[i]);
-    buf_add_char(&b, ' '); /* every word stands between blanks */
+    buf_add_char(&b, ' '); /* Every entry is surrounded by spaces. */
     p->key = history_text(&s->h, text(o, "groupKey"));
     p->told = history_text(&s->h, buf_str(&b));
     buf_clear(&b);

@@ -1,4 +1,4 @@
-/* A run's phases. */
+/* Runs one seed through its phases: warm-up, faults, recovery, API snapshots and checks. */
 #include "tests/sim/checks/check.h"
 #include "tests/sim/escalation/escalation.h"
 #include "tests/sim/workloads/verdicts.h"
@@ -7,14 +7,15 @@
 #define SAFETY_MS (62 * MS_PER_MIN)
 #define REST_MS (15 * MS_PER_MIN)
 
-/* No new episodes; half of those that fire end soon, the others never. */
+/* Stops alerts from starting to fire. About half of the firing alerts resolve immediately, and the
+ * others fire until the end of the run. */
 static void settle_work(struct sim *s)
 {
     s->work_over = true;
     VEC_EACH (&s->alerts, struct sim_alert, a) {
         if (!a->firing)
             continue;
-        a->episodes++; /* forgets the end that was planned */
+        a->episodes++; /* Cancels the scheduled resolve. */
         if (rand_chance(&s->rand.work, 5000))
             work_resolve(s, a);
     }

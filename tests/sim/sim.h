@@ -1,9 +1,14 @@
-/* The world of the simulator: nodes with the engines that ship, their clocks and disks, the network
- * between them, and the people and machines around them, in virtual time from one seed.
+/* The simulator runs the production engines of edges and global nodes in virtual time. It simulates
+ * their clocks and disks, the network between them, and the users and external systems around them.
+ * A struct sim owns all state of one run.
  *
- * Everything that happens is an event in one heap, ordered by (time, order of filing), and all
- * chance comes from generators split by purpose, so a seed is a whole run. What happens is written
- * into a history (history.h), which checkers (check.h) judge afterwards. */
+ * All events are kept in one heap, ordered by time and then by insertion. All randomness comes from
+ * generators that are derived from the seed, one for each purpose, so a seed reproduces the whole
+ * run. Events are recorded in a history (history.h), which the checkers (checks/check.h) examine
+ * afterwards.
+ *
+ * A "life" is one run of a node's process, from its start until it stops or crashes. An "episode"
+ * is one period during which an alert fires. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -17,7 +22,7 @@
 
 #define SIM_WALL_START INT64_C(1767225600000) /* 2026-01-01T00:00:00Z */
 #define SIM_SITES_MAX 4
-#define SIM_EDGES_MAX H_EDGES_MAX /* a site */
+#define SIM_EDGES_MAX H_EDGES_MAX /* Maximum number of edges per site. */
 #define SIM_GLOBALS_MAX 3
 #define SIM_NODES_MAX (SIM_SITES_MAX * SIM_EDGES_MAX + SIM_GLOBALS_MAX)
 #define SIM_RECEIVERS_MAX 24
@@ -26,70 +31,74 @@ struct sim;
 struct sim_event;
 typedef void (*sim_event_fn)(struct sim *s, struct sim_event *e);
 
-/* Owned by the heap until it runs; then freed. */
+/* A scheduled event. The heap owns it and frees it after it has run. */
 struct sim_event {
     struct heap_node at;
     sim_event_fn fn;
-    int node;      /* whose input it is; -1: nobody's. A paused node's events wait */
-    unsigned life; /* of that node, when it was filed; one of an earlier life is dropped unless
-                      0 */
-    uint64_t a, b; /* the event's own */
-    void *arg;     /* lent */
-    char *text;    /* owned */
+    /* The node that receives the event, or -1 if there is none. Events for a paused node wait until
+     * it resumes. */
+    int node;
+    /* The node's life when the event was scheduled. The event is dropped if that process has
+     * exited, unless this is 0. */
+    unsigned life;
+    uint64_t a, b; /* Arguments whose meaning depends on fn. */
+    void *arg;     /* Borrowed argument for fn. */
+    char *text;    /* Argument for fn that is freed with the event. */
     size_t text_n;
 };
 
 struct sim_node {
-    char name[16], site[16]; /* site "" for globals */
-    char id[40];             /* a/e1, g1 */
+    char name[16], site[16]; /* site is empty for global nodes. */
+    char id[40];             /* Unique name, such as "ams1/e1" or "g1". */
     int index;
     bool edge;
-    struct engine *engine; /* NULL: down */
-    unsigned life;         /* rises with each start; from 1 */
-    unsigned store_life;   /* rises when the store is wiped or regressed */
+    struct engine *engine; /* NULL while the node is down. */
+    unsigned life;         /* Number of times the node has started. */
+    unsigned store_life;   /* Incremented each time the database is wiped or rolled back. */
     bool stopping;
-    bool left;             /* its peers have been told so */
-    bool clean;            /* the last stop was orderly */
-    bool regressed, wiped; /* before the next start */
-    char uuid[37];         /* given at the first start of the present store */
+    bool left;             /* The node has announced that it is leaving the cluster. */
+    bool clean;            /* The last shutdown was clean. */
+    bool regressed, wiped; /* The database was rolled back or wiped since the node last started. */
+    char uuid[37];         /* Assigned at the first start with the current database. */
 
     int64_t mono_offset_ms, drift_ppm, wall_offset_ms;
     int64_t paused_until;
     struct disk disk;
     int64_t disk_min_ms, disk_max_ms;
-    struct sim_event *wake; /* filed; NULL: none */
-    uint64_t last_txn;      /* of the newest step with rows in this life */
-    int crash_on;           /* 1: at the next rows, 2: at the next page */
-    unsigned isolated;      /* faults that keep it from receivers and people */
+    struct sim_event *wake; /* The scheduled wake-up, or NULL if there is none. */
+    uint64_t last_txn;      /* The newest transaction of the current process. */
+    int crash_on;           /* 1 to crash at the next write, 2 to crash at the next page, or 0. */
+    unsigned isolated; /* Number of active faults that keep the node from reaching receivers. */
     int64_t started_at;
-    char *last_batch; /* the body of the last one sent, or NULL */
+    char *last_batch; /* Body of the last batch sent, or NULL. */
     int last_batch_to;
-    int64_t alerts_arrive_at; /* the latest of the requests with alerts that were sent to it */
+    int64_t alerts_arrive_at; /* Latest arrival time of all POSTs of alerts sent to this node. */
 };
 
-/* One request under way: from a node or a person to a node. */
+/* An HTTP request in progress, from a node or an external client to a node. */
 struct sim_call {
-    uint64_t id; /* request id at the callee, unique in the world */
-    int from;    /* -1: a person */
+    uint64_t id; /* The request ID at the server, unique in the simulation. */
+    int from;    /* The sending node, or -1 for a user or another external client. */
     unsigned from_life, to_life;
-    uint64_t send_id; /* of `from` */
+    uint64_t send_id; /* The ID that the sending node gave the request. */
     int to;
-    bool done;    /* the caller has its answer, or gave up */
-    bool arrived; /* the callee has it and has not answered */
-    bool flying;  /* it will arrive */
-    bool copy;    /* a stray duplicate: its answer goes nowhere */
+    bool done;    /* The client has received the response or given up. */
+    bool arrived; /* The server has received the request and not yet responded. */
+    bool flying;  /* The request is in transit and will arrive. */
+    bool copy;    /* The request is a network duplicate, so its response is discarded. */
     char *method, *path, *query, *body;
     size_t body_n;
     enum engine_listener listener;
     struct principal who;
     char user[32];
-    char signature[32]; /* X-Twilio-Signature */
+    char signature[32]; /* Value of the X-Twilio-Signature header. */
     int64_t sent_at;
-    char *answer; /* slices so far */
+    char *answer; /* The response body received so far. */
     size_t answer_n;
     int status;
-    void (*on_answer)(struct sim *s, struct sim_call *c, enum send_outcome outcome); /* people */
-    void *arg; /* owned: freed with the call */
+    /* Completion callback for requests from external clients. */
+    void (*on_answer)(struct sim *s, struct sim_call *c, enum send_outcome outcome);
+    void *arg; /* Argument for on_answer that is freed with the call. */
     UT_hash_handle hh;
 };
 
@@ -97,55 +106,60 @@ enum receiver_mood { MOOD_WELL, MOOD_5XX, MOOD_HANG, MOOD_4XX, MOOD_MUTE, MOOD_D
 
 struct sim_receiver {
     char name[24];
-    bool pager; /* a human reads it */
+    bool pager; /* A person reads the pages sent to this receiver and may acknowledge them. */
     enum receiver_mood mood;
 };
 
-/* An alert that Prometheus of a site evaluates. */
+/* An alert that the Prometheus server of a site evaluates. */
 struct sim_alert {
-    uint8_t told[SIM_NODES_MAX]; /* the last word that each edge took in: 0 none, 1 resolved, 2
-                                    firing */
-    char aid[24];                /* <site>-<number> */
+    /* The last state that each edge received: 0 for unknown, 1 for resolved, 2 for firing. */
+    uint8_t told[SIM_NODES_MAX];
+    char aid[24]; /* Alert ID, in the form <site>-<number>. */
     int site;
     char alertname[24], service[16], team[16], severity[12];
-    int edge;       /* the only one of the site that is told of it; -1: all are */
-    bool muted;     /* people have silenced it, or are about to */
-    bool inhibited; /* muted while the alert before it fires, not by people */
+    int edge;   /* The only edge of the site that receives the alert, or -1 if all edges do. */
+    bool muted; /* The alert is silenced or inhibited, or is about to be. */
+    /* The alert is not silenced, but inhibited while the previous element of sim.alerts fires. */
+    bool inhibited;
     bool firing;
-    int64_t starts_at, ends_at; /* the present or last episode, true time */
+    int64_t starts_at, ends_at; /* The current or last episode, in simulation time. */
     uint64_t episodes;
-    size_t turn;          /* the last one in the history */
-    int64_t resend_until; /* resolved ones are sent again for a while */
+    size_t turn;          /* Index of the alert's latest transition in the history. */
+    int64_t resend_until; /* Prometheus resends the resolved alert until this time. */
     uint64_t fp;
 };
 
-struct sim_link { /* from node i to node j, one way */
-    unsigned cut; /* how many faults cut it */
+/* One direction of the network link between two nodes. */
+struct sim_link {
+    unsigned cut; /* Number of active faults that partition the link. */
     unsigned loss_per_10000;
     int64_t clog_until;
     int64_t clog_ms;
 };
 
 struct sim_options {
-    const char *only; /* judge by one checker, by its name; NULL: all */
+    const char *only; /* Name of the only checker to run, or NULL for all. Currently unused. */
     uint64_t seed;
     bool trace;
     bool faults;
-    int64_t safety_ms; /* 0: the default */
-    /* for scenarios */
-    bool quiet;      /* no world of its own: no alerts, humans, faults */
-    bool heartbeats; /* each site expects an alert Watchdog */
+    /* Length of the fault phase, or 0 for the default. */
+    int64_t safety_ms;
+    /* The following options select a scenario or a simulation mode. */
+    bool quiet;      /* Generate no random alerts, user actions or faults. */
+    bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
     int sites, edges, globals;
-    bool standby;    /* edges have standby.steps */
-    bool cuts;       /* a world of cuts.c */
-    bool people;     /* steps name people on call */
-    bool verdicts;   /* a world of verdicts.c */
-    bool escalation; /* a world of escalation/ */
+    bool standby;    /* The edges are configured with standby.steps. */
+    bool cuts;       /* Run workloads/site_partitions.c. */
+    bool people;     /* Escalation steps page the users on call. */
+    bool verdicts;   /* Run workloads/verdicts.c. */
+    bool escalation; /* Run escalation/world.c. */
 };
 
 struct sim_fault {
     enum mark_kind kind;
-    int node, other; /* other: receiver, site or the far node; -1 */
+    /* Depending on the kind of fault, `other` is a receiver, a site, the node at the other end of a
+     * link, or -1. */
+    int node, other;
     int64_t amount;
     bool flag;
 };
@@ -154,15 +168,17 @@ struct sim {
     struct sim_options o;
     int64_t now;
     struct heap heap;
-    uint64_t events, events_before; /* before the present instant */
-    bool stuck;                     /* time no longer goes on: the run is over */
+    /* events_before is the count at the start of the current millisecond. */
+    uint64_t events, events_before;
+    bool stuck; /* The run was aborted because virtual time stopped advancing. */
     uint64_t digest;
     struct {
         struct rand topology, work, net, disk, clock, nemesis, human, engine, cluster;
     } rand;
-    struct arena *arena; /* of the step under way */
+    struct arena *arena; /* Memory for the current engine step. */
     struct sim_node nodes[SIM_NODES_MAX];
-    int nodes_n, sites_n, edges_n, globals_n; /* edges_n: a site; globals come last in nodes */
+    /* edges_n is the number of edges per site. The global nodes come last in `nodes`. */
+    int nodes_n, sites_n, edges_n, globals_n;
     char site_names[SIM_SITES_MAX][16];
     struct sim_link links[SIM_NODES_MAX][SIM_NODES_MAX];
     struct sim_receiver receivers[SIM_RECEIVERS_MAX];
@@ -171,23 +187,23 @@ struct sim {
         struct sim_alert *v;
         size_t n, cap;
     } alerts;
-    struct sim_call *calls; /* by id */
-    struct sim_conn *conns; /* of the clusters, by connection */
+    struct sim_call *calls; /* Requests in progress, hashed by ID. */
+    struct sim_conn *conns; /* Gossip connections, hashed by connection number. */
     uint64_t next_id;
-    int64_t dup_per_10000, loss_per_10000; /* everywhere, always */
+    int64_t dup_per_10000, loss_per_10000; /* Background duplication and loss rates on all links. */
     int64_t latency_ms;
-    bool work_over; /* no new episodes */
+    bool work_over; /* No more alerts start to fire. */
     bool healed;
     int faults_active;
     int64_t fault_last_end;
     char *global_yml;
-    struct v_plan *plan;           /* verdicts.h */
-    struct escalation *escalation; /* escalation/escalation.h */
-    bool adversary;                /* a node of site 0 with a good certificate and bad intentions */
+    struct v_plan *plan;           /* Set with --verdicts. See workloads/verdicts.h. */
+    struct escalation *escalation; /* Set with --escalation. See escalation/escalation.h. */
+    bool adversary;                /* Site 0 has a malicious node with a valid certificate. */
     struct history h;
 };
 
-/* ---- world.c ---- */
+/* ---- Events and topology (world.c) ---- */
 
 struct sim *sim_new(const struct sim_options *o);
 void sim_free(struct sim *s);
@@ -195,7 +211,7 @@ void sim_run_until(struct sim *s, int64_t t);
 struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn);
 struct sim_event *sim_file_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n);
 void sim_trace(struct sim *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
-void sim_mix(struct sim *s, uint64_t v); /* into the digest */
+void sim_mix(struct sim *s, uint64_t v); /* Mixes a value into the run's digest. */
 int sim_site_edge(const struct sim *s, int site, int edge);
 static inline int sim_global(const struct sim *s, int i)
 {
@@ -203,7 +219,7 @@ static inline int sim_global(const struct sim *s, int i)
 }
 int sim_node_by_name(const struct sim *s, const char *id);
 
-/* ---- node.c ---- */
+/* ---- Nodes (node.c) ---- */
 
 void node_start(struct sim *s, struct sim_node *n);
 /* Gives the node its current configuration, as a start or a reload does. */
@@ -212,7 +228,8 @@ void node_crash(struct sim *s, struct sim_node *n);
 void node_crash_soon(struct sim *s, struct sim_node *n, int64_t after_ms);
 void node_stop(struct sim *s, struct sim_node *n);
 void node_down(struct sim *s, struct sim_node *n, bool clean);
-void node_ends_at(struct sim *s, struct sim_node *n, int64_t at); /* one that was told to stop */
+/* Schedules the exit of a node that is shutting down. */
+void node_ends_at(struct sim *s, struct sim_node *n, int64_t at);
 void node_step(struct sim *s, struct sim_node *n, struct engine_input *in);
 void node_request(struct sim *s, struct sim_node *n, const struct sim_call *c);
 struct now node_now(const struct sim *s, const struct sim_node *n);
@@ -220,36 +237,39 @@ int64_t node_mono_to_true(const struct sim_node *n, int64_t mono_ms);
 void node_disk_state(struct sim *s, struct sim_node *n, enum store_result state);
 void node_free(struct sim *s, struct sim_node *n);
 
-/* ---- config.c ---- */
+/* ---- Configuration (config.c) ---- */
 
 void config_make(struct sim *s);
 struct edge_config *config_edge(const struct sim *s, const struct sim_node *n);
 struct global_config *config_global(const struct sim *s);
-/* In cuts.c's worlds: until the page is repeated, or the next one follows. */
+/* Returns the delay from the page to the next escalation step or repeat. Valid only with --cuts or
+ * --people. */
 int64_t config_delay_ms(const struct sim *s, const struct h_page *p);
 
-/* ---- net.c ---- */
+/* ---- HTTP requests (net.c) ---- */
 
 void net_send(struct sim *s, struct sim_node *from, const struct engine_send *send);
-/* A copy of the node's last batch arrives once more. */
+/* Delivers a duplicate of the node's last batch after the delay. */
 void net_repeat_batch(struct sim *s, struct sim_node *from, int64_t after_ms);
 void net_cancel(struct sim *s, struct sim_node *from, uint64_t send_id);
 void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r);
 void net_node_down(struct sim *s, struct sim_node *n);
-/* A person or program at a node's web listener; on_answer comes once. */
+/* Sends a request from a user or another external client to a node's web listener. If the caller
+ * sets on_answer in the returned call, it is invoked exactly once. */
 struct sim_call *net_web(struct sim *s, int to, const char *method, const char *path,
                          const char *query, const char *body, const char *user);
 struct sim_call *net_federation(struct sim *s, int to, const char *path, struct str body,
                                 const struct principal *who);
 void net_free(struct sim *s);
 
-/* ---- cluster.c: between the edges of a site, and between the global nodes ---- */
+/* ---- Gossip between the edges of a site, and between the global nodes (cluster.c) ---- */
 
 struct cluster_options;
 
-bool cluster_is_on(const struct sim *s); /* for edges */
+/* Returns whether the edges of each site form a cluster. */
+bool cluster_is_on(const struct sim *s);
 bool cluster_of_globals(const struct sim *s);
-/* How the edge takes part; its name goes into `name`. */
+/* Returns the edge's cluster options. Its member name is stored in the buffer `name`. */
 struct cluster_options cluster_edge(const struct sim *s, const struct sim_node *n, char *name,
                                     size_t size);
 struct cluster_options cluster_global(const struct sim *s, const struct sim_node *n);
@@ -257,9 +277,10 @@ void cluster_carry_out(struct sim *s, struct sim_node *n, const struct engine_cl
 void cluster_node_down(struct sim *s, const struct sim_node *n);
 void cluster_free(struct sim *s);
 
-/* ---- work.c: Prometheus; people.c: receivers, humans, the adversary ---- */
+/* ---- Alerts, silences, receivers and users (workloads/) ---- */
 
-struct post_item { /* what a POST said of an alert */
+/* The state of one alert in a POST from Prometheus. */
+struct post_item {
     size_t alert;
     bool firing;
 };
@@ -270,16 +291,26 @@ struct post {
 void work_start(struct sim *s);
 void work_post(struct sim *s, int site);
 void work_fire(struct sim *s, struct sim_alert *a, int64_t for_ms);
-void work_turn(struct sim *s, struct sim_alert *a, bool firing); /* and nobody hears of it yet */
+/* Makes the alert fire or resolve in Prometheus without sending it to the edges. */
+void work_turn(struct sim *s, struct sim_alert *a, bool firing);
 void work_tell(struct sim *s, const struct sim_alert *a, int edge);
 void work_resolve(struct sim *s, struct sim_alert *a);
-void work_schedule(struct sim *s, size_t alert, int64_t at); /* its next firing */
-void silences_start(struct sim *s); /* silences.c: people who silence what is known */
-void edits_start(struct sim *s);    /* edits.c: people who change their minds about silences */
-void planned_start(struct sim *s);  /* planned.c: one team silences for the whole organisation */
-void inhibits_start(struct sim *s); /* inhibits.c: alerts that inhibit others */
-void ends_start(struct sim *s);     /* ends.c: ends that edges hear of apart */
-bool ends_in_seed(uint64_t seed);   /* which seeds have them */
+/* Schedules the alert's next episode. */
+void work_schedule(struct sim *s, size_t alert, int64_t at);
+/* Starts the workload in workloads/edge_silences.c, which silences a noisy alert at each edge. */
+void silences_start(struct sim *s);
+/* Starts the workload in workloads/silence_edits.c, which creates, edits and expires silences. */
+void edits_start(struct sim *s);
+/* Starts the workload in workloads/global_silences.c, in which one team creates a global
+ * silence. */
+void planned_start(struct sim *s);
+/* Starts the workload in workloads/inhibitions.c, in which one alert inhibits another. */
+void inhibits_start(struct sim *s);
+/* Starts the workload in workloads/resolving_alerts.c, whose resolves reach the edges at different
+ * times. */
+void ends_start(struct sim *s);
+/* Returns whether the seed runs the workload in workloads/resolving_alerts.c. */
+bool ends_in_seed(uint64_t seed);
 bool inhibits_on(const struct sim *s);
 extern const char inhibits_yml[];
 struct sim_alert *work_alert(struct sim *s, int site, const char *alertname, const char *service,
@@ -287,51 +318,58 @@ struct sim_alert *work_alert(struct sim *s, int site, const char *alertname, con
 void receiver_send(struct sim *s, struct sim_node *from, const struct engine_send *send);
 void receiver_cancel(struct sim *s, struct sim_node *from, uint64_t send_id);
 struct sim_receiver *receiver_find(struct sim *s, struct str name);
-/* notes.c: what a notification says. */
 struct json_object;
+/* Sets the key and the alert list of p from a notification body (notification_parse.c). */
 void note_read(struct sim *s, struct h_page *p, struct json_object *o);
 void human_ack(struct sim *s, int global, const char *incident, uint64_t generation,
                const char *verb, int tries);
 void adversary_start(struct sim *s);
 
-/* ---- views.c ---- */
+/* ---- API snapshots (api_snapshots.c) ---- */
 
-/* Asks every node's API what it shows; the answers are in the history soon after. */
+/* Queries every node's API. The responses are added to the history when they arrive. */
 void views_ask(struct sim *s);
 
-/* ---- run.c ---- */
+/* ---- Running a seed (run.c) ---- */
 
-/* A whole run: warm-up, faults, heal, rest, views, checkers. The caller frees. */
+/* Runs one seed from the warm-up to the checkers. The caller frees the result with sim_free(). */
 struct sim *sim_run(const struct sim_options *o);
 
-/* ---- cuts.c: sites that are cut off from the whole global tier ---- */
+/* ---- Sites partitioned from the whole global tier (workloads/site_partitions.c) ---- */
 
 struct sim *cuts_run(const struct sim_options *o);
-void cuts_read_page(struct sim *s, size_t page); /* a human does */
+/* Lets a user read the page and possibly acknowledge it. */
+void cuts_read_page(struct sim *s, size_t page);
 
-/* ---- shifts.c: people on call, who hand over to each other ---- */
+/* ---- On-call schedules and overrides (workloads/shifts.c) ---- */
 
 #define SHIFTS_USER_MAX 16
 
 extern const char shifts_yml[];
-/* Whom that step of the page's incident pages. */
+/* Returns the name of the schedule that the given step pages for the page's incident. */
 const char *shifts_schedule(const struct h_page *p, unsigned phase, unsigned step);
-/* Until the page's step ends. */
+/* Returns the time from the page to the end of its escalation step. */
 int64_t shifts_delay_ms(const struct h_page *p);
-/* Somebody is paged once more, by their own rules: no step of the policy. */
+/* Returns whether the page comes from a user's later notification rule instead of a new escalation
+ * step. */
 bool shifts_is_reminder(const struct h_page *p);
-/* Whom the schedule names at that time; "": nobody. */
+/* Returns the user who is on call at time t, ignoring overrides, or "" if the schedule has a
+ * gap. */
 const char *shifts_planned(const char *schedule, int64_t t);
-/* Whom the page is for, as they log in. */
+/* Returns the login name of the user who receives the page. */
 void shifts_reader(const struct sim *s, const struct h_page *p, char ret[SHIFTS_USER_MAX]);
-void shifts_read_page(struct sim *s, size_t page); /* somebody does, and may hand over */
+/* Lets a user read the page and possibly hand over the shift with an override. */
+void shifts_read_page(struct sim *s, size_t page);
 
-/* ---- faults.c ---- */
+/* ---- Fault injection (faults.c) ---- */
 
 void faults_start(struct sim *s, int64_t from, int64_t to);
 void faults_heal(struct sim *s);
-void fault_cut(struct sim *s, int a, int b, bool on); /* both ways */
-/* False: it cannot begin, for that node is down. */
+/* Partitions or reconnects the link between two nodes in both directions. */
+void fault_cut(struct sim *s, int a, int b, bool on);
+/* Starts a fault that lasts until `until`. Returns false if it cannot start, for example because
+ * the node is down. */
 bool fault_begin(struct sim *s, const struct sim_fault *f, int64_t until);
-/* Short ones as often as long ones. */
+/* Returns a random duration on a logarithmic scale, so that short faults are as common as long
+ * ones. */
 int64_t fault_length(struct sim *s, int64_t low, int64_t high);

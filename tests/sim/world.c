@@ -1,4 +1,4 @@
-/* The heap of events, topology, and time. */
+/* Creates the topology of a simulation and runs its event loop in virtual time. */
 #include "tests/sim/escalation/escalation.h"
 #include "tests/sim/workloads/verdicts.h"
 
@@ -6,8 +6,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define DIGEST_EVERY 2000  /* events between two looks into the engines */
-#define INSTANT_MAX 100000 /* events: with more, some node never comes to rest */
+#define DIGEST_EVERY \
+    2000 /* The engines' state is mixed into the digest after this many events. \
+          */
+/* More events than this in one millisecond mean that a node is stuck in a busy loop. */
+#define INSTANT_MAX 100000
 
 void sim_mix(struct sim *s, uint64_t v)
 {
@@ -61,7 +64,8 @@ static void run_one(struct sim *s, struct sim_event *e)
         free_event(e);
         return;
     }
-    if (n != NULL && n->paused_until > s->now) { /* a stopped process hears it when it goes on */
+    if (n != NULL && n->paused_until > s->now) {
+        /* A paused process receives the event when it resumes. */
         heap_set(&s->heap, &e->at, n->paused_until);
         return;
     }
@@ -78,7 +82,8 @@ static void run_one(struct sim *s, struct sim_event *e)
     }
 }
 
-/* What asks to be woken at once, again and again, would fill the machine with its history. */
+/* Advances the clock to `at`. Aborts the run and returns false if a node keeps requesting immediate
+ * wake-ups, because the history would otherwise exhaust memory. */
 static bool goes_on(struct sim *s, int64_t at, int node)
 {
     if (at > s->now) {
@@ -108,7 +113,7 @@ void sim_run_until(struct sim *s, int64_t t)
         s->now = t;
 }
 
-/* ---- topology ---- */
+/* ---- Topology ---- */
 
 int sim_site_edge(const struct sim *s, int site, int edge)
 {

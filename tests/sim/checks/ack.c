@@ -1,8 +1,8 @@
-/* I4: after an ack was answered 200 no step of that incident is sent any more, unless somebody, or
- * the ack's time-out, took it back. */
+/* Checks I4: after an acknowledgement returns 200, no further step of the incident is paged, unless
+ * the incident is unacknowledged or the acknowledgement times out. */
 #include "tests/sim/checks/check.h"
 
-#define SLACK_MS (8 * MS_PER_S) /* a send that was under way */
+#define SLACK_MS (8 * MS_PER_S) /* Allows for a page that was already being sent. */
 
 static bool taken_back(const struct inc *i, int64_t from, int64_t to)
 {
@@ -13,8 +13,9 @@ static bool taken_back(const struct inc *i, int64_t from, int64_t to)
     return false;
 }
 
-/* On a node whose disk fails the ack's time-out counts, too: it pages from memory. A crash later
- * forgets that it took the ack back; the page was due all the same. */
+/* Returns whether the paging node ended the acknowledgement in memory only. A node with a failing
+ * disk still applies the acknowledgement timeout and pages. A later crash loses that record, but
+ * the page was due anyway. */
 static bool taken_back_in_memory(const struct sim *s, const struct h_act *a, const struct h_page *p)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
@@ -26,8 +27,9 @@ static bool taken_back_in_memory(const struct sim *s, const struct h_act *a, con
     return false;
 }
 
-/* Of what only the node that pages has ever known (an incident about itself), nobody can tell it
- * after it lost its store: once that one is over, what opens under its number is another one. */
+/* Returns whether the page belongs to a new incident that reuses the ID of the acknowledged one.
+ * This happens if only the paging node knew the incident (one about the node itself), resolved it,
+ * and then lost its database, because no other node can restore it. */
 static bool is_another(const struct sim *s, const struct inc *i, const struct h_act *a,
                        const struct h_page *p)
 {
@@ -51,7 +53,8 @@ static void page_after(struct sim *s, struct inc *table, const struct h_act *a)
             p->sent_at <= a->t + SLACK_MS || strcmp(p->reason, "step") != 0 ||
             check_is_site_silent(p))
             continue;
-        /* The unack may have been decided just before the ack's answer arrived. */
+        /* The unacknowledge may have been processed just before the response to the acknowledgement
+         * arrived. */
         if (i != NULL && taken_back(i, a->t - 10 * MS_PER_S, p->sent_at))
             return;
         if (taken_back_in_memory(s, a, p) || (i != NULL && is_another(s, i, a, p)))

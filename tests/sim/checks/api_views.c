@@ -1,11 +1,11 @@
-/* I7: at rest every node shows what fires, no more and no less; an incident is resolved only by its
- * site's own word; nothing is paged for an incident that was over. */
+/* Checks I7: after recovery, every node lists exactly the firing alerts. An incident resolves only
+ * after its site has reported the resolve, and a resolved incident is not paged. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
 #define SLACK_MS (10 * MS_PER_S)
-#define DENIED_MS (130 * MS_PER_S) /* two digests */
+#define DENIED_MS (130 * MS_PER_S) /* Time for two anti-entropy digests. */
 
 static bool shows(const struct sim *s, int node, const char *aid)
 {
@@ -32,20 +32,24 @@ static void view_of(struct sim *s, int node)
     }
 }
 
-/* ---- resolves ---- */
+/* ---- Resolves must come from the site ---- */
 
-struct said { /* the last word on an alert: of an edge, or what a global knows of it */
+/* The latest state of an alert at one edge or global node. */
+struct said {
     struct {
         uint64_t fp;
         int64_t node;
     } key;
-    int64_t resolved_at, fired_at; /* when an edge took the word in; -1: never */
-    int64_t filed_at;              /* at a global: the last of its words */
-    const char *incident, *site;   /* at a global: where it is filed */
+    /* When an edge accepted the resolve and the firing, or -1 if none has. */
+    int64_t resolved_at, fired_at;
+    int64_t filed_at; /* When the global node last applied a row for the alert. */
+    /* The incident and site to which the global node assigned the alert. */
+    const char *incident, *site;
     UT_hash_handle hh;
 };
 
-struct accepted { /* when an edge took a row in */
+/* The time at which an edge accepted a row. */
+struct accepted {
     struct {
         const char *stream;
         uint64_t epoch, seq;
@@ -113,8 +117,9 @@ static void take_word(struct words *w, const struct h_ledger *l)
     }
 }
 
-/* Has an edge of the site resolved the alert after it last said that it fires, as far as the
- * global has heard? A new store counts: it does not know what it fired. */
+/* Returns whether an edge of the site resolved the alert after the last firing that the global node
+ * knows of. An edge that lost its database also counts, because it does not remember which alerts
+ * it reported as firing. */
 static bool site_resolved(struct sim *s, struct words *w, const struct said *m)
 {
     for (int i = 0; i < s->nodes_n; i++) {
@@ -134,7 +139,7 @@ static void resolved(struct sim *s, struct words *w, const struct h_ledger *l)
         if (m->key.node != l->node || m->incident != l->incident || m->fired_at < 0)
             continue;
         if (check_store_lost(s, (int)l->node, m->filed_at, l->t))
-            continue; /* it does not know of it any more, nor yet again */
+            continue; /* The node lost its database and has not received the alert again yet. */
         if (!site_resolved(s, w, m))
             history_violation(s, l->t, "I7",
                               "%s resolved incident %.8s, and no edge of %s has resolved fp %016lx",
@@ -177,7 +182,7 @@ static void resolves_follow(struct sim *s)
     }
 }
 
-/* ---- zombies ---- */
+/* ---- Pages for resolved incidents ---- */
 
 static bool open_elsewhere(const struct inc *i, const struct h_page *p, const struct inc_event *end)
 {
@@ -194,9 +199,10 @@ static bool open_elsewhere(const struct inc *i, const struct h_page *p, const st
     return open;
 }
 
-/* The node's store has lost the end that it knew. Until the edges' digests, two a minute apart,
- * have denied the alert again it believes that it fires, and rather pages than keeps still. Nor
- * does it say that the incident opened again: that the others do. */
+/* Returns whether the page is allowed because the node's database lost the resolve. The node then
+ * treats the alert as firing, and pages to be safe, until two digests from the edges, a minute
+ * apart, have corrected it. If the incident has opened again meanwhile, only the other nodes record
+ * that. */
 static bool cannot_know(const struct sim *s, const struct inc *i, const struct h_page *p,
                         const struct inc_event *end)
 {

@@ -1,4 +1,4 @@
-/* I12: a certificate speaks for its own site. */
+/* Checks I12: a node's certificate lets it report alerts for its own site only. */
 #include "tests/sim/checks/check.h"
 
 static const char *site_of_stream(const struct sim *s, const char *stream)
@@ -10,7 +10,8 @@ static const char *site_of_stream(const struct sim *s, const char *stream)
     return strncmp(stream, "aaaaaaaa", 8) == 0 ? s->site_names[0] : NULL;
 }
 
-/* An alert's name begins with its site; an edge's alarm about itself has none. */
+/* Returns a string that starts with the alert's real site. This is the alert ID, or the edge's site
+ * for an alert about the edge itself, which has no ID. */
 static const char *whose(const struct sim *s, const struct h_view *v)
 {
     return v->aid[0] == '\0' && s->nodes[v->node].edge ? s->nodes[v->node].site : v->aid;

@@ -1,10 +1,12 @@
+/* Selects the checkers for a run, and implements their shared queries about faults and
+ * incidents. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
 void check_all(struct sim *s)
 {
-    if (s->stuck) /* half a history proves nothing else */
+    if (s->stuck) /* The history of an aborted run is incomplete, so it cannot be checked. */
         return;
     if (s->o.verdicts) {
         check_verdicts(s);
@@ -37,7 +39,8 @@ void check_all(struct sim *s)
     check_scope(s);
 }
 
-/* Faults between the edges of a site are no excuse above it. */
+/* Returns whether the fault affects only the links within a cluster. Such faults do not extend
+ * paging deadlines. */
 static bool of_cluster(const struct h_fault *f)
 {
     return f->kind >= MARK_FAULT_EDGES_CUT && f->kind <= MARK_FAULT_GLOBALS_CLOG;
@@ -200,7 +203,8 @@ struct inc *inc_find(struct inc *table, const char *id)
 {
     struct inc *i;
 
-    HASH_FIND(hh, table, (const void *)&id, sizeof(id), i); /* interned: by address */
+    /* IDs are interned, so the pointer is the key. */
+    HASH_FIND(hh, table, (const void *)&id, sizeof(id), i);
     return i;
 }
 
@@ -214,9 +218,9 @@ static bool event_of(const struct h_ledger *l, enum inc_what *ret)
                  {"resolved", INC_RESOLVED},
                  {"superseded", INC_RESOLVED},
                  {"unacked", INC_UNACKED},
-                 {"uncovered", INC_UNACKED},        /* alerts fire that no ack is for */
-                 {"covered", INC_ACKED},            /* they have ended */
-                 {"ack refused", INC_ACK_REFUSED}}; /* an ack has a row of its own */
+                 {"uncovered", INC_UNACKED},        /* Unacknowledged alerts joined. */
+                 {"covered", INC_ACKED},            /* The unacknowledged alerts resolved. */
+                 {"ack refused", INC_ACK_REFUSED}}; /* Successful acks use LEDGER_ACK. */
 
     if (l->verdict == LEDGER_STEP_CLAIMED || l->verdict == LEDGER_TERMINAL) {
         *ret = l->verdict == LEDGER_TERMINAL ? INC_TERMINAL : INC_CLAIMED;
@@ -246,9 +250,11 @@ static void note_muted(const struct sim *s, struct inc *i, uint64_t fp)
     }
 }
 
-#define SAME_ACK_MS (30 * MS_PER_S) /* whoever repeats an ack asks after the first one */
+/* Requests that complete within this time count as retries of the same acknowledgement. */
+#define SAME_ACK_MS (30 * MS_PER_S)
 
-/* Where a person gave it: the other nodes learn of it by mirrors. */
+/* Returns the ledger row of the node at which the user made the acknowledgement, or NULL. The other
+ * nodes receive it through mirrors. */
 static const struct h_ledger *ack_given(const struct sim *s, const char *id)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
@@ -327,7 +333,7 @@ bool inc_other_open(const struct inc *table, const struct inc *i, int64_t t)
     return false;
 }
 
-/* Has the node it open at some time from then on? */
+/* Returns whether the incident is open at the node at any time in [from, to]. */
 static bool open_at(const struct inc *i, int node, int64_t from, int64_t to)
 {
     bool open = false;
@@ -338,7 +344,7 @@ static bool open_at(const struct inc *i, int node, int64_t from, int64_t to)
         if (e->what == INC_OPENED || e->what == INC_REOPENED)
             open = true;
         else if (e->what == INC_RESOLVED && e->t < from)
-            open = false; /* under this number; it may be opened under it again */
+            open = false; /* The same generation may still reopen later. */
     }
     return open;
 }
@@ -361,7 +367,7 @@ bool inc_in_duty(const struct sim *s, const struct inc *i, int64_t from, int64_t
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->verdict != LEDGER_DUTY || l->t < from || l->t > to || !open_at(i, l->node, from, to))
             continue;
-        if (n == 0) /* of which sites is not known */
+        if (n == 0) /* The incident's sites are unknown, so duty for any site counts. */
             return true;
         for (size_t k = 0; k < n; k++) {
             if (strcmp(sites[k], l->site) == 0)

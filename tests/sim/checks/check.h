@@ -1,34 +1,35 @@
-/* Judges of a run, one a promise (docs/ARCHITECTURE.md names them as the code does: I1 … I12). Each
- * reads the history only and adds violations to it. */
+/* The checkers, which examine a finished run, and their shared helpers. Each checker verifies one
+ * guarantee. It reads the history and adds violations to it, but never calls an engine.
+ * docs/ARCHITECTURE.md lists the guarantees under the same numbers (I1, I2 and so on). */
 #pragma once
 
 #include "tests/sim/sim.h"
 
-void check_custody(struct sim *s);      /* I1 */
-void check_paging(struct sim *s);       /* I2 */
-void check_woken(struct sim *s);        /* I2, from an alert's beginning to a human */
-void check_once(struct sim *s);         /* I3 */
-void check_ack(struct sim *s);          /* I4 */
-void check_duty(struct sim *s);         /* I5 */
-void check_progress(struct sim *s);     /* I6 */
-void check_views(struct sim *s);        /* I7 */
-void check_stories(struct sim *s);      /* story */
-void check_merge(struct sim *s);        /* I8 */
-void check_mute(struct sim *s);         /* the other side of I2: silences hold */
-void check_inhibit(struct sim *s);      /* what one edge knows mutes at all of its site */
-void check_told(struct sim *s);         /* a site's own receivers */
-void check_ends(struct sim *s);         /* … and of nothing that fires no more */
-void check_silences(struct sim *s);     /* the edges of a site agree about them */
-void check_conservation(struct sim *s); /* I11 */
-void check_scope(struct sim *s);        /* I12 */
-void check_late(struct sim *s);         /* in cuts.c's worlds: somebody is paged in time, */
-void check_tiers(struct sim *s);        /* … by one tier at a time, */
-void check_kept(struct sim *s);         /* … until an ack, which no tier forgets */
-void check_shifts(struct sim *s);       /* a step pages whoever is on call */
-void check_verdicts(struct sim *s);     /* in those of verdicts.c: what ledgers say */
+void check_custody(struct sim *s); /* I1: accepted alerts are stored and reach every global node. */
+void check_paging(struct sim *s);  /* I2: every open incident is paged in time. */
+void check_woken(struct sim *s);   /* I2: every new firing leads to a page. */
+void check_once(struct sim *s);    /* I3: duplicate pages are flagged. */
+void check_ack(struct sim *s);     /* I4: an acknowledgement stops the escalation. */
+void check_duty(struct sim *s);    /* I5: one global node at a time has paging duty for a site. */
+void check_progress(struct sim *s); /* I6: unacknowledged incidents keep escalating. */
+void check_views(struct sim *s);    /* I7: after recovery, nodes list exactly the firing alerts. */
+void check_stories(struct sim *s);  /* All global nodes have the same incident timelines. */
+void check_merge(struct sim *s);    /* I8: merging hides no site and no higher severity. */
+void check_mute(struct sim *s);     /* I2: silenced alerts are not notified or paged. */
+void check_inhibit(struct sim *s);  /* An inhibition applies at all edges of the site. */
+void check_told(struct sim *s);     /* A site's receiver is notified of every alert. */
+void check_ends(struct sim *s);     /* Resolved alerts are not notified as firing again. */
+void check_silences(struct sim *s); /* The edges of a site converge on the same silences. */
+void check_conservation(struct sim *s); /* I11: every accepted row is accounted for. */
+void check_scope(struct sim *s);        /* I12: a certificate is valid for its own site only. */
+void check_late(struct sim *s);         /* With --cuts, firing alerts are paged in time. */
+void check_tiers(struct sim *s);        /* With --cuts, only one tier pages at a time. */
+void check_kept(struct sim *s);         /* With --cuts, both tiers respect an acknowledgement. */
+void check_shifts(struct sim *s);       /* With --people, each step pages the user on call. */
+void check_verdicts(struct sim *s); /* With --verdicts, the ledgers match the reference model. */
 void check_all(struct sim *s);
 
-/* ---- what they share ---- */
+/* ---- Shared helpers ---- */
 
 enum inc_what {
     INC_OPENED,
@@ -36,7 +37,7 @@ enum inc_what {
     INC_RESOLVED,
     INC_ACKED,
     INC_UNACKED,
-    INC_ACK_REFUSED, /* taken back, as it could not be stored */
+    INC_ACK_REFUSED, /* An acknowledgement was rolled back because it could not be stored. */
     INC_CLAIMED,
     INC_TERMINAL
 };
@@ -45,16 +46,17 @@ struct inc_event {
     int64_t t;
     int node;
     enum inc_what what;
-    bool forgotten; /* the node's store has lost it later */
-    bool refused;   /* an ack: whoever gave it was told that it does not hold */
+    bool forgotten; /* The node's database later lost this event. */
+    bool refused; /* The event is an acknowledgement whose request returned an error to the user. */
 };
 
-struct inc { /* an incident's life as all global nodes told it, in the order of time */
+/* The events of one incident from the ledgers of all global nodes, in time order. */
+struct inc {
     const char *id;
-    const char *key; /* dedup key: the same over its generations */
-    bool adversary;  /* a forged alert is in it */
-    bool muted;      /* of an alert that this site mutes */
-    bool inhibited;  /* … by another alert, not by a silence */
+    const char *key; /* The dedup key, which is the same for all generations of the incident. */
+    bool adversary;  /* The incident contains an alert forged by the adversary. */
+    bool muted;      /* The incident contains an alert that is muted at muted_site. */
+    bool inhibited;  /* The alert is muted by an inhibition instead of a silence. */
     int muted_site;
     struct {
         struct inc_event *v;
@@ -63,62 +65,75 @@ struct inc { /* an incident's life as all global nodes told it, in the order of 
     UT_hash_handle hh;
 };
 
-struct inc *inc_table(const struct sim *s); /* in the order of first mention */
+/* Builds a table of all incidents, in order of their first appearance in the ledger. */
+struct inc *inc_table(const struct sim *s);
 struct inc *inc_find(struct inc *table, const char *id);
-/* Is another generation of the incident open at that time? Nodes that were apart may number them
- * differently until the incident closes; what is owed is owed once. */
+/* Returns whether another generation of the incident is open at time t. Nodes that were partitioned
+ * may use different generation numbers until the incident resolves, and only one of the generations
+ * has to be paged. */
 bool inc_other_open(const struct inc *table, const struct inc *i, int64_t t);
-/* Did a node that has the incident hold duty for one of its sites in that time? A node that lost
- * its store may number what it is told again differently from the one that pages; it owes nothing
- * while it has no duty. True for an incident without members. */
+/* Returns whether a node with the incident open held paging duty for one of its sites in [from,
+ * to]. If the incident has no members, duty for any site counts. A node that lost its database may
+ * assign a different generation than the paging node, and it does not have to page that generation
+ * without duty. */
 bool inc_in_duty(const struct sim *s, const struct inc *i, int64_t from, int64_t to);
-/* Did all nodes that have it open lose their store, and hear the site again whose silence it is?
- * Every node opens such an incident for itself, so nobody is left who could resolve it; a site that
- * is still silent opens it anew. Never of an incident with members. */
+/* Returns whether a silent-site incident was orphaned by time `by`: all nodes that had it open lost
+ * their database and then received messages from the site again. Each node opens such an incident
+ * independently, so no node is left to resolve it. A site that is still silent causes a new
+ * incident. Always returns false for an incident with members. */
 bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by);
-/* Did all nodes that have it open lose their store, while the others had the same alerts open under
- * another number? */
+/* Returns whether all nodes that had the incident open lost their database while the other nodes
+ * had the same alerts open under another generation. */
 bool inc_renumbered(const struct sim *s, const struct inc *table, const struct inc *i, int64_t by);
-/* Is it another generation of one that a person closed by force, of the very same rows, opened by
- * a node that lost its store in between? The node learns that the incident was closed, not for
- * which alerts, and pages them again while it has duty; a node that knows pages none of them. */
+/* Returns whether the incident is a new generation of one that a user force-resolved, with exactly
+ * the same rows, opened by a node that lost its database in between. That node learns that the
+ * incident was resolved, but not for which alerts, so it pages them again while it has paging duty.
+ * A node with an intact database pages none of them. */
 bool inc_closed_before(const struct sim *s, struct inc *table, const struct inc *i, int64_t by);
 void inc_free(struct inc *table);
 
-/* from + bound, pushed behind every fault that overlaps the wait. */
+/* Returns the deadline from + bound. Each fault that overlaps the wait restarts it when the fault
+ * ends, except for faults on the links within a cluster. */
 int64_t check_deadline(const struct sim *s, int64_t from, int64_t bound);
-/* When all nodes have heard of what one did then, which travels with mirrors. */
-#define CHECK_HEARD_MS (100 * MS_PER_S) /* from the end of the last fault */
+/* Time that mirrors need to reach all nodes, counted from the end of the last fault. */
+#define CHECK_HEARD_MS (100 * MS_PER_S)
+/* Returns the time by which a change made at time t has been replicated to all nodes. */
 int64_t check_heard_at(const struct sim *s, int64_t t);
 bool check_fault_near(const struct sim *s, int64_t from, int64_t to);
-/* One that touches what the site's edges and their receiver do, `kinds` of them only unless 0:
- * bits of MARK_FAULT_… */
+/* Returns whether a fault affected the site's edges or their receiver in [from, to]. `kinds` is a
+ * bit mask of MARK_FAULT_* values, or 0 for all kinds. */
 bool check_site_fault(const struct sim *s, int site, int64_t from, int64_t to, unsigned kinds);
-/* The same of one edge of it. */
+/* Returns whether a process, disk or clock fault affected the edge in [from, to]. */
 bool check_edge_fault(const struct sim *s, int node, int64_t from, int64_t to);
-/* When this life of the node stopped holding anything: its end, or the order to stop. */
+/* Returns when the given life of the node stopped holding paging duty, which is when it was asked
+ * to shut down or when it crashed. Returns INT64_MAX if it is still running. */
 int64_t check_over_at(const struct sim *s, int node, unsigned life);
-bool check_concerns(const struct sim *s, int node, int site); /* an edge of it, or a global node */
-/* When an edge of the site, or a global node, has restarted with a wrong clock, the last time; 0:
- * none has. It cannot know how long ago anything was; an edge takes what fires for ended until
- * Prometheus repeats it, and then for something new. */
+/* Returns whether the node is a global node or an edge of the site. */
+bool check_concerns(const struct sim *s, int node, int site);
+/* Returns the last time in [from, to] at which a global node or an edge of the site restarted with
+ * a wrong clock, or 0 if none did. Such a node cannot tell how old its stored state is. An edge
+ * treats firing alerts as resolved until Prometheus resends them, and then treats them as new. */
 int64_t check_restarted_off(const struct sim *s, int site, int64_t from, int64_t to);
-/* Does the page, or notification, say that the alert fires? */
+/* Returns whether the page or notification reports the alert as firing. */
 bool check_tells(const struct h_page *p, const struct sim_alert *a);
-/* Is it a page of the global tier for a site that it cannot reach? I4 and I5 do not apply to it. */
+/* Returns whether the global tier sent the page for a site that it cannot reach. I4 and I5 do not
+ * apply to such pages. */
 static inline bool check_is_site_silent(const struct h_page *p)
 {
     return strcmp(p->duplicate, "site_silent") == 0;
 }
-/* Is it a page to a person who has come on call? It does not start a step. */
+/* Returns whether the page goes to a user who has just come on call. Such a page does not start a
+ * step. */
 static inline bool check_is_shift_change(const struct h_page *p)
 {
     return strncmp(p->reason, "shift_change", strlen("shift_change")) == 0;
 }
-/* The turn after that one of the same alert, or the end of the run. */
+/* Returns the time of the alert's next transition after `turn`, or the end of the run if there is
+ * none. */
 int64_t check_episode_end(const struct sim *s, size_t turn);
-/* Has an edge of the site lost its store in that time? */
+/* Returns whether the node started with a wiped or rolled-back database in [from, to]. */
 bool check_store_lost(const struct sim *s, int node, int64_t from, int64_t to);
-/* Has a word to one of the site's edges been lost, or come late? Each change is told a few times
- * only, so that one lost packet can leave an edge without it until the next full exchange. */
+/* Returns whether a message to one of the site's edges was lost or late in [from, to]. Each change
+ * is gossiped only a few times, so one lost packet can leave an edge without it until the next full
+ * state exchange. */
 bool check_word_lost(const struct sim *s, int site, int64_t from, int64_t to);

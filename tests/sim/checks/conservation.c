@@ -1,6 +1,6 @@
-/* I11: nothing is lost in counting. At an edge every row that was accepted was replaced or freed,
- * once, or is still the newest word; at a global every row was applied once in a store's life, and
- * none was dropped that nobody had applied. */
+/* Checks I11: every row is accounted for. At an edge, each accepted row must be replaced or freed
+ * exactly once by the end of the run. A global node applies each row at most once per database, and
+ * does not drop a row that it has never applied. */
 #include "tests/sim/checks/check.h"
 
 struct count {
@@ -61,8 +61,9 @@ static void count(struct sim *s, struct count **table)
     }
 }
 
-/* A store that lost its tail keeps older rows: they end in this life, and began in an earlier one.
- */
+/* Returns how often the row was accepted before the database was rolled back. A rolled-back
+ * database keeps its older rows, so a row can be accepted before the rollback and freed after
+ * it. */
 static unsigned accepted_before(const struct count *table, const struct count *c)
 {
     struct count probe = {.key = c->key}, *before;
@@ -82,7 +83,7 @@ static void edge_row(struct sim *s, const struct count *table, const struct coun
     unsigned accepted = c->accepted > 0 ? c->accepted : accepted_before(table, c);
 
     if (c->key.store_life != n->store_life || strcmp(c->key.stream, n->uuid) != 0)
-        return; /* rows that went with an earlier store */
+        return; /* The row belongs to a database that has been lost. */
     if (accepted != 1 || c->over > 1)
         history_violation(s, c->t, "I11", "row %lu/%lu of %s: accepted %u times, ended %u times",
                           c->key.epoch, c->key.seq, n->id, accepted, c->over);
@@ -100,7 +101,8 @@ static void global_row(struct sim *s, const struct count *c)
                           c->key.epoch, c->key.seq, c->key.stream, c->applied);
 }
 
-/* A row called a duplicate was applied before, or a newer one of its alert was. */
+/* The newest row that a global node has applied for an alert. A row may be dropped as a duplicate
+ * only if it, or a newer row for the same alert, was already applied. */
 struct newest {
     struct {
         const char *stream;
@@ -108,12 +110,13 @@ struct newest {
         int64_t node;
     } key;
     uint64_t epoch, seq;
-    bool over; /* by that row */
+    bool over; /* The row resolved the alert. */
     UT_hash_handle hh;
 };
 
-/* Had its edge replaced it by a newer one before? Then the node has been told so by a void, ahead
- * of a copy of the row that was under way for long; the newer row is judged by itself. */
+/* Returns whether the edge had already replaced the row with a newer one. The global node then
+ * received a void for the row before a delayed copy of it arrived. The newer row is checked
+ * separately. */
 static bool was_replaced(const struct sim *s, const struct h_ledger *row)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
@@ -126,8 +129,9 @@ static bool was_replaced(const struct sim *s, const struct h_ledger *row)
     return false;
 }
 
-/* Its edge has an older store, and says that the alert fires; the node knows of the end since, or
- * has never heard of it, and that another node has closed its incident. */
+/* Returns whether the node correctly ignored a firing row from an edge with a rolled-back database.
+ * The node either knows that the alert has resolved since, or has never seen the alert and knows
+ * that another node resolved its incident. */
 static bool is_overruled(const struct newest *known, const struct h_ledger *row)
 {
     return (known->over || known->epoch == 0) && strcmp(row->cause, "overruled") == 0;

@@ -1,18 +1,21 @@
-/* I3: a page arrives once; another time only with its cause on it. Unmarked twice is excused only
- * between nodes that could not know of each other, after a fault. */
+/* Checks I3: a page is delivered once, and any repeat is flagged as a possible duplicate with its
+ * cause. An unflagged duplicate is allowed only after a fault, if the second sender could not know
+ * of the first page. */
 #include "tests/sim/checks/check.h"
 
 #define NEAR_MS (3 * MS_PER_MIN)
 
 struct sent {
     const char *key;
-    const struct h_page *first; /* unmarked */
+    /* The first page with this key that is not flagged as a duplicate. */
+    const struct h_page *first;
     uint64_t n;
     UT_hash_handle hh;
 };
 
-/* A node that has lost its store counts its own troubles anew. What it repeats for having forgotten
- * comes soon after. */
+/* Returns whether the page is for a new incident that reuses a dedup key, because a node that lost
+ * its database numbers the incidents about itself from the start again. A real duplicate would
+ * follow within NEAR_MS of the database loss. */
 static bool is_renumbered(const struct sim *s, const struct h_page *p, const struct h_page *first)
 {
     return check_store_lost(s, p->node, first->sent_at, p->sent_at - NEAR_MS) &&

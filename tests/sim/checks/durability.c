@@ -1,7 +1,8 @@
-/* I1: what was promised is on the disk when the promise leaves, and reaches every global node. */
+/* Checks I1: data is on disk before a node confirms it, and it reaches every global node. */
 #include "tests/sim/checks/check.h"
 
-struct word { /* the newest row of an alert of a stream, at a node */
+/* The newest row that a node has for one alert of one stream. */
+struct word {
     struct {
         const char *stream;
         uint64_t fp;
@@ -52,14 +53,15 @@ static void arrived(struct sim *s, struct word *accepted, struct word **applied)
         const struct sim_node *edge = &s->nodes[w->key.node];
 
         if (w->store_life != edge->store_life || strcmp(w->key.stream, edge->uuid) != 0)
-            continue; /* an earlier store of this edge */
+            continue; /* The row belongs to an earlier database of this edge. */
         for (int g = 0; g < s->globals_n; g++) {
             int node = sim_global(s, g);
             const struct word *have = word_at(applied, w->key.stream, w->key.fp, node, false);
             bool forgot = have == NULL || have->store_life != s->nodes[node].store_life;
 
+            /* The global node has lost its database since, and edges do not resend resolves. */
             if (!w->firing && forgot && s->nodes[node].store_life > 1)
-                continue; /* the node has lost its store since, and a resolve is not said twice */
+                continue;
             if (have == NULL || have->epoch < w->epoch ||
                 (have->epoch == w->epoch && have->seq < w->seq))
                 history_violation(s, s->now, "I1", "fp %016lx seq %lu of %s never reached %s",

@@ -1,18 +1,20 @@
-/* I6: an open incident that nobody has acknowledged takes its next step, or says why there is none.
- * Time in which faults were at work does not count. */
+/* Checks I6: an open, unacknowledged incident either advances to its next step or records why there
+ * is none. Faults extend the deadline. */
 #include "tests/sim/checks/check.h"
 
-#define DELAY_MAX_MS (3 * MS_PER_MIN) /* the longest of config.c's policies */
-#define DELAY_MIN_MS (2 * MS_PER_MIN) /* the shortest */
+#define DELAY_MAX_MS (3 * MS_PER_MIN) /* Longest step delay in the policies of ../config.c. */
+#define DELAY_MIN_MS (2 * MS_PER_MIN) /* Shortest step delay in the policies of ../config.c. */
 #define LEASE_MS (30 * MS_PER_S)
-#define SLACK_MS (100 * MS_PER_S) /* lease, take-over, clocks */
+#define SLACK_MS (100 * MS_PER_S) /* Allows for the lease, a takeover and clock skew. */
 
 #define BOUND_MS (DELAY_MAX_MS + SLACK_MS)
 
-/* It may rest: it has another number where it is escalated, nobody who has it holds duty, or a
- * store was lost. A node that holds duty in the calm time before `due` has no excuse for its step
- * of what was closed by force elsewhere; a lease that ends before any delay has passed gives it
- * nothing to do. */
+/* Returns whether the incident does not have to advance, because it is escalating under another
+ * generation, no node that has it holds paging duty, or a database was lost.
+ *
+ * An incident that was force-resolved at another node is exempt only if no node held duty for it
+ * during the fault-free period before `due`. A lease that ends before the shortest step delay has
+ * passed is ignored, because no step is due during it. */
 static bool excused(const struct sim *s, struct inc *table, const struct inc *i, int64_t since,
                     int64_t due)
 {
@@ -24,7 +26,8 @@ static bool excused(const struct sim *s, struct inc *table, const struct inc *i,
 
 static void judge(struct sim *s, struct inc *table, const struct inc *i)
 {
-    int64_t since = -1; /* open and unacknowledged, last progress; -1: not owed */
+    /* Time of the last progress, or -1 while the incident is acknowledged or resolved. */
+    int64_t since = -1;
     bool acked = false, resolved = true;
     size_t n = i->events.n;
 
@@ -46,7 +49,7 @@ static void judge(struct sim *s, struct inc *table, const struct inc *i)
             return;
         switch (e->what) {
         case INC_TERMINAL:
-            return; /* a reason is recorded */
+            return; /* The reason for stopping is recorded. */
         case INC_OPENED:
         case INC_REOPENED:
             resolved = false;
@@ -55,7 +58,8 @@ static void judge(struct sim *s, struct inc *table, const struct inc *i)
             resolved = true;
             break;
         case INC_ACKED:
-            acked |= !e->refused; /* whoever was refused relies on the next step */
+            /* A user whose acknowledgement failed expects the escalation to continue. */
+            acked |= !e->refused;
             break;
         case INC_UNACKED:
         case INC_ACK_REFUSED:

@@ -1,13 +1,15 @@
-/* I2 from the first to the last: when an alert begins to fire, and nothing of its incident has
- * fired for longer than a closed one is reopened, some human is paged for it. Whoever had
- * acknowledged the last one does not know of this. */
+/* Checks I2 end to end: when an alert starts to fire, and no alert of its incident has fired for
+ * longer than reopen_window, a person must be paged. An earlier acknowledgement does not apply,
+ * because the user who made it does not know of the new firing. */
 #include "tests/sim/checks/check.h"
 
-#define REOPEN_MS (2 * MS_PER_MIN) /* config.c's reopen_window */
-#define MARGIN_MS (60 * MS_PER_S)  /* an end takes its way, too */
-#define BOUND_MS (330 * MS_PER_S)  /* the longest delay of a step, lease, heartbeat, backoff */
+#define REOPEN_MS (2 * MS_PER_MIN) /* reopen_window in ../config.c. */
+#define MARGIN_MS (60 * MS_PER_S)  /* Time for a resolve to reach the global tier. */
+/* Allows for the longest step delay, the lease, a heartbeat and retry backoff. */
+#define BOUND_MS (330 * MS_PER_S)
 
-/* The dedup key of each alert, by its place in sim.alerts; NULL: no global node has heard of it. */
+/* Returns the dedup key of each alert, indexed like sim.alerts. An element is NULL if no global
+ * node has received the alert. The caller frees the array. */
 static const char **keys_of(const struct sim *s, struct inc *table)
 {
     const char **keys = xcalloc(s->alerts.n + 1, sizeof(*keys));
@@ -26,7 +28,8 @@ static const char **keys_of(const struct sim *s, struct inc *table)
     return keys;
 }
 
-/* Since when nothing under the key fires, before that turn; -1: something does. */
+/* Returns when the last alert with the same dedup key resolved before the transition `turn`, or -1
+ * if such an alert is still firing. */
 static int64_t quiet_since(const struct sim *s, const char *const *keys, size_t turn)
 {
     const struct h_turn *v = s->h.turns.v;
@@ -69,8 +72,9 @@ void check_woken(struct sim *s)
         since = quiet_since(s, keys, n);
         if (since < 0 || since + REOPEN_MS + MARGIN_MS > t->t)
             continue;
-        /* A page that came after the end of the last one, by the word of an edge with a restored
-         * store, is for the same alert, and its ack holds. */
+        /* An edge with a restored database can cause a page after the previous firing has resolved.
+         * Such a page counts, because it is for the same alert and its acknowledgement still
+         * applies. */
         if (!paged(s, table, keys[t->alert], since + MARGIN_MS, deadline))
             history_violation(s, deadline, "I2",
                               "%s fires since %.1f s, after a pause of %.0f s, and nobody is paged",

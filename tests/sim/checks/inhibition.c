@@ -1,23 +1,27 @@
-/* While the source of an inhibition is known to one edge of a site, no edge of it tells what it
- * mutes, and nobody is paged for that. Once the source has ended, both happen: nothing is muted for
- * ever. */
+/* Checks inhibitions. While one edge of a site knows the source alert, no edge of the site notifies
+ * the target alert and no page is sent for it. After the source resolves, the target must be both
+ * notified and paged. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
-#define KNOWN_MS (20 * MS_PER_S)   /* by then all edges and global nodes have heard of the source */
-#define TOLD_MS (130 * MS_PER_S)   /* the next flush, and what check_told.c allows besides */
-#define SETTLED_MS (90 * MS_PER_S) /* after a fault edges hold each other's sources again */
-#define REOPEN_MS (3 * MS_PER_MIN) /* what ended so long ago is another incident */
-#define PAGED_MS (330 * MS_PER_S)  /* as check_woken.c */
+/* Time for the source alert to reach all edges and global nodes. */
+#define KNOWN_MS (20 * MS_PER_S)
+/* Time until the next flush, plus the margin that site_notifications.c allows. */
+#define TOLD_MS (130 * MS_PER_S)
+/* Time after a fault until the edges have each other's source alerts again. */
+#define SETTLED_MS (90 * MS_PER_S)
+/* An alert that fires again after this long opens a new incident. */
+#define REOPEN_MS (3 * MS_PER_MIN)
+#define PAGED_MS (330 * MS_PER_S) /* Same as BOUND_MS in first_page.c. */
 
 struct pair {
-    size_t target, source; /* in sim.alerts */
+    size_t target, source; /* Indexes into sim.alerts. */
     int site;
-    const char *key; /* dedup key of the target's incidents; NULL: there is none */
-    int64_t known;   /* when its edge heard of the source that fires; 0: not yet */
-    int64_t chain;   /* since when the target's incident may be open */
-    int64_t ended;   /* the last end of the target */
+    const char *key; /* Dedup key of the target's incidents, or NULL if it has none. */
+    int64_t known;   /* When the firing source alert reached its edge, or 0 if it has not. */
+    int64_t chain;   /* Earliest time at which the target's current incident may have opened. */
+    int64_t ended;   /* When the target last resolved. */
 };
 
 static bool is_told(const struct h_page *p, const struct sim_alert *a)
@@ -35,7 +39,9 @@ static bool is_paged(const struct h_page *p, const struct pair *pair, struct inc
     return i != NULL && i->key == pair->key;
 }
 
-/* A lost packet is made up for by the next word; a late copy of alerts may end a source. */
+/* Returns whether a lost or late message may have affected the inhibition. A lost packet matters
+ * only for SETTLED_MS, because the next update replaces it. A stale POST matters since `from`,
+ * because it may resolve the source. */
 static bool word_lost(const struct sim *s, int site, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.losses, const struct h_loss, l) {
@@ -46,7 +52,7 @@ static bool word_lost(const struct sim *s, int site, int64_t from, int64_t to)
     return false;
 }
 
-/* Both fire. */
+/* Checks a period in which both the source and the target are firing. */
 static void must_be_muted(struct sim *s, const struct pair *pair, struct inc *table, int64_t from,
                           int64_t to)
 {
@@ -84,7 +90,7 @@ static char last_word(const struct sim *s, const struct sim_alert *a, int64_t by
     return last == NULL ? 0 : is_told(last, a) ? '+' : '-';
 }
 
-/* Only the target fires. */
+/* Checks a period in which the target is firing and the source is not. */
 static void must_be_told(struct sim *s, const struct pair *pair, struct inc *table, int64_t from,
                          int64_t to)
 {

@@ -1,5 +1,6 @@
-/* What a global node that lost its store cannot know, and so does not owe. Each excuse asks for its
- * evidence in the history; without it the incident is owed as any other. */
+/* Decides which incidents are exempt from the paging checks because a global node lost its
+ * database. Each exemption requires evidence in the history. Without that evidence, the incident is
+ * checked like any other. */
 #include "tests/sim/checks/check.h"
 
 static bool at(const struct h_ledger *l, int node, int64_t from, int64_t to)
@@ -7,7 +8,7 @@ static bool at(const struct h_ledger *l, int node, int64_t from, int64_t to)
     return l->node == node && l->t >= from && l->t <= to;
 }
 
-/* ---- a silent site, known to the lost store only ---- */
+/* ---- Silent-site incidents known only to the lost database ---- */
 
 static bool site_heard(const struct sim *s, int node, const char *site, int64_t from, int64_t to)
 {
@@ -19,8 +20,10 @@ static bool site_heard(const struct sim *s, int node, const char *site, int64_t 
     return false;
 }
 
-/* The ledger does not say which site an incident is about: of those that fell silent for the node
- * in that step, all have to be heard again. None did: it is about something else. */
+/* Returns whether the node received messages in [from, to] from every site that became silent at
+ * time `opened`. All such sites are checked, because the ledger does not record which site an
+ * incident is about. Returns false if no site became silent then, because the incident has another
+ * cause. */
 static bool silence_over(const struct sim *s, int node, int64_t opened, int64_t from, int64_t to)
 {
     bool any = false;
@@ -36,7 +39,7 @@ static bool silence_over(const struct sim *s, int node, int64_t opened, int64_t 
     return any;
 }
 
-/* When the node's next store began; -1: it has not by then. */
+/* Returns when the node first started with a wiped database in (from, by], or -1 if it did not. */
 static int64_t wiped_after(const struct sim *s, int node, int64_t from, int64_t by)
 {
     VEC_EACH (&s->h.lives, const struct h_life, l) {
@@ -46,7 +49,8 @@ static int64_t wiped_after(const struct sim *s, int node, int64_t from, int64_t 
     return -1;
 }
 
-/* When each node opened it that has not resolved it by then; 0: none is open there. */
+/* Sets opened[node] to the time at which each node opened the incident, or to 0 if it is not open
+ * at that node at time `by`. */
 static void open_since(const struct inc *i, int64_t by, int64_t opened[SIM_NODES_MAX])
 {
     VEC_EACH (&i->events, const struct inc_event, e) {
@@ -64,7 +68,7 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->verdict == LEDGER_APPLIED && l->incident == i->id)
-            return false; /* the edges tell of their alerts again */
+            return false; /* The incident has members, which the edges will send again. */
     }
     open_since(i, by, opened);
     for (int node = 0; node < s->nodes_n; node++) {
@@ -80,11 +84,11 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
     return any;
 }
 
-/* ---- a number that only the lost store had ---- */
+/* ---- Generations known only to the lost database ---- */
 
-/* The other nodes counted the same alerts under another number, which was open at that moment. The
- * node takes that one over, and nobody can end the lost one. People lose nothing: the other number
- * owes them its steps, and is judged for itself. */
+/* After the loss, the node adopts the generation under which the other nodes have the same alerts
+ * open, so no node can resolve the lost generation. No page is missed, because the other generation
+ * must still escalate and is checked separately. */
 bool inc_renumbered(const struct sim *s, const struct inc *table, const struct inc *i, int64_t by)
 {
     int64_t opened[SIM_NODES_MAX] = {0};
@@ -101,9 +105,10 @@ bool inc_renumbered(const struct sim *s, const struct inc *table, const struct i
     return any;
 }
 
-/* ---- alerts of an incident that a person closed by force ---- */
+/* ---- Alerts of a force-resolved incident ---- */
 
-/* When the node closed it by hand, told so by a person; -1: nobody was told. */
+/* Returns when the node resolved the incident in response to the user's request, or -1 if it did
+ * not. */
 static int64_t closed_by_hand(const struct inc *o, const struct h_act *a)
 {
     int64_t t = -1;
@@ -127,7 +132,8 @@ static bool in_before(const struct sim *s, const struct h_ledger *row, const str
     return false;
 }
 
-/* Has nothing fired under the key since, but the very rows that the node held then? */
+/* Returns whether every firing row applied for the incident's dedup key in (t, by] is one that the
+ * node already had at time t. */
 static bool only_what_was_closed(const struct sim *s, struct inc *table, const struct inc *o,
                                  int node, int64_t t, int64_t by)
 {
@@ -150,7 +156,7 @@ bool inc_closed_before(const struct sim *s, struct inc *table, const struct inc 
     int opener = -1;
 
     VEC_EACH (&i->events, const struct inc_event, e) {
-        /* The last time: the node begins to count again, at a number that was used before. */
+        /* Use the last opening, because a node that lost its database reuses generation numbers. */
         if (e->what == INC_OPENED && e->t <= by) {
             opened = e->t;
             opener = e->node;
@@ -164,7 +170,8 @@ bool inc_closed_before(const struct sim *s, struct inc *table, const struct inc 
             o->key == NULL || o->key != i->key)
             continue;
         t = closed_by_hand(o, a);
-        /* A node whose store is whole would not have opened it. */
+        /* The opening node must have lost its database, because otherwise it would not have opened
+         * the incident. */
         if (t >= 0 && t < opened && wiped_after(s, opener, t, opened) >= 0 &&
             only_what_was_closed(s, table, o, a->node, t, by))
             return true;

@@ -1,12 +1,17 @@
-/* I8: merging hides no datacenter and no severity. */
+/* Checks I8: an incident that merges several alerts shows all of their sites and their highest
+ * severity. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
-#define SLACK_MS (20 * MS_PER_S) /* from building a page to its leaving, on a slow disk */
+/* Time from building a page to sending it when the disk is slow. */
+#define SLACK_MS (20 * MS_PER_S)
 
-struct joined {       /* a site came to an incident at a node */
-    int64_t t, until; /* another incident begins there under that id: nobody was told of this one */
+/* Records that an alert from a site joined an incident at one node. */
+struct joined {
+    /* `until` is when a new incident replaced this one under the same ID, before anyone was
+     * notified of it. */
+    int64_t t, until;
     int node;
     unsigned store_life;
     const char *incident, *site;

@@ -1,6 +1,6 @@
-/* Nobody is paged for or told of an alert that people have silenced at all edges of its site,
- * unless one of them cannot know it any more: its store is another one, or its clock says another
- * time. */
+/* Checks that an alert that is silenced at all edges of its site is neither paged nor notified. A
+ * site is exempt once one of its edges has lost its database or had a wrong clock, because that
+ * edge may not apply the silence. */
 #include "tests/sim/checks/check.h"
 
 static bool may_have_forgotten(const struct sim *s, int node, int64_t by)
@@ -25,7 +25,7 @@ static bool site_may_page(const struct sim *s, int site, int64_t at)
     return false;
 }
 
-/* What the site's own receiver is told. */
+/* Checks that the site's receiver gets no notification for the silenced alert. */
 static void judge_notes(struct sim *s, const struct sim_alert *a)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {

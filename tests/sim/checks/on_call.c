@@ -1,11 +1,16 @@
-/* A step pages whoever is on call when it is taken: by the schedule at once, and by an override as
- * soon as the node can know of it. Nobody else, but for a page that somebody is owed since an
- * earlier step, and new alerts for whoever has acknowledged. */
+/* Checks that each escalation step pages the user who is on call when the step is taken. A schedule
+ * applies immediately, and an override applies as soon as it can have reached the node.
+ *
+ * Another user may be paged only for a page that is still pending from an earlier step, or for new
+ * alerts in an incident that this user has acknowledged. */
 #include "tests/sim/checks/check.h"
 
-#define CLOCKS_MS (5 * MS_PER_S) /* that those of two nodes are apart */
-#define CALM_MS (5 * MS_PER_S)   /* until all nodes have an override, when nothing is wrong */
-#define ASKED_MS (20 * MS_PER_S) /* a request may arrive so late, and counts from then */
+#define CLOCKS_MS (5 * MS_PER_S) /* Maximum clock skew between two nodes. */
+#define CALM_MS \
+    (5 * MS_PER_S) /* Time for an override to reach all nodes when there is no fault. \
+                    */
+/* Maximum delay of an override request. Its duration counts from its arrival. */
+#define ASKED_MS (20 * MS_PER_S)
 
 static int64_t known_at(const struct sim *s, const struct h_override *o, int node)
 {
@@ -19,8 +24,8 @@ static int64_t known_at(const struct sim *s, const struct h_override *o, int nod
     return check_heard_at(s, at);
 }
 
-/* An override of that schedule at that time, which may be in force; certain: for all that it can
- * know, the node goes by it. */
+/* Returns an override of the schedule that may be active at time t, or NULL. Sets *ret_certain if
+ * the override is definitely active and must have reached the node. */
 static const struct h_override *override_at(const struct sim *s, const char *schedule, int64_t t,
                                             int node, bool *ret_certain)
 {
@@ -35,7 +40,7 @@ static const struct h_override *override_at(const struct sim *s, const char *sch
     return NULL;
 }
 
-/* Could the step find that person? */
+/* Returns whether the user may have been on call for the step at the time when it was claimed. */
 static bool finds(const struct sim *s, const struct h_page *p, const struct h_ledger *claim,
                   const char *user)
 {
@@ -61,7 +66,8 @@ static bool has_acked(const struct sim *s, const struct h_page *p, const char *u
     return false;
 }
 
-/* Was anything wrong since that step, so that its page may come as late as this? */
+/* Returns whether p may be a late page for an earlier step, because it comes from a later
+ * notification rule or because a fault has delayed it. */
 static bool is_owed_still(const struct sim *s, const struct h_ledger *claim, const struct h_page *p)
 {
     return shifts_is_reminder(p) || check_heard_at(s, claim->t) > claim->t + CHECK_HEARD_MS;
@@ -92,7 +98,7 @@ static void judge(struct sim *s, const struct h_page *p)
                       (double)last->t / 1000);
 }
 
-/* A page for a shift change goes to a person who is on call when it is sent. */
+/* Checks that a page for a shift change goes to a user who is on call when it is sent. */
 static void judge_shift_change(struct sim *s, const struct h_page *p)
 {
     char user[SHIFTS_USER_MAX];
@@ -107,7 +113,7 @@ static void judge_shift_change(struct sim *s, const struct h_page *p)
                       s->nodes[p->node].id, p->target, p->incident);
 }
 
-/* ---- what these worlds have shown ---- */
+/* ---- Coverage marks ---- */
 
 static void mark(struct sim *s, const struct h_page *p)
 {

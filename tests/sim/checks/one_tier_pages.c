@@ -1,9 +1,9 @@
-/* One tier pages at a time: no edge stands by while a global node holds paging duty for its site,
- * and whoever goes on with what the other tier has paged waits for the end of that step, or says
- * why not. */
+/* Checks that only one tier pages at a time. No edge goes on standby while a global node holds
+ * paging duty for its site. A tier that takes over an escalation either waits until the other
+ * tier's step ends, or flags its page as a possible duplicate. */
 #include "tests/sim/checks/check.h"
 
-#define SLACK_MS (5 * MS_PER_S) /* clocks, and two ways */
+#define SLACK_MS (5 * MS_PER_S) /* Allows for clock skew and a round trip. */
 
 static void holder_at(struct sim *s, const struct h_standby *b)
 {
@@ -43,7 +43,8 @@ static void follow(struct sim *s, const struct sim_alert *a, const struct h_page
                           s->nodes[last->node].id, (double)config_delay_ms(s, last) / 1000);
 }
 
-/* The next node repeats what one that died may have sent, and says so: that begins no step. */
+/* Returns whether p is a flagged repeat of the last page, which a node sends when it takes over
+ * from a failed node. A repeat does not start a new step. */
 static bool repeats(const struct h_page *p, const struct h_page *last)
 {
     return p->duplicate[0] != '\0' && p->incident == last->incident &&
@@ -57,7 +58,8 @@ static bool starts_a_step(const struct h_page *p)
            !str_starts(str_from(p->reason), STR("firing_again"));
 }
 
-/* The team is paged immediately when an acknowledgement ends or does not cover new alerts. */
+/* Returns whether the page restarts the policy. The team is paged immediately when an
+ * acknowledgement ends or does not cover new alerts. */
 static bool restarts_policy(const struct h_page *p)
 {
     return p->step == 0 &&
@@ -79,8 +81,8 @@ static void judge(struct sim *s, size_t turn)
         if (!p->page || !p->accepted || p->sent_at < t->t || p->sent_at >= over ||
             !check_tells(p, a) || !starts_a_step(p))
             continue;
-        /* After a reconnect, the global tier pages an owning team that has not been paged yet
-         * immediately, and continues from its own step if that is the latest one. */
+        /* After a reconnect, the global tier immediately pages an owning team that has not been
+         * paged yet. It continues from its own step if that step is the latest one. */
         if (!edge && restarts_policy(p))
             team_paged = false;
         if (last != NULL && !check_is_site_silent(p) && (edge || (team_paged && !silent_is_latest)))

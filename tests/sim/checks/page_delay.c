@@ -1,12 +1,13 @@
-/* While an alert fires that nobody has acknowledged, somebody is paged for it: at once, and again
- * when the last step's delay is over, whichever tier is cut off. */
+/* Checks that a firing, unacknowledged alert is paged immediately and again after each step's
+ * delay, even while one tier is unreachable. */
 #include "tests/sim/checks/check.h"
 
-#define DELAY_MAX_MS (5 * MS_PER_MIN) /* the longest of config.c's policies */
-#define BOUND_MS (45 * MS_PER_S)      /* lease, heartbeat, round trip */
-#define REPEATED_MS MS_PER_MIN        /* cuts.c's Prometheus tells again what fires */
+#define DELAY_MAX_MS (5 * MS_PER_MIN) /* Longest step delay in the policies of ../config.c. */
+#define BOUND_MS (45 * MS_PER_S)      /* Allows for the lease, a heartbeat and a round trip. */
+#define REPEATED_MS MS_PER_MIN        /* Interval at which Prometheus resends firing alerts. */
 
-/* When the site's next edge starts, if all are down at that time; else 0. */
+/* If all edges of the site are down at time t, returns when the first of them starts again.
+ * Otherwise returns 0. */
 static int64_t none_until(const struct sim *s, int site, int64_t t)
 {
     int64_t next = s->h.end_at;
@@ -22,7 +23,8 @@ static int64_t none_until(const struct sim *s, int site, int64_t t)
     return next;
 }
 
-/* Whatever else changes meanwhile may take as long again, once. */
+/* Extends the deadline to t + BOUND_MS if a node or link changed at a time t between `due` and the
+ * deadline. */
 static void push(int64_t *deadline, int64_t due, int64_t t, bool *moved)
 {
     if (t < due || t > *deadline || t + BOUND_MS <= *deadline)
@@ -60,10 +62,9 @@ static int64_t deadline_of(const struct sim *s, int site, int64_t due)
     return deadline;
 }
 
-/* By a wrong clock an edge may take what fires for ended until Prometheus has repeated it twice.
- * Whoever restarts with one does not know how long ago the last step was, either: one more delay
- * may pass.
- */
+/* Returns the deadline, extended for wrong clocks. An edge with a wrong clock may treat a firing
+ * alert as resolved until Prometheus has resent it twice. A node that restarts with a wrong clock
+ * does not know how long ago the last step was, so it may wait one more step delay. */
 static int64_t deadline_by_clocks(const struct sim *s, int site, int64_t from, int64_t due)
 {
     int64_t deadline = deadline_of(s, site, due), off;
@@ -78,8 +79,9 @@ static int64_t deadline_by_clocks(const struct sim *s, int site, int64_t from, i
     return deadline;
 }
 
-/* When somebody first acknowledged the episode, and was not told that it had failed. They may have
- * read of an earlier one: the incident has the same name. */
+/* Returns when a user first requested an acknowledgement for the episode without getting an error,
+ * or `to` if none did. The user may have responded to a page for an earlier episode, because the
+ * incident keeps its ID. */
 static int64_t acked_at(const struct sim *s, const struct sim_alert *a, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
@@ -94,7 +96,8 @@ static int64_t acked_at(const struct sim *s, const struct sim_alert *a, int64_t 
     return to;
 }
 
-/* What begins while all edges of its site are down is heard when Prometheus repeats it. */
+/* Returns when the edges receive a new firing. If all edges of the site are down, they receive it
+ * when Prometheus resends it after the first edge has started. */
 static int64_t told_at(const struct sim *s, const struct h_turn *t, int site)
 {
     int64_t up = none_until(s, site, t->t);
@@ -102,8 +105,9 @@ static int64_t told_at(const struct sim *s, const struct h_turn *t, int site)
     return up > 0 ? up + REPEATED_MS : t->t;
 }
 
-/* An edge whose clock is behind reads a resolve as an end in the future, as Alertmanager does. If
- * the alert fires again before that end, the edge sees one firing, for which no new page is due. */
+/* Returns whether an edge sees this firing as a continuation of the previous one, so that no new
+ * page is due. An edge whose clock is behind reads a resolve as an end time in the future, as
+ * Alertmanager does, and the alert may fire again before that time. */
 static bool continues_last_firing(const struct sim *s, size_t turn, int site)
 {
     const struct h_turn *t = &s->h.turns.v[turn], *resolve = NULL;

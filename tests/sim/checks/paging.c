@@ -1,12 +1,15 @@
-/* I2, as far as it exists: an open incident that nobody has acknowledged is paged within a bound of
- * calm time, and a page is given up only by the word of its receiver. */
+/* Checks I2 for the incidents that the global nodes have opened. An open, unacknowledged incident
+ * must be paged within a deadline, which faults extend. A page that is still needed may be dropped
+ * only if its receiver rejects it. */
 #include "tests/sim/checks/check.h"
 
 #define RECENT_MS (10 * MS_PER_MIN)
-#define BOUND_MS (150 * MS_PER_S) /* lease, next heartbeat, backoff of the receiver */
+#define BOUND_MS \
+    (150 * MS_PER_S) /* Allows for the lease, the next heartbeat and retry backoff. \
+                      */
 
-/* Of the incident, or of another generation of it: nodes that were apart may number them
- * differently, and people have been told all the same. */
+/* Returns whether the incident was paged by the deadline. A recent page for another generation also
+ * counts, because nodes that were partitioned may number the generations differently. */
 static bool paged(const struct sim *s, struct inc *table, const struct inc *i, int64_t opened,
                   int64_t deadline)
 {
@@ -36,7 +39,7 @@ static void owed(struct sim *s, struct inc *table, const struct inc *i)
     if (opened < 0 || i->adversary || i->muted)
         return;
     deadline = check_deadline(s, opened, BOUND_MS);
-    /* A policy that stops may end before a receiver that refuses comes to its senses. */
+    /* A policy with `on_exhausted: stop` may end before a receiver that rejects pages recovers. */
     if (over <= deadline || terminal <= deadline)
         return;
     if (!paged(s, table, i, opened, deadline) && !inc_other_open(table, i, deadline) &&

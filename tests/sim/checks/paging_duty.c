@@ -1,20 +1,21 @@
-/* I5: of the nodes that hold duty for a stream there is never more than one, in true time; nor for
- * a site, as long as its edges can hear each other; and never none for long while one edge and one
- * global node are well and reach each other. */
+/* Checks I5: at any instant of simulation time, at most one global node holds paging duty for a
+ * stream. The same applies to a site, as long as its edges can reach each other. A site is never
+ * without a duty holder for long while one edge and one global node are healthy and connected. */
 #include "tests/sim/checks/check.h"
 
-/* What may pass without a holder: a lease, a heartbeat and a round trip, when the edge was there
- * before. One that has just come counts a whole term, waits for a node that may come back, and for
- * that node's word on what it has been told. */
+/* Maximum time without a duty holder. An edge that was already running needs a lease, a heartbeat
+ * and a round trip. An edge that has just started first waits a whole term, then waits for a global
+ * node that may return, and then for that node to confirm what it has received. */
 #define NOBODY_MS (75 * MS_PER_S)
-/* Edges that could not hear each other may have granted two nodes: for so long after it. */
+/* For this long after a partition between edges, two global nodes may hold paging duty for their
+ * site. */
 #define APART_MS (60 * MS_PER_S)
 
-/* ---- streams and sites: never two ---- */
+/* ---- At most one holder per stream and site ---- */
 
 struct hold {
     struct {
-        const char *of; /* a stream, or a site */
+        const char *of; /* A stream ID or a site name. */
         int64_t node;
     } key;
     unsigned life;
@@ -87,7 +88,8 @@ static void check_streams(struct sim *s)
     free_holds(table);
 }
 
-static bool is_of_site(const struct h_ledger *l) /* and not the adversary's */
+/* Returns whether the row records paging duty granted by a real edge, not by the adversary. */
+static bool is_of_site(const struct h_ledger *l)
 {
     return l->verdict == LEDGER_DUTY && strncmp(l->stream, "aaaaaaaa", 8) != 0;
 }
@@ -101,8 +103,8 @@ static int site_of(const struct sim *s, const char *name)
     return site;
 }
 
-/* Was there, at that time or shortly before, anything that kept the site's edges from hearing each
- * other? */
+/* Returns whether a fault kept the site's edges from reaching each other at time t or shortly
+ * before. */
 static bool were_apart(const struct sim *s, int site, int64_t t)
 {
     int first = sim_site_edge(s, site, 0), last = sim_site_edge(s, site, s->edges_n - 1);
@@ -146,10 +148,11 @@ static void check_sites(struct sim *s)
     free_holds(table);
 }
 
-/* ---- sites: never none ---- */
+/* ---- No long period without a holder ---- */
 
-/* A node that loses half of what it is told may be granted again each time it answers: that is
- * excused for all of its sites' edges. */
+/* Returns whether the fault can keep the edge and the global node from establishing paging duty.
+ * Packet loss at any global node counts, because a node that loses half of its messages may be
+ * granted duty again each time it responds. */
 static bool touches(const struct sim *s, const struct h_fault *f, int edge, int global)
 {
     switch (f->kind) {
@@ -178,7 +181,8 @@ static bool touches(const struct sim *s, const struct h_fault *f, int edge, int 
     }
 }
 
-/* Were the two well, and able to reach each other, for NOBODY_MS on end in that time? */
+/* Returns whether the edge and the global node were both healthy and connected for NOBODY_MS
+ * without interruption in [from, to]. */
 static bool were_well(const struct sim *s, int edge, int global, int64_t from, int64_t to)
 {
     bool moved = true;

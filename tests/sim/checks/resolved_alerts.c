@@ -1,13 +1,16 @@
-/* No edge tells its site's receiver once more that an alert fires of which it has heard that it has
- * ended, as long as nothing is wrong near that time. What nobody has told may be told late. */
+/* Checks that an edge does not notify an alert as firing again after it has received the resolve,
+ * unless there was a recent fault. A firing that has never been notified may still be notified
+ * late. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
 #define NEAR_MS (4 * MS_PER_MIN)
-#define APART_MS 200 /* edges that hear of an end so long after each other */
+/* Minimum time between the arrivals of a resolve at different edges that counts for the coverage
+ * mark. */
+#define APART_MS 200
 
-/* The last that the edge had heard of the alert by then. */
+/* Returns the last transition of the alert that the edge received before `by`, or NULL. */
 static const struct h_turn *last_heard(const struct sim *s, size_t alert, int edge, int64_t by)
 {
     const struct h_turn *last = NULL;
@@ -25,7 +28,8 @@ static bool is_calm(const struct sim *s, int site, int64_t by)
            !check_word_lost(s, site, by - NEAR_MS, by);
 }
 
-/* Whether the site's receiver had heard of the firing that ended with t, or of that end. */
+/* Returns whether the site's receiver was notified before `by` of the resolve t or of the firing
+ * that preceded it. */
 static bool is_told(const struct sim *s, const struct sim_alert *a, const struct h_turn *t,
                     int64_t by)
 {
@@ -36,7 +40,8 @@ static bool is_told(const struct sim *s, const struct sim_alert *a, const struct
         if (u->alert == t->alert && u->firing)
             begun = u->t;
     }
-    (void)snprintf(word, sizeof(word), "%s ", a->aid); /* with its sign before it */
+    /* Matches both firing and resolved entries. */
+    (void)snprintf(word, sizeof(word), "%s ", a->aid);
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (!p->page && p->accepted && p->got_at > begun && p->got_at < by &&
             strstr(p->told, word) != NULL)
@@ -83,7 +88,8 @@ void check_ends(struct sim *s)
         for (size_t i = 0; !p->page && i < s->alerts.n; i++) {
             char word[32];
 
-            /* One edge alone knows it: the others cannot say that it is over. */
+            /* Skip alerts that only one edge receives, because the other edges cannot know that
+             * they have resolved. */
             if (s->alerts.v[i].edge >= 0)
                 continue;
             (void)snprintf(word, sizeof(word), " +%s ", s->alerts.v[i].aid);

@@ -1,6 +1,6 @@
-/* The edges of a site agree about each silence in the end: all have the version that was made last,
- * unless the edge that made it has lost its store since, and none has another. An ended silence
- * that comes back is an older version. */
+/* Checks that the edges of a site converge on the same version of each silence. It must be the
+ * latest version, unless the edge that accepted that version has lost its database since. An
+ * expired silence that becomes active again is detected as an older version. */
 #include "tests/sim/checks/check.h"
 
 static const struct h_silence *view_of(const struct sim *s, int node, const char *id)
@@ -19,7 +19,7 @@ static bool cut_then(const struct sim *s, int site, int64_t t)
                                 BIT(MARK_FAULT_EDGES_CLOG));
 }
 
-/* The version is on every edge, or a later one. */
+/* Checks that every edge of the site has this version of the silence or a later one. */
 static void judge_version(struct sim *s, const struct h_silence *v)
 {
     int site = v->node / s->edges_n;
@@ -43,7 +43,7 @@ static void judge_version(struct sim *s, const struct h_silence *v)
                                             : MARK_CLUSTER_SILENCE_TRAVELLED);
 }
 
-/* Whatever one edge shows the others show as well. */
+/* Checks that all edges of the site return the same version of the silence. */
 static void judge_view(struct sim *s, const struct h_silence *v)
 {
     for (int k = 0; k < s->edges_n; k++) {

@@ -1,20 +1,25 @@
-/* A site's own receiver hears of each alert from some edge of the site: soon, while one of them is
- * well, whatever becomes of the others and of what is between them; and in the end in any case. It
- * hears the same twice only when something was wrong near that time. */
+/* Checks that a site's receiver is notified of each alert by one of the site's edges. The
+ * notification must be prompt while at least one edge is healthy, regardless of the other edges and
+ * the links between them, and it must arrive eventually in any case. Duplicate notifications are
+ * allowed only around the time of a fault. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-/* From when an edge has heard of it: group_interval, the wait for two members, and a rest. What was
- * about to be told when it changed is for the next flush. */
+/* Deadlines for a firing and a resolved notification, counted from when an edge receives the alert.
+ * They allow for group_interval, the wait for two peers and a margin. If a notification was already
+ * in progress when the alert changed, the change waits for the next flush. */
 #define SOON_MS (100 * MS_PER_S)
 #define ENDED_MS (SOON_MS + MS_PER_MIN)
-#define SETTLED_MS (90 * MS_PER_S) /* after a fault of its own an edge is well again */
+/* Time after a fault until the affected edge counts as healthy again. */
+#define SETTLED_MS (90 * MS_PER_S)
 #define NEAR_MS (4 * MS_PER_MIN)
-#define REPEAT_MS (58 * MS_PER_MIN) /* from then on it may be repeat_interval */
+/* After this long, a duplicate may be caused by repeat_interval. */
+#define REPEAT_MS (58 * MS_PER_MIN)
 
-struct words { /* notifications that the receivers took, in the order of their arrival */
+/* The notifications that the receivers accepted, in order of arrival. */
+struct words {
     const struct h_page **v;
     size_t n;
 };
@@ -40,7 +45,7 @@ static struct words words_of(const struct sim *s)
     return w;
 }
 
-/* ---- what was said of an alert ---- */
+/* ---- Searching the notifications ---- */
 
 static bool says(const struct h_page *p, char what, const char *aid)
 {
@@ -50,7 +55,8 @@ static bool says(const struct h_page *p, char what, const char *aid)
     return strstr(p->told, word) != NULL;
 }
 
-/* The last word by that time: '+', '-', or 0 for none. */
+/* Returns the last state notified for the alert by time `by`: '+' for firing, '-' for resolved, or
+ * 0 if there is none. */
 static char last_word(const struct words *w, const char *aid, int64_t by)
 {
     char last = 0;
@@ -73,9 +79,10 @@ static bool said(const struct words *w, char what, const char *aid, int64_t from
     return false;
 }
 
-/* ---- soon ---- */
+/* ---- Prompt notification ---- */
 
-/* Something that no edge can help: the receiver, or a clock by which an alert looks ended. */
+/* Returns whether there was a fault that no edge can work around: a failing receiver, or a wrong
+ * clock that makes an alert look resolved. */
 static bool hopeless(const struct sim *s, int site, int64_t from, int64_t to)
 {
     unsigned kinds = BIT(MARK_FAULT_WALL);
@@ -85,7 +92,8 @@ static bool hopeless(const struct sim *s, int site, int64_t from, int64_t to)
     return check_site_fault(s, site, from, to, kinds);
 }
 
-/* A late copy told the edge what was so before: until it is told anew it knows no better. */
+/* Returns whether a delayed POST gave the edge an outdated alert state, which the edge keeps until
+ * the next resend. */
 static bool misled(const struct sim *s, int node, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.losses, const struct h_loss, l) {
@@ -95,7 +103,8 @@ static bool misled(const struct sim *s, int node, int64_t from, int64_t to)
     return false;
 }
 
-/* By when one of the edges has to have told it; TIME_NEVER: none is well for so long. */
+/* Returns the time by which one of the edges must have notified the transition, or TIME_NEVER if no
+ * edge stays healthy for long enough. */
 static int64_t deadline(const struct sim *s, const struct h_turn *t)
 {
     int site = s->alerts.v[t->alert].site;
@@ -112,8 +121,8 @@ static int64_t deadline(const struct sim *s, const struct h_turn *t)
     return soonest;
 }
 
-/* An edge that was not well told that it had ended: the others may not have heard of that, and have
- * nothing new to tell. */
+/* Returns whether the last notification was a resolve sent by an unhealthy edge. Its peers may not
+ * know of that notification, so they see no reason to notify the next firing. */
 static bool ended_unheard(const struct sim *s, const struct words *w, const char *aid, int64_t by,
                           int64_t to)
 {
@@ -127,7 +136,8 @@ static bool ended_unheard(const struct sim *s, const struct words *w, const char
            check_edge_fault(s, last->node, last->sent_at - SETTLED_MS, to);
 }
 
-/* When all was well it is also the last word: nobody says what was so before. */
+/* Returns whether the transition was notified by time `to`. If there was no fault, it must also be
+ * the last state notified, so an outdated notification must not follow it. */
 static bool told_in_time(const struct sim *s, const struct words *w, const struct h_turn *t,
                          int64_t to)
 {
@@ -142,7 +152,8 @@ static bool told_in_time(const struct sim *s, const struct words *w, const struc
     return last_word(w, a->aid, to) == what;
 }
 
-/* until: when the alert turns again. */
+/* Checks that one transition is notified in time. `began` and `until` are the times of the alert's
+ * previous and next transitions. */
 static void judge_turn(struct sim *s, const struct words *w, const struct h_turn *t, int64_t began,
                        int64_t until)
 {
@@ -185,7 +196,7 @@ static void judge_turns(struct sim *s, const struct words *w)
     }
 }
 
-/* ---- in the end ---- */
+/* ---- Final state ---- */
 
 static bool any_store_lost(const struct sim *s, int site)
 {
@@ -212,7 +223,7 @@ static void judge_end(struct sim *s, const struct words *w)
     }
 }
 
-/* ---- twice ---- */
+/* ---- Duplicates ---- */
 
 struct group {
     struct {
@@ -233,7 +244,7 @@ static void judge_pair(struct sim *s, const struct h_page *first, const struct h
     if (check_site_fault(s, site, from - NEAR_MS, to, 0) || check_word_lost(s, site, from, to))
         history_mark(s, MARK_CLUSTER_TOLD_TWICE);
     else if (p->node != first->node && to - from <= H_CLUSTER_MS)
-        s->h.notes_at_once++; /* neither could have heard of the other */
+        s->h.notes_at_once++; /* Neither edge could have known of the other's notification. */
     else
         history_violation(s, p->got_at, "told",
                           "%s is told the same twice:%s by %s at %.3f, by %s at %.3f", p->receiver,
@@ -247,7 +258,8 @@ static void judge_twice(struct sim *s, const struct words *w)
 
     for (size_t i = 0; i < w->n; i++) {
         const struct h_page *p = w->v[i];
-        struct group probe = {.key = {p->receiver, p->key}}; /* interned: by address */
+        /* The strings are interned, so the pointers are the key. */
+        struct group probe = {.key = {p->receiver, p->key}};
 
         HASH_FIND(hh, table, &probe.key, sizeof(probe.key), g);
         if (g == NULL) {

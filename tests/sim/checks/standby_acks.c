@@ -1,12 +1,13 @@
-/* No ack is lost over a cut or its end: once an edge or a global node has answered 200, nobody
- * pages that alert any more before it fires anew. One answered 202 holds when all have heard of it.
- */
+/* Checks that acknowledgements survive a network partition and the reconnect. Once an edge or a
+ * global node has returned 200, neither tier pages the alert until it resolves and fires again. An
+ * acknowledgement that returned 202 applies once it has been replicated to all nodes. */
 #include "tests/sim/checks/check.h"
 
-#define SLACK_MS (8 * MS_PER_S)    /* a send that was under way */
-#define REOPEN_MS (2 * MS_PER_MIN) /* config.c's reopen_window */
+#define SLACK_MS (8 * MS_PER_S)    /* Allows for a page that was already being sent. */
+#define REOPEN_MS (2 * MS_PER_MIN) /* reopen_window in ../config.c. */
 
-/* A global node that has not heard of this episode acknowledges what was there before. */
+/* Returns whether the node that accepted the acknowledgement knew of this episode. At a global node
+ * that has not received it yet, the acknowledgement applies to the previous episode. */
 static bool knew(const struct sim *s, const struct h_act *act, const struct sim_alert *a,
                  int64_t from)
 {
@@ -20,7 +21,8 @@ static bool knew(const struct sim *s, const struct h_act *act, const struct sim_
     return false;
 }
 
-/* When whoever took the ack heard of the alert last: it is for that. */
+/* Returns when the node that accepted the acknowledgement last received the alert before it. The
+ * acknowledgement covers the alert as of that time. */
 static int64_t heard_at(const struct sim *s, const struct h_act *act, const struct sim_alert *a)
 {
     int64_t last = 0;
@@ -35,8 +37,9 @@ static int64_t heard_at(const struct sim *s, const struct h_act *act, const stru
     return last;
 }
 
-/* An edge may take an alert for ended that Prometheus has fire, as when its clock is wrong. What
- * then fires for a whole reopen_window needs another ack. */
+/* Returns whether the acknowledgement has ended because an edge treated the firing alert as
+ * resolved, for example because of a wrong clock. If the alert then fires for a whole
+ * reopen_window, it needs a new acknowledgement. */
 static bool has_outlived(const struct sim *s, const struct h_act *act, const struct sim_alert *a,
                          int64_t at)
 {

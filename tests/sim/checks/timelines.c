@@ -1,8 +1,8 @@
-/* An incident has one timeline: at rest all global nodes tell the same, once one of them has told
- * the others of it. */
+/* Checks that after recovery all global nodes return the same timeline for each incident that has
+ * been replicated between them. */
 #include "tests/sim/checks/check.h"
 
-/* Where two texts part, from the beginning of that line. */
+/* Returns the first line of `a` that differs from `b`. */
 static const char *parting(const char *a, const char *b)
 {
     const char *line = a;
@@ -14,7 +14,8 @@ static const char *parting(const char *a, const char *b)
     return line;
 }
 
-/* Else each node tells what it has seen itself. */
+/* Returns whether the timeline has a step or an acknowledgement, which causes the incident to be
+ * replicated. Until then, each node shows only the events that it has seen itself. */
 static bool was_told(const char *text)
 {
     return strstr(text, "\"step\"") != NULL || strstr(text, "\"acknowledged\"") != NULL;

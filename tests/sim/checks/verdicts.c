@@ -1,17 +1,19 @@
-/* The ledger of each edge has one final verdict on each firing of each alert, for each integration
- * that could have been notified of it, and it is the model's. */
+/* Checks that each edge's ledger has exactly one final verdict for each firing of an alert and each
+ * integration that it is routed to, and that this verdict matches the reference model. */
 #include "tests/sim/workloads/verdicts.h"
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
-#define HEARD_MS (5 * MS_PER_S) /* that it fires again; nothing is flushed in that time */
+/* Time for a new firing to reach the edges. No group is flushed during it. */
+#define HEARD_MS (5 * MS_PER_S)
 
 struct found {
     enum v_verdict verdict;
-    unsigned unsaid; /* rows that nobody need be notified: one is enough */
-    bool ended;      /* one of them says that it had ended before */
-    bool notified;   /* by this edge */
+    /* Number of rows that record that no notification is needed. At most one is allowed. */
+    unsigned unsaid;
+    bool ended;    /* A row records that the alert resolved before the flush. */
+    bool notified; /* This edge sent the notification. */
     bool is_one_of_many;
 };
 
@@ -30,7 +32,8 @@ static enum v_verdict verdict_of(const struct h_said *l)
     }
 }
 
-/* The row may be about all of the receiver's integrations. */
+/* Returns whether the row applies to the integration. A row that names only the receiver applies to
+ * all of its integrations. */
 static bool is_for(const struct h_said *l, int route, int hook)
 {
     char receiver[8], entry[32];
@@ -70,8 +73,9 @@ static bool has_died(const struct sim *s, int node, int64_t by)
     return false;
 }
 
-/* Of two edges the later one may find that the other has told the end, or it has told once more of
- * what the receiver knew. */
+/* Returns whether an edge's verdict is compatible with the model's. With two edges, the later one
+ * may find that its peer has already notified the resolve, or has repeated an alert that the
+ * receiver already knew. */
 static bool is_as_expected(const struct found *f, enum v_verdict expected, bool others_notified)
 {
     if (f->verdict == expected)
@@ -92,7 +96,7 @@ static void complain(struct sim *s, const struct v_expected *e, int node, const 
                       v_verdict_names[verdict], v_verdict_names[e->verdict]);
 }
 
-/* Until when rows are about this firing. */
+/* Returns the time until which ledger rows belong to the firing that starts with `turn`. */
 static int64_t end_of(const struct sim *s, size_t turn)
 {
     const struct h_turn *v = s->h.turns.v;

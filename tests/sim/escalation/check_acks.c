@@ -1,8 +1,8 @@
-/* An acknowledgement stops the policy's pages (I4). When it ends, the policy starts again at step 1
- * with the users who are on call then (restart). */
+/* Checks that an acknowledgement stops the policy's pages ("I4"), and that the policy restarts at
+ * step 1 with the users who are on call when the acknowledgement ends ("restart"). */
 #include "tests/sim/escalation/checks.h"
 
-/* Returns the first request that can have ended the acknowledgement, or NULL. */
+/* Returns the first request that may have ended the acknowledgement, or NULL. */
 static const struct esc_action *ended_by(const struct esc_incident *i, const struct esc_action *ack)
 {
     VEC_EACH (&i->actions, const struct esc_action, a) {
@@ -31,8 +31,8 @@ static void check_quiet(const struct esc_incident *i, const struct esc_action *a
     }
 }
 
-/* Returns the step at which the policy must start again, or -1 if several are correct. A step that
- * would page only the user who unacknowledged is skipped, if there is another one. */
+/* Returns the step at which the policy must restart, or -1 if several steps are valid. A step that
+ * would page only the user who unacknowledged is skipped, if the policy has another step. */
 static int first_step(const struct esc_incident *i, const struct esc_action *unack, int64_t from,
                       int64_t to)
 {
@@ -57,8 +57,9 @@ static bool was_paged(const struct esc_incident *i, int step, struct esc_target 
     VEC_EACH (&i->pages, const struct esc_page, p) {
         if (p->t < from || p->t > to)
             continue;
+        /* An edge on standby restarted the escalation, and the global tier continues it. */
         if (p->user < 0 && p->t <= esc_last_connected(i, to))
-            return true; /* An edge on standby has started again, and the global tier continues. */
+            return true;
         if (esc_is_step(p) && p->phase == ESC_OWNER && p->step == step &&
             (esc_target_users(i->plan, target, from, to) & BIT(p->user)) != 0)
             return true;
@@ -84,7 +85,8 @@ static void mark_restart(const struct esc_incident *i, const struct esc_action *
                                : MARK_ESC_RESTART_NO_SITE);
 }
 
-/* unack is NULL if the acknowledgement times out. */
+/* Checks that the policy restarts after the acknowledgement ends. `unack` is the request that ended
+ * it, or NULL if it timed out. */
 static void check_restart(const struct esc_incident *i, const struct esc_action *ack,
                           const struct esc_action *unack)
 {
@@ -130,7 +132,8 @@ static void check_ack(const struct esc_incident *i, const struct esc_action *ack
 
 void esc_check_acks(const struct esc_incident *i)
 {
-    /* A repeated acknowledgement adds nothing, so only the first one has a known timeout. */
+    /* Check only the first acknowledgement, because a repeated one has no effect and does not start
+     * a new timeout. */
     VEC_EACH (&i->actions, const struct esc_action, a) {
         if (a->verb == ESC_ACK && esc_accepted(a) &&
             !esc_may_be_acked(i, a->asked_at, a->answered_at, a))

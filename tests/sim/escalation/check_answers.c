@@ -1,4 +1,5 @@
-/* I15: answers are true. A page that the API has accepted or announced is sent. */
+/* Checks I15: API responses are accurate. A page that the API has accepted or announced must be
+ * sent. */
 #include "tests/sim/escalation/checks.h"
 
 static void mark_request(const struct esc_incident *i, const struct esc_action *a,
@@ -46,7 +47,8 @@ static void check_escalate(const struct esc_incident *i, const struct esc_action
                           i->s->nodes[a->node].id, i->name, esc_seconds(a->asked_at));
 }
 
-/* Any page or delivery report can change the time, because a failed step has a shorter delay. */
+/* Returns whether a page was sent or a failure was reported in [from, to]. Either can change the
+ * time of the next step, because a failed step has a shorter delay. */
 static bool has_delivery(const struct esc_incident *i, int64_t from, int64_t to)
 {
     VEC_EACH (&i->pages, const struct esc_page, p) {
@@ -57,7 +59,8 @@ static bool has_delivery(const struct esc_incident *i, int64_t from, int64_t to)
     return false;
 }
 
-/* An announced time binds as long as nothing changes, and if the node's view was current. */
+/* Checks that the next step comes at the time that the API announced. This is required only if the
+ * node's state was current and nothing has changed since. */
 static void check_next_step(const struct esc_incident *i, const struct esc_action *a)
 {
     int64_t deadline = max_i64(a->next_step_at, a->answered_at) + ESC_SLACK_MS;

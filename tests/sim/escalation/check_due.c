@@ -1,12 +1,13 @@
-/* I13: an open, unacknowledged incident always has a page due within a bounded time.
+/* Checks I13: an open, unacknowledged incident always has a page due within a bounded time.
  *
- * The checker looks at the incident every few seconds, works out when its next page was due at the
- * latest, and fails if that time has passed although the responsible tier was able to page. */
+ * The checker samples the incident every few seconds and computes the deadline for its next page.
+ * It fails if the deadline has passed although the responsible tier was able to page. */
 #include "tests/sim/escalation/checks.h"
 
 #define LOOK_EVERY_MS (4 * MS_PER_S)
 
-/* A reload applies immediately, so the step lasts for the longest delay that it has had. */
+/* Returns when the page's step ends at the latest. A reload applies immediately, so this uses the
+ * longer of the old and the new delay. */
 static int64_t step_ends_at(const struct esc_incident *i, const struct esc_page *p, int64_t t)
 {
     const struct esc_policy *current = &esc_version_at(i->plan, t)->policies[p->phase];
@@ -14,8 +15,8 @@ static int64_t step_ends_at(const struct esc_incident *i, const struct esc_page 
     return p->t + max_i64(esc_step_of(i, p)->delay_ms, current->steps[p->step].delay_ms);
 }
 
-/* Returns when the next page is due for the nodes of one tier. They know nothing of what the other
- * tier did after the site was last connected. */
+/* Returns when the next page is due for the nodes of one tier. These nodes do not know what the
+ * other tier did after the site was last connected. */
 static int64_t due_at(const struct esc_incident *i, unsigned nodes, int64_t t)
 {
     bool of_edges = (nodes & i->edges) != 0;
@@ -49,8 +50,8 @@ static int64_t last_round_from(const struct esc_incident *i, const struct esc_pa
     return final->t;
 }
 
-/* Returns when root is due although the policy stops, or ESC_NEVER. The policy may stop only if its
- * last round reached a person and was never acknowledged. */
+/* Returns when root's policy is due despite `on_exhausted: stop`, or ESC_NEVER. The policy may stop
+ * only if its last round reached a person and was never acknowledged. */
 static int64_t root_due_at(const struct esc_incident *i, const struct esc_page *final, int64_t t)
 {
     int64_t from = last_round_from(i, final), due = 0;
@@ -69,7 +70,8 @@ static int64_t root_due_at(const struct esc_incident *i, const struct esc_page *
     return due;
 }
 
-/* The node with paging duty cannot continue from steps that an isolated node has taken. */
+/* Returns the page of the policy's final step like esc_final_step(), but ignores the steps of an
+ * isolated node, because the node with paging duty cannot know of them. */
 static const struct esc_page *known_final_step(const struct esc_incident *i, int64_t t)
 {
     const struct esc_page *last = esc_last_step(i, t);
@@ -99,7 +101,8 @@ static int64_t global_overdue(const struct esc_incident *i, int64_t t)
     return due + ESC_SLACK_MS <= t ? due : ESC_NEVER;
 }
 
-/* The same for the edges. One that has just started may need Prometheus to repeat the alert. */
+/* Returns the time since which a standby page from the edges is overdue, or ESC_NEVER. An edge that
+ * has just started may have to wait until Prometheus resends the alert. */
 static int64_t standby_overdue(const struct esc_incident *i, int64_t t)
 {
     unsigned edges = esc_running(i, i->edges, t);

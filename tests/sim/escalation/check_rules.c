@@ -1,9 +1,9 @@
-/* A user's notification rules run to their end (rules), also those of an added responder, unless
- * an acknowledgement cancels them or the user goes off call (stale). After a failed delivery, the
- * next method or step does not wait (reach). */
+/* Checks notification rules. The rules of a user or an added responder run to completion ("rules"),
+ * unless an acknowledgement cancels them or the user goes off call ("stale"). After a failed
+ * delivery, the next contact method or step follows without the usual delay ("reach"). */
 #include "tests/sim/escalation/checks.h"
 
-/* Returns the page with which the rules of p's user started, or NULL. */
+/* Returns the page that started the sequence of notification rules to which p belongs, or NULL. */
 static const struct esc_page *start_of(const struct esc_incident *i, const struct esc_page *p)
 {
     for (size_t n = (size_t)(p - i->pages.v) + 1; n > 0; n--) {
@@ -16,7 +16,8 @@ static const struct esc_page *start_of(const struct esc_incident *i, const struc
     return NULL;
 }
 
-/* Returns when the page was due at the earliest, given the changes that can have delayed it. */
+/* Returns the earliest time at which the page may have been due, given the node and link changes
+ * that may have delayed it. */
 static int64_t earliest_due(const struct esc_incident *i, const struct esc_page *p)
 {
     int64_t t = p->t - ESC_SLACK_MS;
@@ -49,7 +50,8 @@ static bool responder_is_owed(const struct esc_incident *i, const struct esc_pag
     return true;
 }
 
-/* Do the rules that began with `start` certainly continue until that time? */
+/* Returns whether the notification rules that began with `start` must still be running at time
+ * `until`. */
 static bool is_owed(const struct esc_incident *i, const struct esc_page *start, int64_t until)
 {
     bool on_call = false;
@@ -68,7 +70,8 @@ static bool is_owed(const struct esc_incident *i, const struct esc_page *start, 
 static bool has_page(const struct esc_incident *i, const struct esc_page *after, int rule,
                      int64_t until)
 {
-    /* A page that is still on its way when a step names the user again is not sent twice. */
+    /* If a step names the user again while a page is still being sent, that page is not sent
+     * twice. */
     int64_t from = rule == after->rule ? after->t : after->t - ESC_SLACK_MS;
 
     VEC_EACH (&i->pages, const struct esc_page, p) {
@@ -85,7 +88,8 @@ static bool is_same_page(const struct esc_page *p, const struct esc_page *q)
            (p->responder || esc_same_step(p, q));
 }
 
-/* A repeated page has the key of the first one, so a delivery report cannot tell them apart. */
+/* Returns whether p repeats an earlier page. Both have the same key, so a delivery report cannot
+ * distinguish them. */
 static bool repeats_a_page(const struct esc_incident *i, const struct esc_page *p)
 {
     for (const struct esc_page *q = i->pages.v; q < p; q++) {
@@ -95,7 +99,8 @@ static bool repeats_a_page(const struct esc_incident *i, const struct esc_page *
     return false;
 }
 
-/* The rules count from the last time that the step was sent, if two nodes have sent it. */
+/* Returns the last copy of the page. If two nodes sent the same step, the notification rules count
+ * from the later one. */
 static const struct esc_page *last_copy(const struct esc_incident *i, const struct esc_page *p)
 {
     const struct esc_page *last = p;
@@ -135,7 +140,8 @@ static void check_later_rules(const struct esc_incident *i, const struct esc_pag
 
 /* ---- Failed deliveries ---- */
 
-/* Have all pages to the users since `from` failed, as far as every node knows by t? */
+/* Returns whether all pages sent to the users since `from` have failed, and every node knows that
+ * by time t. */
 static bool all_failed(const struct esc_incident *i, unsigned users, int64_t from, int64_t t)
 {
     VEC_EACH (&i->pages, const struct esc_page, p) {
@@ -166,7 +172,8 @@ static void check_next_method(const struct esc_incident *i, const struct esc_pag
             esc_seconds(p->reported_at), esc_method_names[u->rules[rule].method]);
 }
 
-/* Has every user of the step had a last try with the last method by t? */
+/* Returns whether the last contact method of every user in the step has had its final attempt by
+ * time t. */
 static bool tried_everything(const struct esc_incident *i, const struct esc_page *step, int64_t t)
 {
     unsigned waiting = 0;

@@ -1,5 +1,6 @@
-/* The limits on paging for an unreachable site (silent). The pages say that they may be duplicates,
- * they end after one round of root's policy, and `on_site_silent: hold` stops the policy. */
+/* Checks the limits on paging for an unreachable site ("silent"). The pages are flagged as possible
+ * duplicates, they end after one round of root's policy, and `on_site_silent: hold` pauses the
+ * policy. */
 #include "tests/sim/escalation/checks.h"
 
 static bool says_silent(const struct esc_page *p)
@@ -7,7 +8,7 @@ static bool says_silent(const struct esc_page *p)
     return strcmp(p->duplicate, "site_silent") == 0;
 }
 
-/* Has every term of paging duty for the site ended? */
+/* Returns whether every term of paging duty for the site has expired by time t. */
 static bool has_no_duty(const struct esc_incident *i, int64_t t)
 {
     return esc_last_connected(i, t) + ESC_DUTY_MS < t;
@@ -19,7 +20,8 @@ static void fail(const struct esc_incident *i, const struct esc_page *p, const c
                       esc_user_names[p->user], i->name, why);
 }
 
-/* Counts the rounds of root's policy that the node has begun since it last had a reason to. */
+/* Counts the rounds of root's policy that the node of `last` has started in a row since paging duty
+ * expired. Returns 0 if a user may have requested an escalation. */
 static int root_rounds(const struct esc_incident *i, const struct esc_page *last)
 {
     int64_t from = esc_last_connected(i, last->t) + ESC_DUTY_MS;

@@ -1,12 +1,14 @@
-/* The worlds of --escalation: small installations with a random configuration. See README.md.
+/* Implements --escalation, which simulates small installations with a random configuration. See
+ * README.md.
  *
- * The world draws a plan, runs it, and keeps a record of what people and providers could observe.
- * The checkers read only the plan and the record. All times are the world's true milliseconds. */
+ * Each run generates a random plan, executes it, and keeps a record of what users and providers
+ * could observe. The checkers read only the plan and the record. All times are in milliseconds of
+ * simulation time. */
 #pragma once
 
 #include "tests/sim/sim.h"
 
-#define ESC_NEVER (INT64_MAX / 4) /* Durations can be added to it without an overflow. */
+#define ESC_NEVER (INT64_MAX / 4) /* Small enough that adding a duration cannot overflow. */
 #define ESC_WARM_UP_MS MS_PER_MIN
 #define ESC_FAULTS_END_MS (30 * MS_PER_MIN)
 #define ESC_END_MS (40 * MS_PER_MIN)
@@ -44,8 +46,8 @@ struct esc_schedule {
 
 enum esc_target_kind { ESC_TO_USER, ESC_TO_SCHEDULE, ESC_TO_TEAM };
 
-/* A step names users and schedules. A request for a responder can also name the team "storage",
- * whose policy pages the schedule ESC_BACK. */
+/* The target of a page. A step names users and schedules. A request for a responder can also name
+ * the team "storage", whose policy pages the schedule ESC_BACK. */
 struct esc_target {
     enum esc_target_kind kind;
     int index;
@@ -72,13 +74,14 @@ struct esc_plan {
     struct esc_user users[ESC_USERS];
     struct esc_version versions[2];
     int64_t changed_at;   /* When the second version replaces the first, or ESC_NEVER. */
-    bool stop;            /* on_exhausted: stop */
-    bool hold;            /* on_site_silent: hold */
-    bool standby_timeout; /* The edges have the same ack_timeout in their own file. */
-    bool reports;         /* Twilio has an answer_url. */
-    int64_t ack_timeout_ms, standby_delay_ms; /* 0 disables each of them. */
+    bool stop;            /* The policy has `on_exhausted: stop`. */
+    bool hold;            /* A rule sets `on_site_silent: hold`. */
+    bool standby_timeout; /* The edges' standby configuration sets the same ack_timeout. */
+    bool reports; /* The Twilio integration has an answer_url, so it receives delivery reports. */
+    /* 0 disables the acknowledgement timeout or standby. */
+    int64_t ack_timeout_ms, standby_delay_ms;
     int64_t silent_after_ms;
-    unsigned acks_per_10000; /* The share of delivered pages that their reader acknowledges. */
+    unsigned acks_per_10000; /* The share of delivered pages that the recipient acknowledges. */
 };
 
 extern const char *const esc_user_names[ESC_USERS];
@@ -100,7 +103,7 @@ void esc_add_standby_yml(struct buf *b, const struct sim *s);
 
 enum esc_outcome {
     ESC_DELIVERED,
-    ESC_REJECTED, /* The provider answers with 400. */
+    ESC_REJECTED, /* The provider responds with status 400. */
     ESC_UNDELIVERED,
     ESC_BUSY,
     ESC_BUSY_AGAIN,
@@ -111,17 +114,18 @@ enum esc_outcome {
 struct esc_page {
     int64_t t;
     int node;
-    int alert; /* Each alert is one incident. */
-    int user;  /* -1 in a page from an edge. */
+    int alert; /* Index of the alert, which also identifies the incident. */
+    int user;  /* The paged user, or -1 if an edge sent the page. */
     int rule;  /* The index of the user's notification rule. */
     int phase, round, step;
-    int restarts; /* How often the policy had started again, because rounds then count from 0. */
+    /* Number of policy restarts before this page. Rounds count from 0 after each restart. */
+    int restarts;
     bool responder;
-    bool shift_change; /* To a user who has come on call during the escalation. */
+    bool shift_change; /* The page goes to a user who came on call during the escalation. */
     bool redial;       /* The second call after a busy line. */
     const char *incident, *reason, *duplicate;
     enum esc_outcome outcome;
-    int64_t reported_at; /* When a node accepted the report of a failure, or ESC_NEVER. */
+    int64_t reported_at; /* When a node accepted the report of a failed delivery, or ESC_NEVER. */
     int reported_to;
 };
 
@@ -132,14 +136,14 @@ struct esc_action {
     int alert, node, user;
     struct esc_target target; /* The requested responder. */
     int64_t asked_at, answered_at;
-    int status;           /* 0 if no answer arrived. */
-    int64_t next_step_at; /* From the answer to ESC_SHOW, or ESC_NEVER. */
+    int status;           /* HTTP status, or 0 if no response arrived. */
+    int64_t next_step_at; /* The time of the next step in the response to ESC_SHOW, or ESC_NEVER. */
 };
 
-/* The nodes that run and the links that work, from one change to the next. */
+/* The running nodes and working links in the period between two changes. */
 struct esc_topology {
     int64_t from;
-    unsigned changed; /* The nodes that the change concerns, one bit for each. */
+    unsigned changed; /* Bit mask of the nodes affected by the change. */
     unsigned up;
     unsigned links[SIM_NODES_MAX]; /* For each running node, the running nodes that it reaches. */
 };
@@ -152,12 +156,12 @@ struct escalation {
     unsigned outages[SIM_NODES_MAX]; /* The number of faults that keep each node down. */
 };
 
-/* ---- The world (world.c, providers.c, users.c) ---- */
+/* ---- The simulation (world.c, providers.c, users.c) ---- */
 
 struct sim *escalation_run(const struct sim_options *o);
 struct escalation *escalation_new(uint64_t seed);
 void escalation_free(struct escalation *x);
-/* Returns a random running node out of the given ones, or -1. */
+/* Returns a random running node from the bit mask, or -1 if none is running. */
 int esc_pick_node(struct sim *s, unsigned nodes);
 unsigned esc_globals(const struct sim *s);
 unsigned esc_edges(const struct sim *s, int site);
@@ -166,5 +170,5 @@ void esc_provider_receive(struct sim *s, struct sim_node *from, const struct eng
 
 void esc_users_start(struct sim *s);
 void esc_user_reads(struct sim *s, size_t page);
-/* Records an action, and completes the record when the answer to the call arrives. */
+/* Records an action, and completes the record when the response to the call arrives. */
 void esc_action_track(struct sim *s, struct sim_call *c, struct esc_action action);

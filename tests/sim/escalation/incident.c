@@ -1,9 +1,11 @@
-/* What the record says about one incident: its acknowledgements and the position of its policy. */
+/* Answers queries about the acknowledgements and the escalation state of one incident, and runs the
+ * checkers on each incident. */
 #include "tests/sim/escalation/checks.h"
 
 /* ---- Acknowledgements ---- */
 
-/* An edge learns a policy's ack_timeout from the global tier, together with the incident. */
+/* Returns whether the node knows the acknowledgement's timeout. An edge receives a policy's
+ * ack_timeout from the global tier, together with the incident. */
 static bool knows_timeout(const struct esc_incident *i, const struct esc_action *ack, int node)
 {
     if (i->plan->standby_timeout || (i->globals & (BIT(node) | BIT(ack->node))) != 0)
@@ -49,8 +51,8 @@ bool esc_may_be_acked(const struct esc_incident *i, int64_t from, int64_t to,
             continue;
         if (esc_ack_ended_at(i, a, i->globals) + ESC_SLACK_MS >= from)
             return true;
-        /* An acknowledgement from a partition takes effect at the reconnect, even if it has ended.
-         */
+        /* An acknowledgement made during a partition takes effect at the reconnect, even if it has
+         * already ended. */
         if (esc_last_connected(i, to) >= from &&
             esc_known_at(i, a->node, a->answered_at, i->globals) >= from)
             return true;
@@ -113,7 +115,7 @@ const struct esc_page *esc_last_step(const struct esc_incident *i, int64_t t)
     return last;
 }
 
-/* Returns the time of the last acknowledgement whose end must start the policy again. An escalate
+/* Returns the time of the last acknowledgement whose end must restart the policy. An escalate
  * request also ends an acknowledgement, but it continues with the next step instead. */
 static int64_t restarted_after(const struct esc_incident *i, int64_t t)
 {
@@ -194,7 +196,8 @@ static void find_times(struct esc_incident *i, size_t alert)
     }
 }
 
-/* Several pages can have the reason ack_ended for one restart, such as those of a takeover. */
+/* Numbers the policy restarts. One restart can cause several pages with the reason ack_ended, for
+ * example after a takeover. */
 static void count_restarts(struct esc_incident *i)
 {
     int64_t restarted_at = 0;

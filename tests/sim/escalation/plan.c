@@ -1,7 +1,9 @@
-/* Draws a configuration, and writes it as YAML for the real loaders. */
+/* Generates a random configuration, and writes it as YAML for the production loaders. */
 #include "tests/sim/escalation/escalation.h"
 
-#define OWNER_USERS 6 /* The remaining users belong to root. */
+#define OWNER_USERS \
+    6 /* Number of users in the owning team. The remaining users belong to root. \
+       */
 
 const char *const esc_user_names[ESC_USERS] = {"ann", "bob", "cleo", "dan",
                                                "eve", "fay", "rita", "sam"};
@@ -9,7 +11,7 @@ const char *const esc_method_names[ESC_METHODS] = {"push", "sms", "call"};
 const char *const esc_schedule_names[ESC_SCHEDULES] = {"front", "back", "sre"};
 const char esc_twilio_token[] = "simulated-token";
 
-/* ---- Drawing ---- */
+/* ---- Generating a plan ---- */
 
 static int draw(struct rand *r, int low, int high)
 {
@@ -111,7 +113,7 @@ void esc_plan_draw(struct esc_plan *ret, uint64_t seed)
     ret->standby_timeout = rand_chance(&r, 3000);
 }
 
-/* ---- Reading ---- */
+/* ---- Querying a plan ---- */
 
 const struct esc_version *esc_version_at(const struct esc_plan *plan, int64_t t)
 {
@@ -151,9 +153,9 @@ int esc_rule_of(const struct esc_user *user, enum esc_method method)
     return -1;
 }
 
-/* ---- Writing ---- */
+/* ---- Writing the YAML ---- */
 
-/* Every provider gets the same text, which providers.c splits at the commas. */
+/* The message template for all providers. providers.c splits the message at the commas. */
 #define PAGE_TEXT \
     "'BEGIN,{{ .Status }},{{ .CommonLabels.instance }},{{ index .User \"name\" }}," \
     "{{ .Incident.ID }},{{ .Incident.Phase }},{{ .Incident.Round }},{{ .Incident.Step }}," \
@@ -195,7 +197,8 @@ static void add_users(struct buf *b, const struct esc_plan *plan)
     }
 }
 
-/* Each shift is a layer that covers the previous ones from its start. A run starts at midnight. */
+/* Writes each shift as a layer that overrides the previous layers from its start time. A run starts
+ * at midnight. */
 static void add_schedule(struct buf *b, const char *name, const struct esc_schedule *schedule)
 {
     buf_add_fmt(b, "- name: %s\n  time_zone: UTC\n  layers:\n", name);

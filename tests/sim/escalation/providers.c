@@ -1,4 +1,5 @@
-/* The providers: a push service, a modem at each site, and Twilio with its delivery reports. */
+/* Simulates the providers that deliver pages: a push service, a modem at each site, and Twilio with
+ * its delivery reports. */
 #include "tests/sim/escalation/escalation.h"
 
 #include "common/base/ascii.h"
@@ -14,9 +15,9 @@ static const char *const outcome_names[] = {
     [ESC_BUSY] = "busy",           [ESC_BUSY_AGAIN] = "busy",   [ESC_NO_ANSWER] = "no-answer",
     [ESC_VOICEMAIL] = "voicemail"};
 
-/* ---- Reading a request ---- */
+/* ---- Parsing a request ---- */
 
-/* Returns the text between two markers, or the empty text. */
+/* Returns the substring between two markers, or an empty string if either is missing. */
 static struct str between(struct str text, struct str open, struct str close)
 {
     const char *from = text.n > 0 ? memmem(text.p, text.n, open.p, open.n) : NULL, *to;
@@ -43,7 +44,8 @@ static int number_of(struct str text)
     return (int)v;
 }
 
-/* Returns false for notices, and for the pages of incidents about tocsin itself. */
+/* Parses a page into p. Returns false for notices and for pages of incidents about tocsin
+ * itself. */
 static bool read_page(struct sim *s, struct str text, int method, struct esc_page *p)
 {
     struct str rest = between(text, STR("BEGIN,"), STR("END")), v[FIELDS];
@@ -61,7 +63,7 @@ static bool read_page(struct sim *s, struct str text, int method, struct esc_pag
     p->rule = p->user >= 0 ? esc_rule_of(&s->escalation->plan.users[p->user], method) : 0;
     assert(p->rule >= 0 && (p->user < 0) == s->nodes[p->node].edge);
     p->phase = number_of(v[PHASE]);
-    p->round = number_of(v[ROUND]) - 1; /* Templates count from 1. */
+    p->round = number_of(v[ROUND]) - 1; /* Templates count rounds and steps from 1. */
     p->step = number_of(v[STEP]) - 1;
     p->incident = history_text(&s->h, v[INCIDENT]);
     p->reason = history_text(&s->h, v[REASON]);
@@ -74,8 +76,9 @@ static bool read_page(struct sim *s, struct str text, int method, struct esc_pag
 
 /* ---- Twilio's callbacks ---- */
 
-/* Posts a form as https://www.twilio.com/docs/usage/security#validating-requests describes. The
- * fields must be sorted by name. */
+/* Posts a form with a Twilio signature, as described in
+ * https://www.twilio.com/docs/usage/security#validating-requests. The fields must be sorted by
+ * name. */
 static struct sim_call *post_signed(struct sim *s, int node, const char *url, const char *form)
 {
     struct http_params fields = http_query_parse(str_from(form), s->arena);
@@ -107,14 +110,14 @@ static void on_reported(struct sim *s, struct sim_call *c, enum send_outcome out
 
     if (outcome != SEND_ANSWERED || p->outcome == ESC_DELIVERED)
         return;
-    assert(c->status != 403); /* The signature is wrong. */
+    assert(c->status != 403); /* 403 would mean that the signature is wrong. */
     if (c->status / 100 != 2)
         return;
     p->reported_at = s->now;
     p->reported_to = c->to;
 }
 
-/* Twilio reports once, to any running global node. */
+/* Sends a delivery report to a random running global node. Twilio does not retry it. */
 static void on_report(struct sim *s, struct sim_event *e)
 {
     const struct esc_page *p = &s->escalation->pages.v[e->a];
@@ -185,7 +188,8 @@ static void plan_callbacks(struct sim *s, size_t page, const struct http_params 
         plan_callback(s, at, on_key_press, page, xml_unescape(key));
         at += rand_between(r, 5 * MS_PER_S, 10 * MS_PER_S);
     } else if (key.n == 0 && rand_chance(r, 1500)) {
-        at += rand_between(r, 0, 5 * MS_PER_MIN); /* A carrier can take long to give up. */
+        /* A carrier can take minutes to report the result. */
+        at += rand_between(r, 0, 5 * MS_PER_MIN);
     }
     if (report.n > 0)
         plan_callback(s, at, on_report, page, xstrndup(report.p, report.n));

@@ -1,4 +1,5 @@
-/* Which nodes can reach each other when, and the deadlines that follow from it. */
+/* Computes which nodes can reach each other at a given time, and the resulting deadlines for
+ * replication and paging. */
 #include "tests/sim/escalation/checks.h"
 
 static const struct esc_topology *topology_at(const struct esc_incident *i, int64_t t)
@@ -58,7 +59,8 @@ int64_t esc_received_at(const struct esc_incident *i, unsigned nodes)
     return first;
 }
 
-/* Two global nodes also replicate through an edge that reaches both. */
+/* Returns whether the two nodes can replicate to each other. Two global nodes can also replicate
+ * through an edge that reaches both. */
 static bool replicates(const struct esc_incident *i, const struct esc_topology *top, int a, int b)
 {
     if ((top->links[a] & BIT(b)) != 0)
@@ -102,7 +104,8 @@ bool esc_is_isolated_page(const struct esc_incident *i, const struct esc_page *p
     return esc_connected(i, t) != 0;
 }
 
-/* Did the site disappear while everything else stayed as it was? Then its last duty holder runs. */
+/* Returns whether the site became unreachable while nothing else changed, which means that its last
+ * duty holder is still running. */
 static bool keeps_last_holder(const struct esc_incident *i, const struct esc_topology *top)
 {
     return (top->changed & i->globals) == 0 && esc_connected(i, top->from - 1) != 0 &&
@@ -124,7 +127,8 @@ bool esc_must_page(const struct esc_incident *i, enum esc_duty duty, int64_t t)
     return steady_ms >= i->plan->silent_after_ms + ESC_DUTY_MS;
 }
 
-/* A node that reaches neither the site nor its peers has to page by itself. */
+/* Returns whether the global node has reached neither the site nor its peers for so long that it
+ * must page by itself. */
 static bool is_alone(const struct esc_incident *i, int node, int64_t t)
 {
     return esc_running(i, i->globals & BIT(node), t) != 0 && topology_at(i, t)->links[node] == 0 &&

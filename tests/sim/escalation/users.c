@@ -1,4 +1,4 @@
-/* The users. They acknowledge, unacknowledge, escalate, add responders and look at incidents. */
+/* Simulates users who acknowledge, unacknowledge, escalate, add responders and view incidents. */
 #include "tests/sim/escalation/escalation.h"
 
 #include "common/base/json/json.h"
@@ -74,7 +74,7 @@ static void act(struct sim *s, unsigned nodes, const char *incident, struct esc_
 
 /* ---- Reacting to a page ---- */
 
-/* The reader usually acknowledges at the node that sent the page. */
+/* Acknowledges a page, usually at the node that sent it. */
 static void on_ack(struct sim *s, struct sim_event *e)
 {
     const struct esc_page *p = &s->escalation->pages.v[e->a];
@@ -95,7 +95,7 @@ void esc_user_reads(struct sim *s, size_t page)
 
 /* ---- Working on an incident ---- */
 
-/* Returns the incident's id at the global tier, or NULL before its first page. */
+/* Returns the incident's ID at the global tier, or NULL before its first page. */
 static const char *incident_of(const struct sim *s, int alert)
 {
     VEC_EACH (&s->escalation->pages, const struct esc_page, p) {
@@ -147,7 +147,8 @@ static void work_on(struct sim *s, int alert, const char *incident)
     }
 }
 
-/* The API merges equal requests within 30 s, so the pauses are longer than that. */
+/* Performs a random action and schedules the next one. The pause is longer than 30 s, because the
+ * API merges identical requests within that time. */
 static void on_work(struct sim *s, struct sim_event *e)
 {
     const char *incident = incident_of(s, (int)e->a);

@@ -1,4 +1,4 @@
-/* One run: the topology, the alerts, the faults and the reloads. */
+/* Runs one seed of --escalation, with a random topology, alerts, faults and reloads. */
 #include "tests/sim/escalation/checks.h"
 
 #define ALERTS_PER_SITE 3
@@ -71,7 +71,7 @@ static void record_topology(struct sim *s, unsigned changed)
 
 /* ---- Faults ---- */
 
-/* A fault powers off `nodes`, or cuts their links to `others` if there are any. */
+/* A fault. It partitions `nodes` from `others`, or powers off `nodes` if `others` is 0. */
 struct fault {
     enum mark_kind kind;
     unsigned nodes, others;
@@ -207,7 +207,7 @@ static void on_resend(struct sim *s, struct sim_event *e)
     sim_file(s, s->now + ESC_RESEND_MS, on_resend)->a = e->a;
 }
 
-/* Each alert fires once, and is an incident of its own. */
+/* Schedules the alerts. Each alert fires once and is a separate incident. */
 static void plan_alerts(struct sim *s)
 {
     static const char *const names[ALERTS_PER_SITE] = {"DiskFull", "ApiErrors", "QueueStuck"};
@@ -224,7 +224,7 @@ static void plan_alerts(struct sim *s)
     }
 }
 
-/* ---- The run ---- */
+/* ---- Running a seed ---- */
 
 static struct sim_options draw_topology(struct sim_options o)
 {

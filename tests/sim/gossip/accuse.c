@@ -1,5 +1,6 @@
-/* The living that are taken for dead, under loss and when some nodes get no CPU. As the paper on
- * Lifeguard counts: a starved node may be called dead; claims about the others are false. */
+/* Measures how often live nodes are declared dead under packet loss or CPU starvation. As in the
+ * Lifeguard paper, declaring a starved node dead is acceptable, and declaring any other node dead
+ * is a false positive. */
 #include "tests/sim/gossip/experiments.h"
 
 #include <assert.h>

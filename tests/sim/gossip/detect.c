@@ -1,4 +1,5 @@
-/* Nodes are killed: when is one suspected, when dead to the first, when are all dead to all? */
+/* Measures failure detection. It kills nodes and records the time until the first suspicion, until
+ * the first node declares one of them dead, and until all survivors know of all failures. */
 #include "tests/sim/gossip/experiments.h"
 
 #include <assert.h>
@@ -7,8 +8,9 @@
 
 struct watch {
     bool killed[GOSSIP_SIM_NODES_MAX];
-    size_t dead, wanted;                      /* each victim to each survivor */
-    int64_t killed_ms, suspected_ms, dead_ms; /* 0: not yet */
+    /* Observed and expected death events, one for each pair of killed node and survivor. */
+    size_t dead, wanted;
+    int64_t killed_ms, suspected_ms, dead_ms; /* Each time is 0 until the event has occurred. */
     uint64_t false_deaths;
 };
 

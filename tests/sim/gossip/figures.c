@@ -10,7 +10,7 @@
 #define GOSSIP_MS 200
 #define GOSSIP_NODES 3
 
-/* ---- samples ---- */
+/* ---- Samples ---- */
 
 void samples_add(struct samples *s, int64_t v)
 {
@@ -40,7 +40,7 @@ void samples_clear(struct samples *s)
     VEC_CLEAR(s);
 }
 
-/* ---- memberlist ---- */
+/* ---- Expected failure detection times ---- */
 
 int64_t expect_suspicion_ms(size_t n, unsigned confirmations)
 {
@@ -57,7 +57,8 @@ static double draw(struct rand *r, double below)
     return (double)(rand_u64(r) >> 11) / 9007199254740992.0 * below;
 }
 
-/* Each node probes the others in turn, one a second, and shuffles them after each round. */
+/* Returns a random time until one node first probes the killed node. Each node probes its peers in
+ * turn, one per second, and shuffles them after each round. */
 static int64_t first_probe_ms(struct rand *r, double others)
 {
     double now = draw(r, others), turn = draw(r, others);
@@ -65,7 +66,8 @@ static int64_t first_probe_ms(struct rand *r, double others)
     return (int64_t)(1000 * (now < turn ? turn - now : others - now + draw(r, others)));
 }
 
-/* failed: when the probes of each that probes fail, in order. */
+/* Returns when the killed node is declared dead. `failed` holds the time of each peer's first
+ * failed probe, in ascending order. */
 static int64_t death_ms(const int64_t *failed, size_t accusers, size_t n)
 {
     int64_t at = failed[0] + expect_suspicion_ms(n, 0);
@@ -98,7 +100,7 @@ struct expect_death expect_death(size_t n)
     return e;
 }
 
-/* ---- gossip ---- */
+/* ---- Expected propagation ---- */
 
 int64_t expect_serf_ms(size_t n, double share, double loss)
 {
@@ -113,5 +115,6 @@ double expect_missed(size_t n, double loss)
     double told = ((double)n - 1) * 3 * ceil(log10((double)n + 1));
     double missed = (double)n * pow(1 - (1 - loss) / ((double)n - 1), told);
 
-    return n <= 4 && loss == 0 ? 0 : 1 - exp(-missed); /* three at once are all of four */
+    /* With at most four nodes, one round of gossip to three peers reaches them all. */
+    return n <= 4 && loss == 0 ? 0 : 1 - exp(-missed);
 }

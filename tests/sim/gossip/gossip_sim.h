@@ -1,9 +1,10 @@
-/* A cluster of up to 128 nodes in one process and virtual time: the gossip that ships, over a
- * network that delays, loses and cuts as the seed has it, on machines that may stand still.
+/* Simulates a cluster of up to 128 nodes in one process and in virtual time, using the production
+ * gossip code. The seed determines network delays and packet loss. Experiments can also partition
+ * the network and stall nodes.
  *
- * A node is either the gossip alone (common/core/gossip with its peers), so that each event can be
- * seen and parts of it switched off, or a whole edge, which is asked by its API. Nothing is kept on
- * disk: a node that is started again knows nothing. */
+ * A node is either the gossip layer alone (common/core/gossip with peer discovery), so that each
+ * event can be observed and features can be disabled, or a whole edge that is queried through its
+ * API. There is no disk, so a restarted node has no state. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -19,62 +20,74 @@ struct gossip_sim_options {
     uint64_t seed;
     size_t nodes;
     bool edges;
-    struct gossip_timing timing; /* zeros: the defaults */
-    bool no_awareness;           /* only without edges */
-    unsigned loss_per_10000;     /* of datagrams; connections send again, later */
-    /* What a gossip says, or an edge has done; neither may change the cluster. */
+    struct gossip_timing timing; /* Members that are 0 use their defaults. */
+    bool no_awareness;           /* Disables health awareness. Not allowed together with `edges`. */
+    /* Packet loss rate. Datagrams are dropped, and TCP data is retransmitted later. */
+    unsigned loss_per_10000;
+    /* on_event is called for each event of a gossip-only node, and on_step after a node has handled
+     * an input. Neither callback may change the cluster. */
     void (*on_event)(struct gossip_sim *m, size_t node, const struct gossip_event *e, void *arg);
     void (*on_step)(struct gossip_sim *m, size_t node, void *arg);
     void *arg;
 };
 
-/* All nodes start within the first second, and join the first three. */
+/* Creates a cluster. All nodes start within the first second and join the first three nodes. */
 struct gossip_sim *gossip_sim_new(const struct gossip_sim_options *o);
 void gossip_sim_free(struct gossip_sim *m);
 
 void gossip_sim_run(struct gossip_sim *m, int64_t ms);
-/* Looks every `every_ms`; false when it has not come true within max_ms. */
+/* Runs until the callback returns true, calling it every `every_ms`. Returns false if that does not
+ * happen within max_ms. */
 bool gossip_sim_run_until(struct gossip_sim *m, bool (*come)(struct gossip_sim *m, void *arg),
                           void *arg, int64_t every_ms, int64_t max_ms);
-/* Until each sees each (asserted within a quarter of an hour), and ten seconds more. */
+/* Runs until every node sees all other nodes, and then for ten more seconds. Asserts that the
+ * cluster converges within 15 minutes. */
 void gossip_sim_warm_up(struct gossip_sim *m);
-int64_t gossip_sim_now_ms(const struct gossip_sim *m); /* mono */
-struct rand *
-gossip_sim_rand(struct gossip_sim *m); /* for who plans what happens; not the network's */
+int64_t gossip_sim_now_ms(const struct gossip_sim *m); /* Returns the monotonic time. */
+/* Returns the random generator for experiments, which is separate from the network's generator. */
+struct rand *gossip_sim_rand(struct gossip_sim *m);
 
-/* ---- faults ---- */
+/* ---- Faults ---- */
 
-void gossip_sim_kill(struct gossip_sim *m,
-                     size_t node); /* the process; its machine refuses connections */
+/* Kills the node's process. Its host stays up and refuses connections. */
+void gossip_sim_kill(struct gossip_sim *m, size_t node);
 void gossip_sim_start(struct gossip_sim *m, size_t node);
 bool gossip_sim_is_up(const struct gossip_sim *m, size_t node);
-void gossip_sim_set_side(struct gossip_sim *m, size_t node,
-                         unsigned side); /* sides do not reach each other */
+/* Assigns the node to one side of a network partition. Nodes on different sides cannot reach each
+ * other. */
+void gossip_sim_set_side(struct gossip_sim *m, size_t node, unsigned side);
 void gossip_sim_set_clock(struct gossip_sim *m, size_t node, int64_t ahead_ms);
 void gossip_sim_set_loss(struct gossip_sim *m, unsigned per_10000);
 
 enum gossip_sim_starved {
     GOSSIP_SIM_RUNS,
-    GOSSIP_SIM_HALTED, /* the process gets no CPU: messages wait in its sockets, timers are late */
-    GOSSIP_SIM_HELD    /* its timers run, its messages wait, both ways */
+    /* The process gets no CPU, so messages wait in its sockets and its timers fire late. */
+    GOSSIP_SIM_HALTED,
+    /* The process's timers run, but its incoming and outgoing messages are held back. */
+    GOSSIP_SIM_HELD
 };
 void gossip_sim_starve(struct gossip_sim *m, size_t node, enum gossip_sim_starved how);
 
-/* ---- questions ---- */
+/* ---- Queries ---- */
 
-const char *gossip_sim_name(size_t node); /* lent until the next call */
+/* Returns the node's name, which is valid until the next call. */
+const char *gossip_sim_name(size_t node);
 size_t gossip_sim_node_named(struct str name);
-struct gossip *gossip_sim_gossip(const struct gossip_sim *m,
-                                 size_t node);                /* NULL: down, or an edge */
-size_t gossip_sim_present(struct gossip_sim *m, size_t node); /* as that node has it */
-/* A request to an edge, which must answer at once. The status; the body is put into ret
- * (may be NULL). */
+/* Returns the node's gossip instance, or NULL if the node is down or is a whole edge. */
+struct gossip *gossip_sim_gossip(const struct gossip_sim *m, size_t node);
+/* Returns the number of cluster members that the node sees. */
+size_t gossip_sim_present(struct gossip_sim *m, size_t node);
+/* Sends a request to an edge, which must respond immediately. Returns the HTTP status, and appends
+ * the response body to ret unless ret is NULL. */
 int gossip_sim_ask(struct gossip_sim *m, size_t node, const char *method, const char *path,
                    const char *body, struct buf *ret);
-int64_t gossip_sim_wall_ms(const struct gossip_sim *m, size_t node); /* by that node's clock */
+/* Returns the time on the node's wall clock. */
+int64_t gossip_sim_wall_ms(const struct gossip_sim *m, size_t node);
 
-struct gossip_sim_traffic { /* sent by all nodes; without the headers of IP, UDP and TCP */
+/* Total traffic sent by all nodes, excluding IP, UDP and TCP headers. */
+struct gossip_sim_traffic {
     uint64_t packets, packet_bytes, conns, conn_bytes;
-    uint64_t overrun; /* datagrams that a standing process's socket had no room for */
+    /* Datagrams dropped because the socket buffer of a stalled process was full. */
+    uint64_t overrun;
 };
 struct gossip_sim_traffic gossip_sim_traffic(const struct gossip_sim *m);

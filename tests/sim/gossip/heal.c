@@ -1,7 +1,10 @@
-/* The cluster falls into halves for minutes, in which people make, edit and end silences on both
- * sides; some nodes start again, empty; then it heals. Judged by the rule of the merge alone: the
- * version with the latest updatedAt holds, everywhere, and what it has ended is never active again.
- * Times are those of the clock of the node that was written to. */
+/* Partitions the cluster into two halves for several minutes and then reconnects it. During the
+ * partition, users create, edit and expire silences on both sides, and some nodes restart with no
+ * state.
+ *
+ * The result is checked only against the merge rule: the version with the latest updatedAt wins at
+ * every node, and a silence that this version expired never becomes active again. Timestamps come
+ * from the clock of the node that accepted the write. */
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
@@ -13,8 +16,8 @@
 
 #define MADE_BEFORE 24
 #define RESTARTED 4
-#define SPARED_MS \
-    (20 * MS_PER_S) /* no writes so long before and after a restart: it forgets them */
+/* A restarted node receives no writes for this long after it is back up. */
+#define SPARED_MS (20 * MS_PER_S)
 #define DOWN_MS (30 * MS_PER_S)
 #define TOLD_MAX 5
 #define EQUAL_WITHIN_MS (5 * MS_PER_MIN)
@@ -22,7 +25,7 @@
 struct version {
     struct said said;
     size_t node;
-    bool ended; /* by a person */
+    bool ended; /* A user expired the silence with this version. */
     bool while_split;
 };
 
@@ -41,9 +44,9 @@ struct world {
         int64_t at_ms;
     } restarts[RESTARTED];
     size_t restarts_n;
-    uint64_t words; /* comments tell versions apart */
+    uint64_t words; /* Counter that gives each version a unique comment. */
     uint64_t seed;
-    unsigned told; /* of what is wrong */
+    unsigned told; /* Number of failures found, used to limit the output. */
 };
 
 static unsigned side_of(size_t node)
@@ -51,10 +54,11 @@ static unsigned side_of(size_t node)
     return node % 2;
 }
 
-/* ---- writing ---- */
+/* ---- Writing silences ---- */
 
-/* Whoever will start again empty is not written to while split before: it may be the only one that
- * knows, for what it tells may all go to those beyond the cut. */
+/* Returns whether the node must not receive writes because it will restart with no state or has
+ * just done so. It might hold the only copy of a write, because all of its gossip may go to nodes
+ * on the other side of the partition. */
 static bool spared(const struct world *w, size_t node)
 {
     int64_t now = gossip_sim_now_ms(w->m);
@@ -84,7 +88,7 @@ static void note(struct world *w, size_t node, const char *id, bool ended, bool 
     *VEC_PUSH(&w->written) = v;
 }
 
-/* old: NULL for a new one. */
+/* Edits the silence `old` at the node, or creates a new silence if `old` is NULL. */
 static void put(struct world *w, size_t node, const struct said *old, bool while_split)
 {
     int64_t for_ms = rand_between(gossip_sim_rand(w->m), MS_PER_MIN, 20 * MS_PER_MIN);
@@ -97,7 +101,8 @@ static void put(struct world *w, size_t node, const struct said *old, bool while
     status = silences_put(w->m, node, id, comment, old != NULL ? old->starts_wall_ms : WALL_ABSENT,
                           for_ms);
     assert(status == 200);
-    if (old != NULL && strcmp(id, old->id) != 0) /* it has ended the old one and made another */
+    /* The edit expired the old silence and created a new one. */
+    if (old != NULL && strcmp(id, old->id) != 0)
         note(w, node, old->id, true, while_split);
     note(w, node, id, false, while_split);
     w->ret->writes++;
@@ -125,7 +130,7 @@ static void change(struct world *w, bool while_split)
     }
 }
 
-/* ---- what nodes hold, and that it only moves forward ---- */
+/* ---- Reading silences and checking that versions only advance ---- */
 
 static bool same(const struct said *a, const struct said *b)
 {
@@ -182,9 +187,10 @@ static bool all_equal(struct gossip_sim *m, void *arg)
     return true;
 }
 
-/* ---- the judge ---- */
+/* ---- Checking the final state ---- */
 
-/* Two of one silence within a millisecond are both taken for the latest: the API tells no more. */
+/* Returns whether this is the latest version written. Two versions from the same millisecond both
+ * count as the latest, because the API has no finer resolution. */
 static bool is_latest(const struct world *w, const struct said *said)
 {
     int64_t latest = 0;
@@ -254,7 +260,7 @@ static void judge(struct world *w)
         w->ret->conflicts += changed_on(w, s->id, 0) && changed_on(w, s->id, 1);
 }
 
-/* ---- the course of events ---- */
+/* ---- Running the experiment ---- */
 
 static void plan_restarts(struct world *w)
 {
@@ -263,7 +269,7 @@ static void plan_restarts(struct world *w)
     if (!w->s->restarts)
         return;
     assert(room > 0 && w->r->nodes >= 2 * RESTARTED);
-    for (size_t i = 0; i < RESTARTED; i++) { /* two of each side */
+    for (size_t i = 0; i < RESTARTED; i++) { /* Restart two nodes on each side. */
         w->restarts[i].node = w->r->nodes - 1 - i;
         w->restarts[i].at_ms = now + rand_between(gossip_sim_rand(w->m), 0, room);
     }
@@ -278,7 +284,7 @@ static void restart(struct world *w)
 
         if (since >= 0 && since < DOWN_MS && gossip_sim_is_up(w->m, node)) {
             gossip_sim_kill(w->m, node);
-            w->views[node].n = 0; /* it has forgotten them all */
+            w->views[node].n = 0; /* The node has lost all silences. */
         } else if (since >= DOWN_MS && !gossip_sim_is_up(w->m, node)) {
             gossip_sim_start(w->m, node);
         }
@@ -313,7 +319,8 @@ static void meet_again(struct world *w)
         samples_add(&w->ret->equal_ms, gossip_sim_now_ms(w->m) - began);
     else
         w->ret->unequal++;
-    /* What was ended by a clock that is ahead is over by one that is behind, too. */
+    /* Wait until a silence that was expired by a node with a fast clock has also expired at the
+     * nodes with slow clocks. */
     for (int64_t rest = MS_PER_MIN + 2 * w->s->clocks_ms; rest > 0; rest -= 30 * MS_PER_S) {
         gossip_sim_run(w->m, 30 * MS_PER_S);
         look_at_all(w);

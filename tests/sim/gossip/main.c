@@ -1,5 +1,5 @@
-/* meshsim: runs experiments with the cluster and prints what they show beside what memberlist and
- * serf publish. Equal arguments print equal tables. */
+/* The gossipsim command runs experiments on a simulated cluster. It prints the results next to the
+ * figures that memberlist and serf publish. The same arguments always produce the same tables. */
 #include "tests/sim/gossip/experiments.h"
 
 #include <getopt.h>
@@ -7,8 +7,9 @@
 #include <stdlib.h>
 
 struct arguments {
-    size_t nodes[8], nodes_n; /* none given: each experiment's own */
-    uint64_t first, seeds;    /* 0: each experiment's own */
+    /* Cluster sizes. If there are none, each experiment uses its defaults. */
+    size_t nodes[8], nodes_n;
+    uint64_t first, seeds; /* If `seeds` is 0, each experiment uses its default. */
     bool quiet;
 };
 
@@ -38,7 +39,7 @@ static double s_of(int64_t ms)
     return (double)ms / 1000;
 }
 
-/* ---- the experiments ---- */
+/* ---- Experiments ---- */
 
 static void death(const struct arguments *a)
 {
@@ -268,7 +269,7 @@ static void partition(const struct arguments *a)
     }
 }
 
-/* ---- arguments ---- */
+/* ---- Command line ---- */
 
 static const struct {
     const char *name, *text;

@@ -1,5 +1,6 @@
-/* A node: a gossip with its peers, or an edge; what comes goes in, and what comes out goes onto the
- * wire. Both do what is due after each input. */
+/* Runs one node, which is either the gossip layer with peer discovery or a whole edge. It passes
+ * events to the node and sends the node's output to the simulated network. Both kinds of node run
+ * their due timers after each input. */
 #include "common/base/hash.h"
 #include "common/base/json/json.h"
 #include "tests/sim/gossip/world.h"
@@ -34,7 +35,7 @@ static void arm(struct gossip_sim *m, size_t node, int64_t at_ms)
         heap_set(&m->due, &v->wake.at, max_i64(at_ms, m->now_ms));
 }
 
-/* ---- a gossip alone ---- */
+/* ---- Gossip-only nodes ---- */
 
 static void gossip_start(struct gossip_sim *m, size_t node, uint64_t seed)
 {
@@ -113,7 +114,7 @@ static void gossip_step(struct gossip_sim *m, size_t node, const struct event *e
     arm(m, node, min_i64(gossip_next_ms(v->gossip), discovery_next_ms(v->discovery)));
 }
 
-/* ---- an edge ---- */
+/* ---- Edge nodes ---- */
 
 static void carry_out(struct gossip_sim *m, size_t node, const struct engine_cluster *out)
 {
@@ -127,8 +128,8 @@ static void carry_out(struct gossip_sim *m, size_t node, const struct engine_clu
         wire_resolve(m, node);
 }
 
-/* The status of the answer to a request, whose body is appended to ret (may be NULL). Its store is
- * quick. */
+/* Runs one engine step, and commits its writes immediately. If the step responds to a request,
+ * returns the HTTP status and appends the body to ret unless ret is NULL. */
 static int step(struct gossip_sim *m, size_t node, struct engine_input *in, struct buf *ret)
 {
     struct node *v = &m->v[node];
@@ -139,7 +140,7 @@ static int step(struct gossip_sim *m, size_t node, struct engine_input *in, stru
 
     in->now = now_of(m, node);
     o = engine_step(v->engine, in, m->arena);
-    for (size_t i = 0; i < o.replies_n; i++) { /* one request is asked at a time */
+    for (size_t i = 0; i < o.replies_n; i++) { /* At most one request is in progress. */
         status = o.replies[i].status;
         more = o.replies[i].more;
         if (ret != NULL)
@@ -263,7 +264,7 @@ static size_t peers_in_status(struct gossip_sim *m, size_t node)
     return n;
 }
 
-/* ---- both ---- */
+/* ---- Both kinds of node ---- */
 
 void node_start(struct gossip_sim *m, size_t node)
 {

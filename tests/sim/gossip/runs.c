@@ -1,3 +1,4 @@
+/* Prints the progress of an experiment. */
 #include "tests/sim/gossip/experiments.h"
 
 #include <stdio.h>

@@ -1,28 +1,35 @@
-/* Silences of edges, by the API that people use: made, edited, ended, read. */
+/* Creates, edits, expires and reads silences through the HTTP API of a simulated edge. */
 #pragma once
 
 #include "tests/sim/gossip/gossip_sim.h"
 
-struct said { /* a version of a silence, as a node tells it */
+/* A version of a silence, as returned by a node. */
+struct said {
     char id[40];
     char comment[24];
     int64_t starts_wall_ms, ends_wall_ms, updated_wall_ms;
-    bool expired; /* by that node's clock */
+    bool expired; /* The silence has expired according to the node's clock. */
 };
 
-struct view { /* all silences of a node, by id */
+/* All silences of a node, sorted by ID. */
+struct view {
     struct said *v;
     size_t n, cap;
 };
 
-/* Makes one (id "") or edits that one; it begins then (WALL_ABSENT: now, by the node's clock),
- * and lasts so long from there and from now. The answer's status; at 200 id is the one that holds
- * now: an edit may have made another. */
+/* Edits the silence `id`, or creates one if `id` is empty. It starts at starts_wall_ms, or at the
+ * node's current time if that is WALL_ABSENT. It ends for_ms after its start or after the current
+ * time, whichever is later.
+ *
+ * Returns the HTTP status. On 200, `id` is set to the resulting ID, because an edit may create a
+ * new silence. */
 int silences_put(struct gossip_sim *m, size_t node, char id[40], const char *comment,
                  int64_t starts_wall_ms, int64_t for_ms);
 int silences_end(struct gossip_sim *m, size_t node, const char *id);
 bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct said *ret);
-size_t silences_active(struct gossip_sim *m, size_t node); /* by its metrics */
+/* Returns the number of active silences according to the node's metrics. */
+size_t silences_active(struct gossip_sim *m, size_t node);
 void silences_read(struct gossip_sim *m, size_t node, struct view *ret);
-const struct said *view_find(const struct view *view, const char *id); /* NULL */
+/* Returns the silence with the ID, or NULL. */
+const struct said *view_find(const struct view *view, const char *id);
 void view_clear(struct view *view);

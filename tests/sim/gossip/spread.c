@@ -1,4 +1,5 @@
-/* How long until every edge has a silence that was made at one; and a thousand made at once. */
+/* Measures how long silences created at one edge take to reach all edges, both one at a time and in
+ * bulk. */
 #include "common/base/text/time_text.h"
 #include "tests/sim/gossip/experiments.h"
 #include "tests/sim/gossip/silences.h"
@@ -6,7 +7,9 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define GOSSIP_OVER_MS (10 * MS_PER_S) /* then nobody tells it any more but by exchanges */
+/* Gossip about a change has stopped after this long, so only a full state exchange can still
+ * deliver it. */
+#define GOSSIP_OVER_MS (10 * MS_PER_S)
 #define WITHIN_MS (30 * MS_PER_MIN)
 
 struct watch {
@@ -14,7 +17,7 @@ struct watch {
     char id[40];
     bool known[GOSSIP_SIM_NODES_MAX];
     int64_t last_ms;
-    size_t wanted; /* by each; spread_many */
+    size_t wanted; /* Number of silences that each node must have in spread_many(). */
 };
 
 static void on_step(struct gossip_sim *m, size_t node, void *arg)
@@ -80,7 +83,7 @@ void spread_one(const struct runs *r, size_t silences, unsigned loss_per_10000, 
     }
 }
 
-/* ---- many at once ---- */
+/* ---- Many silences at the same time ---- */
 
 static bool counted_by_all(struct gossip_sim *m, void *arg)
 {

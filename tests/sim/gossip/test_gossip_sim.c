@@ -1,4 +1,5 @@
-/* What the cluster must do whatever the seed, in virtual time: meshsim's experiments in short. */
+/* Tests the properties that a gossip cluster must have for any seed, using short versions of the
+ * gossipsim experiments. */
 #include "tests/lib/test.h"
 #include "tests/sim/gossip/experiments.h"
 
@@ -6,17 +7,18 @@
 #define TCP_TIMEOUT_MS (10 * MS_PER_S)
 #define TELL_MS (5 * MS_PER_S)
 
-/* ---- deaths ---- */
+/* ---- Failure detection ---- */
 
-/* The earliest: a probe fails after a second, and the accused has its time to refute. The latest:
- * as memberlist's rules have it in 99 of 100, and the news have spread. */
+/* The lower bound is the time for a probe to fail plus the time that the suspect has to refute it.
+ * The upper bound is the 99th percentile under memberlist's rules plus the time for gossip to
+ * spread. */
 static void a_death_is_known_everywhere_in_time(void **state)
 {
     static const struct {
         size_t nodes;
         uint64_t seeds;
     } cases[] = {{3, 10}, {8, 10}, {32, 4}, {128, 1}};
-    const int64_t refused_ms = 750; /* a probe's time-out, and half of one for the TCP ping */
+    const int64_t refused_ms = 750; /* The probe timeout, plus half of it for the TCP ping. */
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -33,12 +35,13 @@ static void a_death_is_known_everywhere_in_time(void **state)
         assert_true(samples_at(&d.dead, 0) >= refused_ms + expect_suspicion_ms(r.nodes, 2));
         assert_true(samples_at(&d.all_dead, 1000) <= e.dead_ms[1] + tell + MS_PER_S);
         assert_int_equal(d.false_deaths, 0);
-        assert_int_equal(samples_at(&d.health, 1000), 0); /* nobody doubts itself for it */
+        /* A peer's failure must not worsen any survivor's health score. */
+        assert_int_equal(samples_at(&d.health, 1000), 0);
         detection_clear(&d);
     }
 }
 
-/* ---- the living ---- */
+/* ---- False positives ---- */
 
 static struct accusations strained(size_t nodes, uint64_t seeds, const struct strain *s,
                                    enum variant v)
@@ -99,10 +102,11 @@ static void a_standstill_is_not_held_against_others(void **state)
 
     (void)state;
     assert_int_equal(strained(32, 2, &s, LIFEGUARD).claims, 0);
-    assert_true(strained(32, 2, &s, PLAIN_SWIM).claims > 0); /* it would have been */
+    /* Without Lifeguard, the same stalls cause false positives. */
+    assert_true(strained(32, 2, &s, PLAIN_SWIM).claims > 0);
 }
 
-/* ---- silences ---- */
+/* ---- Silences ---- */
 
 static void a_silence_is_everywhere_soon(void **state)
 {
@@ -151,7 +155,7 @@ static void halves_that_meet_again_agree_and_nothing_ended_comes_back(void **sta
     healing_clear(&h);
 }
 
-/* ---- the simulator ---- */
+/* ---- Determinism ---- */
 
 static void equal_seeds_make_equal_runs(void **state)
 {

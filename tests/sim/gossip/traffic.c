@@ -1,11 +1,12 @@
-/* What a cluster of edges says, at rest and while people make and edit silences. */
+/* Measures the gossip traffic of a cluster of edges, both when idle and while users create and edit
+ * silences. */
 #include "common/base/text/time_text.h"
 #include "tests/sim/gossip/experiments.h"
 #include "tests/sim/gossip/silences.h"
 
 #include <assert.h>
 
-#define KEPT 32 /* silences that are edited in turn */
+#define KEPT 32 /* Number of silences that are edited in rotation. */
 
 static struct gossip_sim_traffic between(struct gossip_sim_traffic a, struct gossip_sim_traffic b)
 {
@@ -23,7 +24,7 @@ static void change(struct gossip_sim *m, size_t nodes, char ids[KEPT][40], size_
     int status;
 
     if (id[0] != '\0' && !silences_find(m, node, id, &old))
-        id[0] = '\0'; /* it has not come here yet */
+        id[0] = '\0'; /* The silence has not reached this node yet, so create a new one. */
     status = silences_put(m, node, id, "for maintenance", old.starts_wall_ms, MS_PER_H);
     assert(status == 200);
 }

@@ -1,6 +1,6 @@
-/* The network. Datagrams are delayed and lost; connections are delayed, keep their order, and send
- * again what is lost, as TCP's timers do. Who does not run finds in its sockets what has come
- * meanwhile, as far as they have room. */
+/* Simulates the network. Datagrams are delayed and lost. Connections are delayed, preserve order,
+ * and retransmit lost data with TCP's backoff. Messages for a stalled node wait in its socket
+ * buffers, up to their capacity. */
 #include "common/base/vec.h"
 #include "tests/sim/gossip/world.h"
 
@@ -8,7 +8,8 @@
 
 #define LATENCY_MIN_MS 1
 #define LATENCY_MAX_MS 5
-#define INBOX_PACKETS_MAX 256 /* small datagrams in a socket of Linux's 208 KiB */
+/* Number of small datagrams that fit in Linux's default socket buffer of 208 KiB. */
+#define INBOX_PACKETS_MAX 256
 #define RESEND_MS 200
 #define RECONNECT_MS 1000
 
@@ -30,7 +31,7 @@ static bool reaches(const struct gossip_sim *m, size_t a, size_t b)
     return m->v[a].side == m->v[b].side;
 }
 
-/* ---- sending ---- */
+/* ---- Sending ---- */
 
 static struct event *event_new(enum happening what, size_t from, size_t to, struct str bytes)
 {
@@ -53,7 +54,7 @@ static int64_t conn_delay(struct gossip_sim *m, enum happening what)
     return ms;
 }
 
-/* Leaves the sender's machine. */
+/* Puts a message on the network, which either schedules its arrival or drops it. */
 static void launch(struct gossip_sim *m, struct event *e)
 {
     int64_t at = m->now_ms;
@@ -98,7 +99,8 @@ static void post_conn(struct gossip_sim *m, enum happening what, size_t conn, in
     post(m, e);
 }
 
-/* Connections are short: the newest are looked at first. */
+/* Returns the index of the node's connection with the ID. The search starts at the newest
+ * connection, because connections are short-lived. */
 static size_t conn_find(const struct gossip_sim *m, size_t node, uint64_t id, int *ret_end)
 {
     for (size_t i = m->conns.n; i-- > 0;) {
@@ -109,7 +111,7 @@ static size_t conn_find(const struct gossip_sim *m, size_t node, uint64_t id, in
             }
         }
     }
-    assert(false); /* ids are used only while they live */
+    assert(false); /* A node uses only the IDs of existing connections. */
     return SIZE_MAX;
 }
 
@@ -136,7 +138,7 @@ void wire_accepted(struct gossip_sim *m, size_t conn, uint64_t id)
     post_conn(m, id != 0 ? OPENED : CLOSED, conn, 0, id != 0 ? STR_EMPTY : STR("refused"));
 }
 
-/* The names are found in a moment. */
+/* Schedules the result of a DNS lookup, which always succeeds after 2 ms. */
 void wire_resolve(struct gossip_sim *m, size_t node)
 {
     struct event *e = event_new(RESOLVED, node, node, STR_EMPTY);
@@ -144,7 +146,7 @@ void wire_resolve(struct gossip_sim *m, size_t node)
     heap_set(&m->due, &e->at, m->now_ms + 2);
 }
 
-/* ---- arriving ---- */
+/* ---- Receiving ---- */
 
 static bool waits(struct node *to, struct event *e)
 {
@@ -166,7 +168,7 @@ void wire_deliver(struct gossip_sim *m, struct event *e)
     struct conn *c = e->what == PACKET || e->what == RESOLVED ? NULL : &m->conns.v[e->conn];
 
     if (!reaches(m, e->from, e->to) || (c != NULL && c->over) || !to->up) {
-        /* Its machine answers: nobody listens. */
+        /* If the process is down but its host is reachable, the host refuses the connection. */
         if (c != NULL && !to->up && e->what == CONNECT && reaches(m, e->from, e->to))
             post_conn(m, CLOSED, e->conn, 0, STR("refused"));
         free(e);

@@ -1,4 +1,4 @@
-/* Time, and what is done to nodes. */
+/* Runs the gossip simulator's event loop in virtual time, and injects faults into nodes. */
 #include "tests/sim/gossip/world.h"
 #include "common/base/vec.h"
 
@@ -6,7 +6,9 @@
 #include <stdio.h>
 
 #define MONO_START 1000000
-#define WARM_UP_MAX_MS (15 * MS_PER_MIN) /* whom news miss hears them by full exchanges */
+/* The limit is long because a node that misses a gossip message must wait for a full state
+ * exchange. */
+#define WARM_UP_MAX_MS (15 * MS_PER_MIN)
 
 int64_t gossip_sim_now_ms(const struct gossip_sim *m)
 {
@@ -87,7 +89,7 @@ void gossip_sim_free(struct gossip_sim *m)
     free(m);
 }
 
-/* ---- time ---- */
+/* ---- Event loop ---- */
 
 static void happen(struct gossip_sim *m, struct event *e)
 {
@@ -96,7 +98,7 @@ static void happen(struct gossip_sim *m, struct event *e)
     if (e->what != WAKE)
         wire_deliver(m, e);
     else if (!v->up)
-        node_start(m, e->to); /* for the first time */
+        node_start(m, e->to); /* The first wake-up starts the node. */
     else if (v->starved != GOSSIP_SIM_HALTED)
         node_take(m, e->to, e);
 }
@@ -145,7 +147,7 @@ void gossip_sim_warm_up(struct gossip_sim *m)
     gossip_sim_run(m, 10 * MS_PER_S);
 }
 
-/* ---- faults ---- */
+/* ---- Faults ---- */
 
 void gossip_sim_kill(struct gossip_sim *m, size_t node)
 {
@@ -195,6 +197,6 @@ void gossip_sim_starve(struct gossip_sim *m, size_t node, enum gossip_sim_starve
     if (how != GOSSIP_SIM_RUNS)
         return;
     wire_resume(m, node);
-    if (!heap_has(&v->wake.at)) /* its timers were passed over */
+    if (!heap_has(&v->wake.at)) /* The node's wake-up was skipped while it was halted. */
         heap_set(&m->due, &v->wake.at, m->now_ms);
 }

@@ -1,5 +1,5 @@
-/* In every fourth seed the people of each site know of an alert that is not worth a page: they
- * silence it at each of the site's edges before it fires for the first time. */
+/* In every fourth seed, each site has a noisy alert. A user silences it at every edge of the site
+ * before it fires for the first time. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 struct silencing {
     size_t alert;
-    int edge; /* of the site */
+    int edge; /* Index of the edge within the site. */
 };
 
 static void on_silence(struct sim *s, struct sim_event *e);
@@ -40,8 +40,9 @@ static void on_answer(struct sim *s, struct sim_call *c, enum send_outcome outco
     }
 }
 
-/* One edge after the other: what is not answered 200 is asked for again, and an old answer that was
- * lost leaves a second silence, which does no harm. */
+/* Creates the silence at one edge, after which on_answer() continues with the next edge. The
+ * request is retried until it returns 200. If only the response was lost, the retry creates a
+ * second silence, which is harmless. */
 static void on_silence(struct sim *s, struct sim_event *e)
 {
     const struct sim_alert *a = &s->alerts.v[e->a];

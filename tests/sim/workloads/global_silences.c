@@ -1,7 +1,9 @@
-/* In every sixteenth seed olga, who belongs to `storage` only, silences an alertname for the whole
- * organisation, at any global node. Two alerts of a site have it. Hers fires once the silence holds
- * at all global nodes and at the site's edges, and pages nobody from then on (check_mute.c). The
- * other team's fires as all others do, and whoever owns it is woken (check_woken.c). */
+/* In every sixteenth seed, the user olga, who belongs only to the team `storage`, creates a global
+ * silence for an alertname at a random global node. One site has two alerts with that name.
+ *
+ * The alert of olga's team starts to fire once the silence is active at all global nodes and at the
+ * site's edges, and must not be paged (checks/muting.c). The other team's alert fires like any
+ * other alert and must be paged (checks/first_page.c). */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
@@ -11,7 +13,7 @@
 
 struct look {
     size_t alert;
-    uint64_t nth; /* node that is asked whether it holds there */
+    uint64_t nth; /* Position of the node that is being queried for the silence. */
 };
 
 static void on_make(struct sim *s, struct sim_event *e);
@@ -22,7 +24,8 @@ static void on_begin(struct sim *s, struct sim_event *e)
     work_schedule(s, e->a, s->now + rand_between(&s->rand.work, MS_PER_S, 5 * MS_PER_MIN));
 }
 
-/* The global nodes, and then the site's edges; -1 behind the last. */
+/* Returns the nth node in a list of the global nodes followed by the site's edges, or -1 if n is
+ * past the end. */
 static int nth(const struct sim *s, int site, uint64_t n)
 {
     if (n < (uint64_t)s->globals_n)
@@ -46,7 +49,8 @@ static void on_listed(struct sim *s, struct sim_call *c, enum send_outcome outco
     e->b = asked->nth + holds;
 }
 
-/* One node after the other: does it hold there? */
+/* Queries one node for the silence. The response handler retries or continues with the next
+ * node. */
 static void on_look(struct sim *s, struct sim_event *e)
 {
     struct look *asked = xcalloc(1, sizeof(*asked));

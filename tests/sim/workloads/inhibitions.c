@@ -1,5 +1,5 @@
-/* In every fourth seed each site has an alert that another one inhibits. The sender of the source
- * knows one edge of the site only; the others learn of it from that one. */
+/* In every fourth seed, each site has an alert that another alert inhibits. Prometheus sends the
+ * source alert to only one edge of the site, so the other edges must learn of it from that edge. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
@@ -29,7 +29,8 @@ void inhibits_start(struct sim *s)
         struct sim_alert *a = add(s, site, "Upstream", "warning");
 
         a->edge = (int)rand_below(&s->rand.work, (uint64_t)s->edges_n);
-        a = add(s, site, "Behind", "critical"); /* its source is the one before it */
+        /* The target must directly follow its source in sim.alerts. */
+        a = add(s, site, "Behind", "critical");
         a->muted = a->inhibited = true;
     }
 }

@@ -1,6 +1,8 @@
-/* Prometheus of each site: alerts that fire and resolve at random, posted at once and again every
- * minute to both edges, as Prometheus does: endsAt four minutes ahead, resolved ones for a while.
- * A POST that fails is not repeated; the next minute's is. */
+/* Simulates the Prometheus server of each site, whose alerts fire and resolve at random.
+ *
+ * As in Prometheus, an alert is posted to all edges immediately and then again every minute, with
+ * endsAt four minutes in the future. Resolved alerts are resent for five minutes. A failed POST is
+ * not retried before the next regular resend. */
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
@@ -38,7 +40,7 @@ struct sim_alert *work_alert(struct sim *s, int site, const char *alertname, con
     return a;
 }
 
-/* ---- posting ---- */
+/* ---- Posting alerts ---- */
 
 static void write_alert(struct sim *s, struct json_writer *w, const struct sim_alert *a)
 {
@@ -68,7 +70,8 @@ static void post_to(struct sim *s, int node, const char *body, const struct post
     s->h.posts++;
 }
 
-/* only: one alert; -1: all that are due. */
+/* Posts alerts to one edge. `only` is the index of a single alert, or -1 for all firing and
+ * recently resolved alerts. */
 static void post_edge(struct sim *s, int site, int edge, int only)
 {
     struct post *p = xcalloc(1, sizeof(*p) + s->alerts.n * sizeof(p->v[0]));
@@ -111,7 +114,7 @@ static void on_resend(struct sim *s, struct sim_event *e)
     sim_file(s, s->now + RESEND_MS, on_resend)->a = e->a;
 }
 
-/* ---- firing ---- */
+/* ---- Firing and resolving ---- */
 
 static void on_resolve(struct sim *s, struct sim_event *e)
 {
@@ -170,8 +173,9 @@ static int64_t episode_ms(struct sim *s)
 {
     uint64_t d = rand_below(&s->rand.work, 100);
 
+    /* The alert resolves right after firing. */
     if (d < 25)
-        return rand_between(&s->rand.work, 20, 15 * MS_PER_S); /* fire and resolve */
+        return rand_between(&s->rand.work, 20, 15 * MS_PER_S);
     if (d < 80)
         return rand_between(&s->rand.work, MS_PER_MIN, 12 * MS_PER_MIN);
     return rand_between(&s->rand.work, 12 * MS_PER_MIN, 50 * MS_PER_MIN);
@@ -206,7 +210,8 @@ void work_start(struct sim *s)
         for (int i = 0; i < ALERTS_A_SITE; i++) {
             const char *name = names[rand_below(r, ARRAY_SIZE(names))];
 
-            /* A name has one team, so that alerts of several sites meet in an incident. */
+            /* Each alertname always has the same team, so that alerts from several sites merge into
+             * one incident. */
             (void)work_alert(s, site, name, services[rand_below(r, ARRAY_SIZE(services))],
                              teams[(size_t)name[0] % ARRAY_SIZE(teams)],
                              severities[rand_below(r, ARRAY_SIZE(severities))]);

@@ -1,11 +1,11 @@
-/* In every fourth seed each site has an alert that ends about the time at which its group is due.
- * The edges hear of it some seconds apart, so that each has its own such time, and of the end just
- * before that or just after it. */
+/* In every fourth seed, each site has an alert that resolves around the time when its group is
+ * flushed. The edges receive the alert a few seconds apart, so each edge has a different flush
+ * time. Each edge receives the resolve just before or just after its own flush. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
 
-#define DUE_MS (10 * MS_PER_S + MS_PER_MIN) /* group_wait, and once group_interval */
+#define DUE_MS (10 * MS_PER_S + MS_PER_MIN) /* group_wait plus one group_interval. */
 #define APART_MS (4 * MS_PER_S)
 #define NEAR_MS 400
 
@@ -24,7 +24,8 @@ static void tell(struct sim *s, size_t alert, int edge, int64_t at)
 
 static void on_begin(struct sim *s, struct sim_event *e);
 
-/* b: when each edge heard that it fires, in steps of APART_MS / 255, a byte for each. */
+/* Resolves the alert. e->b has one byte per edge, which gives the delay with which that edge
+ * received the firing alert, in units of APART_MS / 255. */
 static void on_end(struct sim *s, struct sim_event *e)
 {
     int64_t begun = s->now + NEAR_MS - DUE_MS;

@@ -1,4 +1,5 @@
-/* Receivers in their moods, and the people who read their pagers. */
+/* Simulates the receivers and their failure modes, the users who respond to pages, and a malicious
+ * node with a valid certificate. */
 #include "tests/sim/escalation/escalation.h"
 
 #include "common/base/json/json.h"
@@ -8,7 +9,7 @@
 
 #define TRIES_MAX 6
 
-/* ---- receivers ---- */
+/* ---- Receivers ---- */
 
 struct sim_receiver *receiver_find(struct sim *s, struct str name)
 {
@@ -60,7 +61,7 @@ static const char *sites_of(struct sim *s, struct json_object *t)
     return ret;
 }
 
-/* The first alert that is shown under a site that is not its own. */
+/* Returns the ID of the first alert in the page that is labeled with the wrong site, or NULL. */
 static const char *foreign_of(struct sim *s, struct json_object *o)
 {
     struct json_object *a = NULL, *labels;
@@ -121,7 +122,8 @@ static void tell_sender(struct sim *s, struct sim_node *n, uint64_t send_id,
     node_step(s, n, &in);
 }
 
-static void on_told(struct sim *s, struct sim_event *e) /* a: page, b: outcome */
+/* e->a is the index of the page, and e->b is the outcome. */
+static void on_told(struct sim *s, struct sim_event *e)
 {
     const struct h_page *p = &s->h.pages.v[e->a];
 
@@ -171,7 +173,9 @@ static void accept(struct sim *s, size_t i)
             ->a = i;
 }
 
-static void on_page(struct sim *s, struct sim_event *e) /* a: page, b: when the sender gives up */
+/* Delivers a page to its receiver. e->a is the index of the page, and e->b is when the sender times
+ * out. */
+static void on_page(struct sim *s, struct sim_event *e)
 {
     struct h_page *p = &s->h.pages.v[e->a];
     const struct sim_receiver *r = receiver_find(s, str_from(p->receiver));
@@ -211,7 +215,8 @@ static void on_page(struct sim *s, struct sim_event *e) /* a: page, b: when the 
     }
 }
 
-/* What those who were paged hear next wakes nobody: every receiver takes it. */
+/* Returns whether the body is a follow-up instead of a page. Receivers always accept follow-ups,
+ * and users do not respond to them. */
 static bool follows_a_page(struct str body)
 {
     struct json_object *o = NULL, *t = NULL;
@@ -227,7 +232,8 @@ static bool follows_a_page(struct str body)
     return follows;
 }
 
-static void on_heard(struct sim *s, struct sim_event *e) /* a: send */
+/* e->a is the send ID. */
+static void on_heard(struct sim *s, struct sim_event *e)
 {
     tell_sender(s, &s->nodes[e->node], e->a, SEND_ANSWERED, 200);
 }
@@ -284,7 +290,7 @@ void receiver_cancel(struct sim *s, struct sim_node *from, uint64_t send_id)
     }
 }
 
-/* ---- people ---- */
+/* ---- Users ---- */
 
 struct act {
     char incident[40], verb[12];
@@ -312,7 +318,7 @@ static void again(struct sim *s, const struct act *a, int global, const char *ve
     e->a = (uint64_t)global;
 }
 
-/* 421 and 503 say who decides. */
+/* Returns the node that a 421 or 503 response names as responsible for the incident, or -1. */
 static int told_node(struct sim *s, const struct sim_call *c)
 {
     struct json_object *o = NULL;
@@ -390,7 +396,7 @@ void human_ack(struct sim *s, int global, const char *incident, uint64_t generat
     c->on_answer = on_acted;
 }
 
-/* ---- the adversary: a node of site 0 with a good certificate ---- */
+/* ---- The adversary, a malicious node with a valid certificate for site 0 ---- */
 
 static void on_foreign(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
@@ -401,7 +407,8 @@ static void on_foreign(struct sim *s, struct sim_call *c, enum send_outcome outc
                                            .status = outcome == SEND_ANSWERED ? c->status : 0};
 }
 
-/* Does the node know whose stream it is? The first use binds a stream. */
+/* Returns whether the global node has bound the stream to its site, which happens when the stream
+ * is first used. */
 static bool bound(const struct sim *s, int global, const char *stream)
 {
     return disk_find(&s->nodes[global].disk, GLOBAL_ROW_STREAM, str_from(stream)) != NULL;
@@ -416,7 +423,7 @@ static void attack_batch(struct sim *s, int global, const struct principal *who)
     struct sim_call *c;
 
     buf_init(&b, 0);
-    if (foreign) { /* a stream of another site */
+    if (foreign) { /* Write to another site's stream. */
         const struct sim_alert *a = &s->alerts.v[s->alerts.n - 1];
 
         s->h.foreign_sent++;
@@ -427,7 +434,7 @@ static void attack_batch(struct sim *s, int global, const struct principal *who)
             "\"episode\":1,\"state\":\"resolved\",\"reason\":\"explicit\",\"labels\":{},"
             "\"annotations\":{}}]}",
             victim->uuid, a->fp);
-    } else { /* its own stream, another site's label */
+    } else { /* Write to the adversary's own stream, but with another site's label. */
         history_mark(s, MARK_SPOOF_OVERWRITTEN);
         buf_add_fmt(
             &b,

@@ -1,6 +1,6 @@
-/* People on call. Who that is changes every few minutes, and at times it is nobody. Whoever is
- * paged now and then finds somebody else who takes over, in the middle of the step: an override,
- * made at any global node. */
+/* Simulates on-call schedules for --people. The user on call changes every few minutes, and one
+ * schedule has gaps. A user who is paged sometimes hands over in the middle of the escalation step,
+ * by creating an override at a random global node. */
 #include "tests/sim/sim.h"
 
 #include <stdio.h>
@@ -62,7 +62,8 @@ const char shifts_yml[] =
     "  - {notify: [{role: secondary}], delay: 5m}\n"
     "globals:\n";
 
-/* By its own policy, or by root's: after that, or for what is about the hierarchy itself. */
+/* Returns whether the platform team's policy applies. Root's policy applies after that policy is
+ * exhausted, and for incidents about tocsin itself. */
 static bool of_platform(const struct h_page *p, unsigned phase)
 {
     return phase == 0 && strcmp(p->team, "platform") == 0;
@@ -85,14 +86,16 @@ bool shifts_is_reminder(const struct h_page *p)
     return strcmp(p->receiver, "call") == 0;
 }
 
-/* ---- who is on call ---- */
+/* ---- Schedules ---- */
 
-static bool within(int64_t minute, int64_t from, int64_t to) /* of the hour */
+/* All arguments are minutes of the hour. */
+static bool within(int64_t minute, int64_t from, int64_t to)
 {
     return minute >= from && minute < to;
 }
 
-/* The present turn of one that began at that minute after noon, the day before. */
+/* Returns the number of the shift at time t, for an hourly rotation that started `minute` minutes
+ * after noon on the day before the run. */
 static size_t turn(int64_t t, int64_t minute)
 {
     return (size_t)((t + 12 * MS_PER_H - minute * MS_PER_MIN) / TURN_MS);
@@ -115,19 +118,22 @@ void shifts_reader(const struct sim *s, const struct h_page *p, char ret[SHIFTS_
 {
     size_t n = strcspn(p->target, "/");
 
-    if (!s->o.people || s->nodes[p->node].edge) /* a receiver for all */
+    /* The receiver is shared, so a fixed user reads its pages. */
+    if (!s->o.people || s->nodes[p->node].edge)
         (void)snprintf(ret, SHIFTS_USER_MAX, "alice");
     else
         (void)snprintf(ret, SHIFTS_USER_MAX, "%.*s", (int)n, p->target);
 }
 
-/* ---- somebody else takes over ---- */
+/* ---- Overrides ---- */
 
-/* One at a time: of two that overlap it would depend on what the nodes knew. */
+/* Returns whether a new override can be created. Overrides must not overlap, because the winner
+ * would depend on what each node had received. */
 static bool may_hand_over(const struct sim *s)
 {
     VEC_EACH (&s->h.overrides, const struct h_override, o) {
-        if (o->status <= 0 || o->status == 200) { /* it may hold, whatever was answered */
+        if (o->status <= 0 || o->status == 200) {
+            /* An override may apply even if its request got no response. */
             if (o->to + MS_PER_MIN > s->now)
                 return false;
         }
@@ -147,7 +153,8 @@ static void on_handed_over(struct sim *s, struct sim_call *c, enum send_outcome 
         history_mark(s, MARK_SHIFT_OVERRIDE);
 }
 
-static void on_hand_over(struct sim *s, struct sim_event *e) /* a: page */
+/* e->a is the index of the page. */
+static void on_hand_over(struct sim *s, struct sim_event *e)
 {
     static const char *const people[] = {"alice", "bob", "cleo", "dan", "eve"};
     struct rand *r = &s->rand.human;
@@ -159,7 +166,7 @@ static void on_hand_over(struct sim *s, struct sim_event *e) /* a: page */
     struct sim_call *c;
 
     shifts_reader(s, &s->h.pages.v[e->a], user);
-    if (!may_hand_over(s) || strcmp(user, "eve") == 0) { /* she is not on that schedule */
+    if (!may_hand_over(s) || strcmp(user, "eve") == 0) { /* eve is not on the schedule "front". */
         free(nth);
         return;
     }

@@ -1,5 +1,6 @@
-/* People of a site with a cluster who make silences, change them and end them, each time at
- * whichever edge answers: the versions have to meet. The silences match nothing that fires. */
+/* Simulates users who create, edit and expire silences at a site whose edges form a cluster. Each
+ * request goes to a random edge, so the edges must converge on the same versions. The silences
+ * match no alerts. */
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
@@ -16,9 +17,9 @@
 struct edit {
     int site, number;
     unsigned version;
-    bool ends;         /* it is to be over */
-    char id[40];       /* "": none yet */
-    int64_t starts_ms; /* an edit that keeps it changes the silence in its place */
+    bool ends;         /* The current request expires the silence. */
+    char id[40];       /* The silence ID, or "" if it has not been created yet. */
+    int64_t starts_ms; /* An edit that keeps this start time updates the silence in place. */
 };
 
 static void on_edit(struct sim *s, struct sim_event *e);
@@ -32,7 +33,8 @@ static void again(struct sim *s, const struct edit *t, int64_t after_ms)
     e->text = (char *)copy;
 }
 
-/* An edit may make another silence of it: the answer says which one it is now. */
+/* Reads the silence ID from the response, because an edit may replace the silence with a new one.
+ * Also reads its start time from the edge's disk. */
 static void take_id(struct sim *s, struct edit *t, const struct sim_call *c)
 {
     struct json_object *o = NULL;
@@ -66,7 +68,7 @@ static void on_answer(struct sim *s, struct sim_call *c, enum send_outcome outco
     if (status == 200) {
         t->version++;
         if (t->ends)
-            t->id[0] = '\0', t->starts_ms = 0; /* and now another one */
+            t->id[0] = '\0', t->starts_ms = 0; /* The next request creates a new silence. */
         again(s, t, rand_between(&s->rand.cluster, EDIT_MIN_MS, EDIT_MAX_MS));
     } else {
         again(s, t, RETRY_MS);

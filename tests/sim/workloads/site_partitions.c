@@ -1,26 +1,27 @@
-/* Worlds in which sites are cut off from the whole global tier, for seconds to hours, and their
- * edges stand by (docs/operate/standby.md). Small ones, so that a thousand are cheap: each alert is
- * an incident of its own, and pauses for so long that its next episode is another one. Around the
- * cuts nodes are killed and clocks are set wrong. People acknowledge at the tier that has paged
- * them, now and then at the other one. In some of these worlds steps name people on call
- * (shifts.c).
- */
+/* Implements --cuts, in which sites are partitioned from the whole global tier for seconds to
+ * hours, so that their edges go on standby (docs/operate/standby.md).
+ *
+ * The simulations are small, so that a thousand seeds are cheap. Each alert is a separate incident,
+ * and it stays resolved long enough for its next episode to open a new incident. Around the
+ * partitions, nodes crash and clocks are skewed. Users usually acknowledge at the tier that paged
+ * them, and sometimes at the other tier. With --people, the escalation steps page users on call
+ * (shifts.c). */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
 
 #define WARM_UP_MS (2 * MS_PER_MIN)
-#define SPAN_MS (45 * MS_PER_MIN) /* of most seeds */
+#define SPAN_MS (45 * MS_PER_MIN) /* Length of the fault phase in most seeds. */
 #define LONG_SPAN_MS (200 * MS_PER_MIN)
-#define SEEDS_WITH_LONG_CUTS 8 /* every so manyth */
+#define SEEDS_WITH_LONG_CUTS 8 /* One seed in this many has a long fault phase. */
 #define REST_MS (12 * MS_PER_MIN)
-#define PAUSE_MIN_MS \
-    (7 * MS_PER_MIN) /* STANDBY_REOPEN_MS, reopen_window, and the way of an end \
-                      */
+/* Minimum time between two episodes of an alert. It allows for STANDBY_REOPEN_MS, reopen_window and
+ * the delivery of the resolve. */
+#define PAUSE_MIN_MS (7 * MS_PER_MIN)
 #define ALERTS_A_SITE 4
 #define TRIES_MAX 5
 
-/* ---- work ---- */
+/* ---- Alerts ---- */
 
 static void on_fire(struct sim *s, struct sim_event *e);
 
@@ -63,9 +64,10 @@ static void fire(struct sim *s)
     }
 }
 
-/* ---- faults ---- */
+/* ---- Faults ---- */
 
-static void on_fault(struct sim *s, struct sim_event *e) /* b: until */
+/* e->b is when the fault ends. */
+static void on_fault(struct sim *s, struct sim_event *e)
 {
     (void)fault_begin(s, (const struct sim_fault *)(const void *)e->text, (int64_t)e->b);
 }
@@ -93,10 +95,11 @@ static void plan_kill(struct sim *s, int node, int64_t from, int64_t to)
          &(struct sim_fault){.kind = MARK_FAULT_CRASH,
                              .node = node,
                              .other = -1,
-                             .flag = rand_chance(r, 3000)}); /* at the next rows */
+                             .flag = rand_chance(r, 3000)}); /* Crash at the next write or page. */
 }
 
-/* The links are cut, or there is no global node any more. */
+/* Schedules a loss of the global tier, either by partitioning one site or by crashing all global
+ * nodes. May also crash single nodes around that time. */
 static void plan_cut(struct sim *s, int64_t from, int64_t to)
 {
     struct rand *r = &s->rand.nemesis;
@@ -119,7 +122,8 @@ static void plan_cut(struct sim *s, int64_t from, int64_t to)
                   kills_to);
 }
 
-/* What one of two global nodes has been told goes to the other one by the edges. */
+/* Schedules partitions between the two global nodes, so that they must replicate through the
+ * edges. */
 static void plan_global_cuts(struct sim *s, int64_t from, int64_t to)
 {
     struct rand *r = &s->rand.nemesis;
@@ -144,7 +148,9 @@ static void plan_faults(struct sim *s, int64_t from, int64_t to)
         plan_cut(s, t, ends);
         t = ends + fault_length(s, 10 * MS_PER_S, 12 * MS_PER_MIN);
     }
-    if (s->o.people) { /* by a wrong clock somebody else is on call */
+    if (s->o.people) {
+        /* Do not skew clocks, because a node with a wrong clock would find a different user on
+         * call. */
         plan_global_cuts(s, from, to);
         return;
     }
@@ -157,7 +163,7 @@ static void plan_faults(struct sim *s, int64_t from, int64_t to)
                                            (rand_chance(r, 5000) ? 1 : -1)});
 }
 
-/* ---- people ---- */
+/* ---- Users ---- */
 
 struct ack {
     size_t page;
@@ -172,12 +178,13 @@ static void on_again(struct sim *s, struct sim_event *e)
     acknowledge(s, (int)(e->b & 0xff), e->a, (int)(e->b >> 8));
 }
 
-static bool edge_alerts(const struct sim *s, size_t page) /* it came from one */
+/* Returns whether an edge sent the page. */
+static bool edge_alerts(const struct sim *s, size_t page)
 {
     return s->nodes[s->h.pages.v[page].node].edge;
 }
 
-/* An edge of the site that the page is about, or a global node. */
+/* Returns a random edge of the page's site if `edge` is set, or else a random global node. */
 static int somewhere(struct sim *s, size_t page, bool edge)
 {
     struct rand *r = &s->rand.human;
@@ -211,7 +218,7 @@ static void on_acted(struct sim *s, struct sim_call *c, enum send_outcome outcom
         history_mark(s, edge ? MARK_STANDBY_ACK : MARK_ACK_200);
     if (status == 200 || status == 202 || a->tries == TRIES_MAX)
         return;
-    if (status == 404 || status == 409) /* "acknowledge there" */
+    if (status == 404 || status == 409) /* Retry at the other tier. */
         edge = !edge;
     e = sim_file(s, s->now + 3 * MS_PER_S, on_again);
     e->a = a->page;
@@ -246,7 +253,7 @@ void cuts_read_page(struct sim *s, size_t page)
     e->b = (uint64_t)somewhere(s, page, rand_chance(r, 8500) == edge_alerts(s, page));
 }
 
-/* ---- a run ---- */
+/* ---- Running a seed ---- */
 
 struct sim *cuts_run(const struct sim_options *o)
 {

@@ -1,6 +1,6 @@
-/* Worlds of routes: one site whose edges have a random routing tree, time intervals, an inhibition
- * and silences, with receivers of which some refuse everything. In every fourth of them one edge
- * dies, be it in the middle of a notification. */
+/* Runs one site whose edges have a random routing tree, time intervals, an inhibition rule and
+ * silences. Some receivers reject every notification. In every fourth seed with two edges, one edge
+ * crashes, possibly in the middle of a notification. */
 #include "tests/sim/workloads/verdicts.h"
 
 #include "common/base/json/json.h"
@@ -8,8 +8,8 @@
 
 #include <stdio.h>
 
-#define FIRST_MIN 3    /* by then the cluster has settled */
-#define NO_MORE_MIN 32 /* no new firings from then on */
+#define FIRST_MIN 3    /* Alerts start at this minute, when the cluster has settled. */
+#define NO_MORE_MIN 32 /* No alert starts to fire from this minute on. */
 #define ALERTS 12
 
 const char *const v_verdict_names[V_VERDICTS] = {
@@ -30,7 +30,7 @@ const char *verdicts_label(const struct sim_alert *a, enum v_label label)
     return values[label];
 }
 
-/* ---- the plan ---- */
+/* ---- Generating the configuration ---- */
 
 static struct v_matcher some_matcher(struct rand *r)
 {
@@ -63,7 +63,7 @@ static struct v_route some_route(struct rand *r, const struct v_plan *p, bool ma
 {
     static const char *const hosts[] = {"well", "well", "well", "refuses", "fails"};
     int parent = p->routes_n == 0 ? -1 : (int)rand_below(r, (uint64_t)p->routes_n);
-    /* What it does not say itself it has from its parent. */
+    /* A route inherits the settings that it does not override from its parent. */
     struct v_route x =
         parent < 0 ? (struct v_route){.by = BIT(V_ALERTNAME), .wait_s = 10} : p->routes[parent];
 
@@ -81,7 +81,8 @@ static struct v_route some_route(struct rand *r, const struct v_plan *p, bool ma
     x.mute = parent >= 0 && changes && rand_chance(r, 2000) ? 1 + (int)rand_below(r, V_WINDOWS) : 0;
     x.active = parent >= 0 && x.mute == 0 && changes && rand_chance(r, 1500);
     x.hooks_n = 1 + (size_t)rand_chance(r, 3000);
-    /* What fails until the next flush delays the others of a cluster, and is known so late. */
+    /* The host "fails" is used only if may_fail is set. Retries until the next flush would delay
+     * the other edges of a cluster, and the failure is recorded only that late. */
     for (size_t i = 0; i < x.hooks_n; i++)
         x.hosts[i] = hosts[rand_below(r, ARRAY_SIZE(hosts) - !may_fail)];
     x.send_resolved = rand_chance(r, 7500);
@@ -152,8 +153,9 @@ struct v_plan *verdicts_plan(struct sim *s)
     } hosts[] = {{"well", MOOD_WELL}, {"refuses", MOOD_4XX}, {"fails", MOOD_5XX}};
     struct v_plan *p = xcalloc(1, sizeof(*p));
     struct rand *r = &s->rand.topology;
-    /* Whatever changes about muting may hasten what is due more than half a minute later: it does
-     * so where nothing is, or never. */
+    /* A change in muting can bring forward a flush that is due more than half a minute later. So
+     * either the group interval is one minute and no flush is that far away, or muting never
+     * changes. */
     bool changes = s->o.seed % 2 == 0;
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -206,9 +208,10 @@ void verdicts_plan_free(struct v_plan *p)
     free(p);
 }
 
-/* ---- what happens ---- */
+/* ---- Workload ---- */
 
-/* An end is told once: repeated ones would go through groups of their own at any time. */
+/* Makes the alert fire or resolve, and posts it to all edges. A resolve is sent only once, because
+ * a resent resolve would create a new group at an arbitrary time. */
 static void turn(struct sim *s, struct sim_alert *a, bool firing)
 {
     work_turn(s, a, firing);
@@ -217,7 +220,8 @@ static void turn(struct sim *s, struct sim_alert *a, bool firing)
         work_tell(s, a, k);
 }
 
-static void on_end(struct sim *s, struct sim_event *e) /* a: the alert */
+/* e->a is the index of the alert. */
+static void on_end(struct sim *s, struct sim_event *e)
 {
     turn(s, &s->alerts.v[e->a], false);
 }
@@ -229,7 +233,8 @@ static void on_begin(struct sim *s, struct sim_event *e)
     int64_t next = s->now + (ms / MS_PER_MIN + rand_between(r, 1, 6)) * MS_PER_MIN;
 
     turn(s, &s->alerts.v[e->a], true);
-    if (rand_chance(r, 9000) || next < NO_MORE_MIN * MS_PER_MIN) /* the others fire to the end */
+    /* Some last episodes continue until the end of the run. */
+    if (rand_chance(r, 9000) || next < NO_MORE_MIN * MS_PER_MIN)
         sim_file(s, s->now + ms, on_end)->a = e->a;
     if (next < NO_MORE_MIN * MS_PER_MIN)
         sim_file(s, next, on_begin)->a = e->a;
@@ -241,7 +246,8 @@ static void on_repeat(struct sim *s, struct sim_event *e UNUSED)
     sim_file(s, s->now + MS_PER_MIN, on_repeat);
 }
 
-static void on_silence(struct sim *s, struct sim_event *e) /* a: which */
+/* e->a is the index of the silence. */
+static void on_silence(struct sim *s, struct sim_event *e)
 {
     const struct v_silence *x = &s->plan->silences[e->a];
     struct json_writer w;
@@ -265,7 +271,7 @@ static void on_silence(struct sim *s, struct sim_event *e) /* a: which */
     json_put_str(&w, "createdBy", STR("ann"));
     json_put_str(&w, "comment", STR("planned"));
     (void)json_end(&w);
-    for (int k = 0; k < s->edges_n; k++) /* one that is down hears of it from another */
+    for (int k = 0; k < s->edges_n; k++) /* An edge that is down gets the silence from its peer. */
         (void)net_web(s, k, "POST", "/api/v2/silences", "", b.p, "ann");
     buf_clear(&b);
 }

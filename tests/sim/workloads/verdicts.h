@@ -1,8 +1,9 @@
-/* Worlds of routes (verdicts.c): what their edges are to make of alerts, as a model of its own
- * reckons it (verdicts_model.c), and what their ledgers say (check_verdicts.c).
+/* Implements --verdicts, which tests routing and grouping at the edge. verdicts.c generates a
+ * random configuration, verdicts_model.c computes the expected result for each alert independently,
+ * and checks/verdicts.c compares that result with the edges' ledgers.
  *
- * Everything turns within a few seconds from a full minute, and every flush is due later in it, so
- * that the model needs minutes only. */
+ * All state changes happen within a few seconds of a full minute, and every flush is due later in
+ * the minute, so the model only needs a resolution of one minute. */
 #pragma once
 
 #include "tests/sim/sim.h"
@@ -20,24 +21,27 @@ enum v_op { V_IS, V_IS_NOT, V_IS_ONE_OF };
 struct v_matcher {
     enum v_label label;
     enum v_op op;
-    const char *values[2]; /* the second one for V_IS_ONE_OF */
+    const char *values[2]; /* The second value is used only with V_IS_ONE_OF. */
 };
 
-struct v_route { /* its receiver is r<index>; the first one is the root */
+/* A route, whose receiver is named r<index>. Route 0 is the root. */
+struct v_route {
     int parent;
     struct v_matcher matchers[2];
     size_t matchers_n;
-    bool goes_on; /* continue */
-    unsigned by;  /* bits of labels; all: "..." */
-    int wait_s;   /* from 10 on */
+    bool goes_on; /* The route's `continue` setting. */
+    unsigned by;  /* Bit mask of the group_by labels. All bits set means "...". */
+    int wait_s;   /* group_wait, which is at least 10 s. */
     int interval_min;
-    int mute, active; /* windows + 1; 0: none */
+    /* The mute and active time intervals, as an index into v_plan.windows plus 1, or 0 for none. */
+    int mute, active;
     size_t hooks_n;
     const char *hosts[V_HOOKS_MAX];
     bool send_resolved;
 };
 
-struct v_window { /* minutes of the run, and of the day */
+/* A time window in minutes since the start of the run, which is midnight. */
+struct v_window {
     int from, to;
 };
 
@@ -55,32 +59,35 @@ struct v_plan {
     char *yml;
 };
 
-/* What becomes of one firing at one integration. The later one in this order is what counts. */
+/* The outcome of one firing of an alert at one integration. If several outcomes apply, the highest
+ * value wins. */
 enum v_verdict {
-    V_NONE,     /* nothing yet */
-    V_MUTED,    /* whenever its group was due */
-    V_ENDED,    /* before its group was due */
-    V_KNOWN,    /* the receiver had heard of it before, and of no end since */
-    V_FAILED,   /* the receiver did not accept it */
-    V_NOTIFIED, /* by whichever edge */
+    V_NONE,     /* No outcome yet. */
+    V_MUTED,    /* The alert was muted at every flush of its group. */
+    V_ENDED,    /* The alert resolved before its group was flushed. */
+    V_KNOWN,    /* The receiver was already notified of the alert, and of no resolve since. */
+    V_FAILED,   /* The receiver did not accept the notification. */
+    V_NOTIFIED, /* One of the edges notified the receiver. */
     V_VERDICTS
 };
 extern const char *const v_verdict_names[V_VERDICTS];
 
-/* ---- verdicts.c ---- */
+/* ---- Configuration and workload (verdicts.c) ---- */
 
 struct v_plan *verdicts_plan(struct sim *s);
 void verdicts_plan_free(struct v_plan *p);
 struct sim *verdicts_run(const struct sim_options *o);
 const char *verdicts_label(const struct sim_alert *a, enum v_label label);
 
-/* ---- verdicts_model.c ---- */
+/* ---- Reference model (verdicts_model.c) ---- */
 
-struct v_expected { /* of the firing that begins with that turn of the history */
+/* The expected outcome at one integration for the firing that starts with the transition `turn` of
+ * the history. */
+struct v_expected {
     size_t turn;
     int route, hook;
     enum v_verdict verdict;
 };
 
-/* To be freed. */
+/* Returns the expected outcomes of all firings. The caller frees the array. */
 struct v_expected *verdicts_expect(const struct sim *s, size_t *ret_n);

@@ -1,31 +1,37 @@
-/* What is to become of each firing at each receiver, reckoned minute by minute and in the plainest
- * way from the routes, what muted, and when alerts turned: nothing of it is the edge's. */
+/* A reference model that computes the expected outcome of each firing at each integration. It works
+ * minute by minute from the routes, the muting rules and the alert transitions. It is deliberately
+ * simple and shares no code with the edge. */
 #include "tests/sim/workloads/verdicts.h"
 
 #include <stdio.h>
 
 #define ALERTS_MAX 16
 
-struct sent { /* the last message that an integration accepted for a group */
+/* The last notification that an integration accepted for a group. */
+struct sent {
     bool any;
     bool fires[ALERTS_MAX], ended[ALERTS_MAX];
-    bool
-        doubted[ALERTS_MAX]; /* of fires: ended while it was muted, so that it fires anew is news */
+    /* The alert was notified as firing but then resolved while muted, so its next firing must be
+     * notified again. */
+    bool doubted[ALERTS_MAX];
 };
 
 struct group {
     int route;
     char key[160];
     bool alive;
-    int due; /* minute */
+    int due; /* The minute of the next flush. */
     bool has[ALERTS_MAX];
     struct sent sent[V_HOOKS_MAX];
-    bool failing[V_HOOKS_MAX][ALERTS_MAX]; /* what it was to be told since the last flush */
+    /* Alerts whose notification has been retried since the last flush. */
+    bool failing[V_HOOKS_MAX][ALERTS_MAX];
     struct group *next;
 };
 
-struct firing {  /* the newest one of an alert */
-    size_t turn; /* SIZE_MAX: there was none */
+/* The latest firing of an alert. */
+struct firing {
+    /* Index of the transition that started it, or SIZE_MAX if the alert never fired. */
+    size_t turn;
     bool on;
 };
 
@@ -52,7 +58,8 @@ static bool matches(const struct v_matcher *m, const struct sim_alert *a)
     }
 }
 
-/* Marks the routes that take the alert, as Alertmanager's manual has it. False: not even this. */
+/* Sets ret[k] for each route k in the subtree of route i that handles the alert, following the
+ * Alertmanager documentation. Returns false if route i does not match. */
 static bool route(const struct v_plan *p, int i, const struct sim_alert *a, bool *ret)
 {
     bool below = false;
@@ -72,7 +79,7 @@ static bool route(const struct v_plan *p, int i, const struct sim_alert *a, bool
     return true;
 }
 
-/* ---- what is known of a firing ---- */
+/* ---- Expected outcomes ---- */
 
 static struct v_expected *expected(struct model *m, size_t alert, int route_index, int hook)
 {
@@ -94,7 +101,7 @@ static void judge(struct model *m, const struct group *g, size_t alert, int hook
         e->verdict = verdict;
 }
 
-/* ---- turns ---- */
+/* ---- Alert transitions ---- */
 
 static struct group *group_of(struct model *m, int route_index, const struct sim_alert *a)
 {
@@ -132,7 +139,8 @@ static void begin(struct model *m, size_t alert, size_t turn, int minute)
         for (int k = 0; g != NULL && k < (int)p->routes[i].hooks_n; k++) {
             struct v_expected *old = expected(m, alert, i, k);
 
-            if (old != NULL && old->verdict == V_NONE) /* it was over between two flushes */
+            /* The previous firing started and resolved between two flushes. */
+            if (old != NULL && old->verdict == V_NONE)
                 old->verdict = V_ENDED;
         }
     }
@@ -150,7 +158,7 @@ static void begin(struct model *m, size_t alert, size_t turn, int minute)
     }
 }
 
-/* ---- flushes ---- */
+/* ---- Flushes ---- */
 
 static bool is_within(const struct v_window *w, int minute)
 {
@@ -169,7 +177,8 @@ static bool is_muted(const struct model *m, const struct v_route *r, size_t aler
         if (is_within(&p->silences[i].when, minute) && matches(&p->silences[i].matcher, a))
             return true;
     }
-    for (size_t i = 0; i < m->s->alerts.n; i++) { /* verdicts_plan's inhibition */
+    for (size_t i = 0; i < m->s->alerts.n; i++) {
+        /* Apply the inhibition rule from verdicts_plan(). */
         const struct sim_alert *by = &m->s->alerts.v[i];
 
         if (m->alerts[i].on && strcmp(by->alertname, "Up") == 0 &&
@@ -179,7 +188,8 @@ static bool is_muted(const struct model *m, const struct v_route *r, size_t aler
     return false;
 }
 
-/* A reason to notify the integration of what is not muted. */
+/* Returns whether the group's unmuted alerts have changed in a way that requires notifying the
+ * integration. */
 static bool has_news(const struct model *m, const struct group *g, const bool *muted, int hook)
 {
     const struct sent *x = &g->sent[hook];
@@ -197,7 +207,8 @@ static bool has_news(const struct model *m, const struct group *g, const bool *m
     return x->any && (fires ? ended && m->s->plan->routes[g->route].send_resolved : fired);
 }
 
-/* It turned twice since the last flush, or was never due. */
+/* Sets the outcome of a resolved alert that has none yet, because it was not firing at any
+ * flush. */
 static void judge_ended(struct model *m, const struct group *g, size_t alert, int hook)
 {
     const struct v_expected *e = expected(m, alert, g->route, hook);
@@ -206,7 +217,7 @@ static void judge_ended(struct model *m, const struct group *g, size_t alert, in
         judge(m, g, alert, hook, g->sent[hook].fires[alert] ? V_KNOWN : V_ENDED);
 }
 
-/* True when it need not be tried again. */
+/* Models one notification to an integration. Returns false if it failed and must be retried. */
 static bool notify(struct model *m, struct group *g, const bool *muted, int hook)
 {
     const struct v_route *r = &m->s->plan->routes[g->route];
@@ -249,10 +260,10 @@ static void flush(struct model *m, struct group *g, int minute)
         muted[i] = g->has[i] && is_muted(m, r, i, minute);
         left |= g->has[i] && !muted[i];
         for (int k = 0; k < (int)r->hooks_n; k++) {
-            if (g->failing[k][i]) /* it was tried until now */
+            if (g->failing[k][i]) /* The retries end at this flush. */
                 judge(m, g, i, k, V_FAILED);
             g->failing[k][i] = false;
-            if (muted[i]) /* it does not count once it has another one */
+            if (muted[i]) /* Any other outcome takes precedence over V_MUTED. */
                 judge(m, g, i, k, V_MUTED);
             if (muted[i] && !m->alerts[i].on)
                 g->sent[k].doubted[i] = true;
