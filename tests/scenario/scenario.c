@@ -34,7 +34,7 @@ static _Noreturn void die(const struct scenario *sc, int line, const char *what)
     exit(2);
 }
 
-static int64_t time_of(const struct scenario *sc, int line, const char *word)
+static int64_t parse_time(const struct scenario *sc, int line, const char *word)
 {
     char *end;
     double v = strtod(word, &end);
@@ -80,7 +80,7 @@ static void cut(struct sim *s, const char *a, const char *b, bool on)
 }
 
 /* Parses a clock offset such as +10m or -3h into milliseconds. */
-static int64_t ahead_of(const char *word)
+static int64_t parse_offset(const char *word)
 {
     char *end;
     double v = strtod(word, &end);
@@ -117,7 +117,7 @@ static void last_incident(struct sim *s, const char **ret_id, uint64_t *ret_gene
     }
 }
 
-static void act(struct sim *s, const char *verb, const char *where)
+static void act_on_last_incident(struct sim *s, const char *verb, const char *where)
 {
     const char *id;
     uint64_t generation = 0;
@@ -131,7 +131,7 @@ static void act(struct sim *s, const char *verb, const char *where)
     human_ack(s, g, id, generation, verb, 0);
 }
 
-static void on_deed(struct sim *s, struct sim_event *e)
+static void on_action(struct sim *s, struct sim_event *e)
 {
     char *w[WORDS_MAX], *save = NULL;
     size_t n = 0;
@@ -154,8 +154,8 @@ static void on_deed(struct sim *s, struct sim_event *e)
     else if (strcmp(w[0], "start") == 0 && node >= 0)
         node_start(s, &s->nodes[node]);
     else if ((strcmp(w[0], "ack") == 0 || strcmp(w[0], "unack") == 0) && node >= 0)
-        act(s, w[0], w[1]);
-    else if (strcmp(w[0], "clock") == 0 && n == 3 && set_clocks(s, w[1], ahead_of(w[2])))
+        act_on_last_incident(s, w[0], w[1]);
+    else if (strcmp(w[0], "clock") == 0 && n == 3 && set_clocks(s, w[1], parse_offset(w[2])))
         sim_trace(s, "clock set");
     else {
         fprintf(stderr, "no such deed: %s\n", w[0]);
@@ -210,7 +210,7 @@ static uint64_t count(const struct scenario *sc, const struct expectation *e, in
         n += strcmp(what, "page") == 0 && p->page && p->accepted && p->got_at >= from &&
              p->got_at <= to && (strcmp(p->receiver, who) == 0 || strcmp(p->target, who) == 0) &&
              (sites == NULL || has_sites(p->sites, sites));
-    VEC_EACH (&h->acts, const struct h_act, a)
+    VEC_EACH (&h->user_actions, const struct h_action, a)
         n += strcmp(what, "answer") == 0 && a->t >= from && a->t <= to && a->status == (int)status;
     VEC_EACH (&h->ledger, const struct h_ledger, l)
         n += strcmp(what, "site") == 0 && l->verdict == LEDGER_SITE && l->t >= from && l->t <= to &&
@@ -220,25 +220,25 @@ static uint64_t count(const struct scenario *sc, const struct expectation *e, in
 
 /* Checks one expectation and prints it if it fails. The syntax is:
  *   expect N|some|no page|answer|site WHO from T to T [sites A,B] */
-static void judge(struct scenario *sc, const struct expectation *e)
+static void check_expectation(struct scenario *sc, const struct expectation *e)
 {
-    const char *from = option(e, "from"), *to = option(e, "to"), *much = e->words[1];
+    const char *from = option(e, "from"), *to = option(e, "to"), *quantity = e->words[1];
     uint64_t n, wanted = 0;
     bool ok;
 
     if (e->n < 8 || from == NULL || to == NULL)
         die(sc, e->line, "expect N|some|no page|answer|site WHO from T to T [sites A,B]");
-    n = count(sc, e, time_of(sc, e->line, from), time_of(sc, e->line, to));
-    if (strcmp(much, "some") == 0)
+    n = count(sc, e, parse_time(sc, e->line, from), parse_time(sc, e->line, to));
+    if (strcmp(quantity, "some") == 0)
         ok = n > 0;
-    else if (strcmp(much, "no") == 0)
+    else if (strcmp(quantity, "no") == 0)
         ok = n == 0;
     else
-        ok = str_to_u64(str_from(much), &wanted) && n == wanted;
+        ok = str_to_u64(str_from(quantity), &wanted) && n == wanted;
     if (ok)
         return;
     sc->failures++;
-    printf("%s:%d: expected %s %s %s from %s to %s, saw %lu\n", sc->file, e->line, much,
+    printf("%s:%d: expected %s %s %s from %s to %s, saw %lu\n", sc->file, e->line, quantity,
            e->words[2], e->words[3], from, to, n);
 }
 
@@ -248,15 +248,15 @@ static void read_line(struct scenario *sc, char *text, int line)
 {
     char *save = NULL, *word;
     struct expectation *e;
-    struct sim_event *deed;
+    struct sim_event *action;
 
     text[strcspn(text, "#\n")] = '\0';
     if (strncmp(text, "at ", 3) == 0) {
         word = strtok_r(text + 3, " ", &save);
         if (word == NULL || save == NULL || *save == '\0')
             die(sc, line, "at T DEED");
-        deed = sim_file(sc->s, time_of(sc, line, word), on_deed);
-        deed->text = xstrdup(save);
+        action = sim_file(sc->s, parse_time(sc, line, word), on_action);
+        action->text = xstrdup(save);
         return;
     }
     word = strtok_r(text, " ", &save);
@@ -269,7 +269,7 @@ static void read_line(struct scenario *sc, char *text, int line)
     for (; word != NULL && e->n < WORDS_MAX; word = strtok_r(NULL, " ", &save))
         e->words[e->n++] = xstrdup(word);
     if (option(e, "to") != NULL)
-        sc->end = max_i64(sc->end, time_of(sc, line, option(e, "to")));
+        sc->end = max_i64(sc->end, parse_time(sc, line, option(e, "to")));
 }
 
 /* Returns whether any line starts with `begin`. This finds the `with` options, which are needed
@@ -307,7 +307,7 @@ int main(int argc, char **argv)
     sim_file(sc.s, START_MS, on_minute);
     sim_run_until(sc.s, sc.end);
     VEC_EACH (&sc.expects, struct expectation, e) {
-        judge(&sc, e);
+        check_expectation(&sc, e);
         for (size_t i = 0; i < e->n; i++)
             free(e->words[i]);
     }

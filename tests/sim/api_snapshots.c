@@ -5,9 +5,9 @@
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 
-#define STORIES 20 /* Maximum number of incident timelines fetched from each node. */
+#define TIMELINES_MAX 20 /* Maximum number of incident timelines fetched from each node. */
 
-static struct str text(struct json_object *o, const char *key)
+static struct str get_string(struct json_object *o, const char *key)
 {
     struct str v = STR_EMPTY;
 
@@ -29,13 +29,13 @@ static void on_alerts(struct sim *s, struct sim_call *c, enum send_outcome outco
             continue;
         *VEC_PUSH(&s->h.views) =
             (struct h_view){.node = c->to,
-                            .site = history_text(&s->h, text(labels, "site")),
-                            .aid = history_text(&s->h, text(labels, "instance"))};
+                            .site = history_text(&s->h, get_string(labels, "site")),
+                            .aid = history_text(&s->h, get_string(labels, "instance"))};
     }
     json_object_put(a);
 }
 
-static const char *sites(struct sim *s, struct json_object *o)
+static const char *intern_sites(struct sim *s, struct json_object *o)
 {
     struct json_object *a = NULL;
     const char *ret;
@@ -55,7 +55,7 @@ static const char *sites(struct sim *s, struct json_object *o)
 
 /* Records an incident's timeline. Entries made after the faults ended are left out, because they
  * may still be replicating to the other nodes. */
-static void on_story(struct sim *s, struct sim_call *c, enum send_outcome outcome)
+static void on_timeline(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
     int64_t until_wall_ms = SIM_WALL_START + s->h.heal_at; /* All nodes use the same cutoff. */
     struct json_object *o = NULL, *timeline = NULL;
@@ -73,23 +73,24 @@ static void on_story(struct sim *s, struct sim_call *c, enum send_outcome outcom
     JSON_EACH (timeline, it) {
         int64_t at_wall_ms = 0;
 
-        if (time_parse(text(it.o, "at"), &at_wall_ms, NULL) == 0 && at_wall_ms < until_wall_ms)
+        if (time_parse(get_string(it.o, "at"), &at_wall_ms, NULL) == 0 &&
+            at_wall_ms < until_wall_ms)
             buf_add_fmt(&b, "%s\n", json_object_to_json_string_ext(it.o, JSON_C_TO_STRING_PLAIN));
     }
-    *VEC_PUSH(&s->h.stories) = (struct h_story){.node = c->to,
-                                                .id = history_text(&s->h, text(o, "id")),
-                                                .text = history_text(&s->h, buf_str(&b))};
+    *VEC_PUSH(&s->h.timelines) = (struct h_timeline){.node = c->to,
+                                                     .id = history_text(&s->h, get_string(o, "id")),
+                                                     .text = history_text(&s->h, buf_str(&b))};
     buf_clear(&b);
     json_object_put(o);
 }
 
-static void ask_story(struct sim *s, int node, struct str id)
+static void fetch_timeline(struct sim *s, int node, struct str id)
 {
     struct buf path;
 
     buf_init(&path, 0);
     buf_add_fmt(&path, "/api/v1/incidents/" STR_FMT, STR_ARG(id));
-    net_web(s, node, "GET", path.p, "", "", "alice")->on_answer = on_story;
+    net_web(s, node, "GET", path.p, "", "", "alice")->on_answer = on_timeline;
     buf_clear(&path);
 }
 
@@ -108,13 +109,13 @@ static void on_incidents(struct sim *s, struct sim_call *c, enum send_outcome ou
 
         *VEC_PUSH(&s->h.incidents) =
             (struct h_incident){.node = c->to,
-                                .id = history_text(&s->h, text(e, "id")),
-                                .state = history_text(&s->h, text(e, "state")),
-                                .severity = history_text(&s->h, text(e, "severity")),
-                                .team = history_text(&s->h, text(e, "team")),
-                                .sites = sites(s, e)};
-        if (i < STORIES)
-            ask_story(s, c->to, text(e, "id"));
+                                .id = history_text(&s->h, get_string(e, "id")),
+                                .state = history_text(&s->h, get_string(e, "state")),
+                                .severity = history_text(&s->h, get_string(e, "severity")),
+                                .team = history_text(&s->h, get_string(e, "team")),
+                                .sites = intern_sites(s, e)};
+        if (i < TIMELINES_MAX)
+            fetch_timeline(s, c->to, get_string(e, "id"));
     }
     json_object_put(o);
 }
@@ -132,18 +133,18 @@ static void on_silences(struct sim *s, struct sim_call *c, enum send_outcome out
         struct json_object *o = json_object_array_get_idx(a, i);
         struct h_silence v = {.t = s->now,
                               .node = c->to,
-                              .id = history_text(&s->h, text(o, "id")),
-                              .comment = history_text(&s->h, text(o, "comment"))};
+                              .id = history_text(&s->h, get_string(o, "id")),
+                              .comment = history_text(&s->h, get_string(o, "comment"))};
 
-        if (time_parse(text(o, "updatedAt"), &v.updated_ms, NULL) < 0 ||
-            time_parse(text(o, "endsAt"), &v.ends_ms, NULL) < 0)
+        if (time_parse(get_string(o, "updatedAt"), &v.updated_ms, NULL) < 0 ||
+            time_parse(get_string(o, "endsAt"), &v.ends_ms, NULL) < 0)
             history_violation(s, s->now, "mesh", "a silence without times");
         *VEC_PUSH(&s->h.silence_views) = v;
     }
     json_object_put(a);
 }
 
-void views_ask(struct sim *s)
+void api_snapshots_fetch(struct sim *s)
 {
     for (int i = 0; i < s->nodes_n; i++) {
         net_web(s, i, "GET", "/api/v2/alerts", "", "", "alice")->on_answer = on_alerts;

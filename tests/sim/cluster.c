@@ -13,14 +13,14 @@
 
 #include <stdio.h>
 
-#define NEAR_MS H_CLUSTER_MS /* Maximum one-way latency between edges. */
+#define LATENCY_MAX_MS H_CLUSTER_MS /* Maximum one-way latency between edges. */
 /* Timeout for connecting or sending across a network partition. */
-#define GIVE_UP_MS (10 * MS_PER_S)
-#define SEEDS_BY_DEFAULT_TIMERS 16 /* One seed in this many uses the default gossip timers. */
+#define CONN_TIMEOUT_MS (10 * MS_PER_S)
+#define SEEDS_WITH_DEFAULT_TIMERS 16 /* One seed in this many uses the default gossip timers. */
 /* In one seed in this many, an edge gets a new member name at each start. */
 #define SEEDS_WITH_FRESH_NAMES 4
 /* In one seed in this many, the global nodes do not form a cluster. */
-#define SEEDS_WITHOUT_GLOBALS 4
+#define SEEDS_WITHOUT_GLOBAL_CLUSTER 4
 #define CLUSTER_PORT 9094
 
 /* An event queued for in-order delivery to one end of a connection. */
@@ -35,7 +35,7 @@ struct end {
     int node;
     unsigned life;
     uint64_t id;     /* The engine's connection ID, or 0 if the connection has not been accepted. */
-    bool over;       /* This end receives no more events. */
+    bool closed;     /* This end receives no more events. */
     int64_t last_at; /* Arrival time of the last queued event. */
     TAILQ_HEAD(items, item) items;
 };
@@ -54,7 +54,7 @@ bool cluster_is_on(const struct sim *s)
 
 bool cluster_of_globals(const struct sim *s)
 {
-    return !s->o.quiet && s->globals_n > 1 && s->o.seed % SEEDS_WITHOUT_GLOBALS != 3;
+    return !s->o.quiet && s->globals_n > 1 && s->o.seed % SEEDS_WITHOUT_GLOBAL_CLUSTER != 3;
 }
 
 /* ---- Links ---- */
@@ -68,7 +68,7 @@ static int64_t delay(struct sim *s, int from, int to)
 {
     const struct sim_link *l = &s->links[from][to];
     int64_t ms =
-        rand_between(&s->rand.cluster, 1, NEAR_MS) + (s->nodes[to].edge ? 0 : s->latency_ms);
+        rand_between(&s->rand.cluster, 1, LATENCY_MAX_MS) + (s->nodes[to].edge ? 0 : s->latency_ms);
 
     if (rand_chance(&s->rand.cluster, 100))
         ms += rand_between(&s->rand.cluster, 0, 400); /* Occasional long delays reorder packets. */
@@ -125,19 +125,19 @@ static void on_packet(struct sim *s, struct sim_event *e)
 
 /* Records a lost or late packet to an edge, because the checkers allow duplicate or late
  * notifications after one. */
-static void not_in_time(struct sim *s, int to)
+static void record_loss(struct sim *s, int to)
 {
     if (s->nodes[to].edge)
         *VEC_PUSH(&s->h.losses) = (struct h_loss){.t = s->now, .to = to};
 }
 
-static void fly(struct sim *s, int from, int to, struct str bytes)
+static void transmit(struct sim *s, int from, int to, struct str bytes)
 {
     int64_t ms = delay(s, from, to);
     struct sim_event *e = sim_file(s, s->now + ms, on_packet);
 
-    if (ms > NEAR_MS)
-        not_in_time(s, to);
+    if (ms > LATENCY_MAX_MS)
+        record_loss(s, to);
 
     e->node = to;
     e->a = (uint64_t)from;
@@ -153,12 +153,12 @@ static void send_packet(struct sim *s, const struct sim_node *from, const struct
         return;
     if (rand_chance(&s->rand.cluster,
                     (unsigned)s->loss_per_10000 + s->links[from->index][to].loss_per_10000)) {
-        not_in_time(s, to);
+        record_loss(s, to);
         return;
     }
-    fly(s, from->index, to, p->bytes);
+    transmit(s, from->index, to, p->bytes);
     if (rand_chance(&s->rand.cluster, (unsigned)s->dup_per_10000))
-        fly(s, from->index, to, p->bytes);
+        transmit(s, from->index, to, p->bytes);
 }
 
 /* ---- Connections ---- */
@@ -190,13 +190,13 @@ void cluster_free(struct sim *s)
         free_conn(s, t);
 }
 
-static void free_if_over(struct sim *s, struct sim_conn *t)
+static void free_if_closed(struct sim *s, struct sim_conn *t)
 {
-    if (t->v[0].over && t->v[1].over)
+    if (t->v[0].closed && t->v[1].closed)
         free_conn(s, t);
 }
 
-static struct sim_conn *find(struct sim *s, uint64_t number)
+static struct sim_conn *find_conn(struct sim *s, uint64_t number)
 {
     struct sim_conn *t;
 
@@ -210,7 +210,7 @@ static struct sim_conn *find_end(struct sim *s, const struct sim_node *n, uint64
         for (int i = 0; i < 2; i++) {
             const struct end *e = &t->v[i];
 
-            if (e->node == n->index && e->life == n->life && e->id == id && !e->over) {
+            if (e->node == n->index && e->life == n->life && e->id == id && !e->closed) {
                 *ret_end = i;
                 return t;
             }
@@ -222,7 +222,7 @@ static struct sim_conn *find_end(struct sim *s, const struct sim_node *n, uint64
 /* e->a is the connection number, and e->b is the end that receives the event. */
 static void on_item(struct sim *s, struct sim_event *ev)
 {
-    struct sim_conn *t = find(s, ev->a);
+    struct sim_conn *t = find_conn(s, ev->a);
     struct end *e = t != NULL ? &t->v[ev->b] : NULL;
     struct item *i = e != NULL ? TAILQ_FIRST(&e->items) : NULL;
     struct engine_cluster_input in;
@@ -230,26 +230,26 @@ static void on_item(struct sim *s, struct sim_event *ev)
     if (i == NULL)
         return;
     TAILQ_REMOVE(&e->items, i, link);
-    if (!e->over) {
+    if (!e->closed) {
         in = (struct engine_cluster_input){.what = i->what,
                                            .address = address_of(&s->nodes[t->v[1 - ev->b].node]),
                                            .number = i->what == CLUSTER_ACCEPTED ? t->number : 0,
                                            .conn_id = e->id,
                                            .bytes = {.p = i->bytes, .n = i->n}};
-        e->over = i->what == CLUSTER_CLOSED;
+        e->closed = i->what == CLUSTER_CLOSED;
         step(s, &s->nodes[e->node], &in); /* The step may free the connection. */
     }
     free(i->bytes);
     free(i);
-    t = find(s, ev->a);
+    t = find_conn(s, ev->a);
     if (t != NULL)
-        free_if_over(s, t);
+        free_if_closed(s, t);
 }
 
 /* Queues an event for one end of a connection. It arrives at `at`, but never before an event that
  * was queued earlier. */
-static void tell(struct sim *s, struct sim_conn *t, int end, int64_t at, enum cluster_event what,
-                 struct str bytes)
+static void queue_item(struct sim *s, struct sim_conn *t, int end, int64_t at,
+                       enum cluster_event what, struct str bytes)
 {
     struct end *e = &t->v[end];
     struct item *i = xcalloc(1, sizeof(*i));
@@ -265,7 +265,7 @@ static void tell(struct sim *s, struct sim_conn *t, int end, int64_t at, enum cl
     ev->b = (uint64_t)end;
 }
 
-static bool passable(const struct sim *s, const struct sim_conn *t)
+static bool is_usable(const struct sim *s, const struct sim_conn *t)
 {
     int a = t->v[0].node, b = t->v[1].node;
 
@@ -279,8 +279,8 @@ static void break_conn(struct sim *s, struct sim_conn *t)
         return;
     t->broken = true;
     for (int i = 0; i < 2; i++) {
-        if (!t->v[i].over)
-            tell(s, t, i, s->now + GIVE_UP_MS, CLUSTER_CLOSED, STR("timed out"));
+        if (!t->v[i].closed)
+            queue_item(s, t, i, s->now + CONN_TIMEOUT_MS, CLUSTER_CLOSED, STR("timed out"));
     }
     history_mark(s, MARK_CLUSTER_BROKEN);
 }
@@ -296,39 +296,39 @@ static void open_conn(struct sim *s, struct sim_node *from, const struct gossip_
     TAILQ_INIT(&t->v[1].items);
     HASH_ADD(hh, s->conns, number, sizeof(t->number), t);
     if (to < 0 || s->nodes[to].engine == NULL) {
-        t->v[1].over = true;
-        tell(s, t, 0, s->now + NEAR_MS, CLUSTER_CLOSED, STR("connection refused"));
+        t->v[1].closed = true;
+        queue_item(s, t, 0, s->now + LATENCY_MAX_MS, CLUSTER_CLOSED, STR("connection refused"));
         return;
     }
     t->v[1].node = to;
     t->v[1].life = s->nodes[to].life;
-    if (!passable(s, t)) {
-        t->v[1].over = true;
-        tell(s, t, 0, s->now + GIVE_UP_MS, CLUSTER_CLOSED, STR("connection timed out"));
+    if (!is_usable(s, t)) {
+        t->v[1].closed = true;
+        queue_item(s, t, 0, s->now + CONN_TIMEOUT_MS, CLUSTER_CLOSED, STR("connection timed out"));
         return;
     }
-    tell(s, t, 1, s->now + delay(s, from->index, to), CLUSTER_ACCEPTED, STR_EMPTY);
+    queue_item(s, t, 1, s->now + delay(s, from->index, to), CLUSTER_ACCEPTED, STR_EMPTY);
 }
 
-static void accepted(struct sim *s, uint64_t number, uint64_t conn_id)
+static void complete_accept(struct sim *s, uint64_t number, uint64_t conn_id)
 {
-    struct sim_conn *t = find(s, number);
+    struct sim_conn *t = find_conn(s, number);
     int64_t at;
 
     if (t == NULL)
         return;
     at = s->now + delay(s, t->v[1].node, t->v[0].node);
     t->v[1].id = conn_id;
-    t->v[1].over = conn_id == 0;
-    if (!passable(s, t))
+    t->v[1].closed = conn_id == 0;
+    if (!is_usable(s, t))
         break_conn(s, t);
     else if (conn_id == 0)
-        tell(s, t, 0, at, CLUSTER_CLOSED, STR("refused"));
+        queue_item(s, t, 0, at, CLUSTER_CLOSED, STR("refused"));
     else
-        tell(s, t, 0, at, CLUSTER_OPENED, STR_EMPTY);
+        queue_item(s, t, 0, at, CLUSTER_OPENED, STR_EMPTY);
 }
 
-static void do_conn(struct sim *s, struct sim_node *n, const struct gossip_conn_op *op)
+static void run_conn_op(struct sim *s, struct sim_node *n, const struct gossip_conn_op *op)
 {
     struct sim_conn *t;
     int end;
@@ -343,16 +343,16 @@ static void do_conn(struct sim *s, struct sim_node *n, const struct gossip_conn_
         return;
     at = s->now + delay(s, n->index, t->v[1 - end].node);
     if (op->what != GOSSIP_CONN_WRITE)
-        t->v[end].over = true;
-    if (!passable(s, t))
+        t->v[end].closed = true;
+    if (!is_usable(s, t))
         break_conn(s, t);
-    else if (op->what == GOSSIP_CONN_WRITE && !t->v[1 - end].over)
-        tell(s, t, 1 - end, at, CLUSTER_BYTES, op->bytes);
-    else if (!t->v[1 - end].over)
-        tell(s, t, 1 - end, at, CLUSTER_CLOSED,
-             op->what == GOSSIP_CONN_DROP ? STR("reset") : STR_EMPTY);
+    else if (op->what == GOSSIP_CONN_WRITE && !t->v[1 - end].closed)
+        queue_item(s, t, 1 - end, at, CLUSTER_BYTES, op->bytes);
+    else if (!t->v[1 - end].closed)
+        queue_item(s, t, 1 - end, at, CLUSTER_CLOSED,
+                   op->what == GOSSIP_CONN_DROP ? STR("reset") : STR_EMPTY);
     if (op->what != GOSSIP_CONN_WRITE)
-        free_if_over(s, t);
+        free_if_closed(s, t);
 }
 
 /* Closes the connections of a node whose process has exited. Reachable peers get a reset, and the
@@ -362,22 +362,23 @@ void cluster_node_down(struct sim *s, const struct sim_node *n)
     struct sim_conn *t, *next;
 
     HASH_ITER (hh, s->conns, t, next) {
-        bool reset = passable(s, t);
+        bool reset = is_usable(s, t);
 
         for (int i = 0; i < 2; i++) {
             struct end *other = &t->v[1 - i];
 
-            if (t->v[i].node != n->index || t->v[i].life != n->life || t->v[i].over)
+            if (t->v[i].node != n->index || t->v[i].life != n->life || t->v[i].closed)
                 continue;
-            t->v[i].over = true;
-            if (other->over)
+            t->v[i].closed = true;
+            if (other->closed)
                 continue;
             if (reset)
-                tell(s, t, 1 - i, s->now + NEAR_MS, CLUSTER_CLOSED, STR("connection reset"));
+                queue_item(s, t, 1 - i, s->now + LATENCY_MAX_MS, CLUSTER_CLOSED,
+                           STR("connection reset"));
             else
                 break_conn(s, t);
         }
-        free_if_over(s, t);
+        free_if_closed(s, t);
     }
 }
 
@@ -399,7 +400,7 @@ static void on_resolved(struct sim *s, struct sim_event *e)
 
 /* Schedules the exit of a stopping edge once it has left the cluster. A global node keeps running,
  * because it still serves the edges. */
-static void has_left(struct sim *s, struct sim_node *n)
+static void exit_after_leaving(struct sim *s, struct sim_node *n)
 {
     if (!n->edge || !n->stopping || n->left)
         return;
@@ -407,24 +408,24 @@ static void has_left(struct sim *s, struct sim_node *n)
     node_ends_at(s, n, s->now + rand_between(&s->rand.cluster, 1, 500));
 }
 
-void cluster_carry_out(struct sim *s, struct sim_node *n, const struct engine_cluster *cluster)
+void cluster_execute_output(struct sim *s, struct sim_node *n, const struct engine_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->packets_n; i++)
         send_packet(s, n, &cluster->packets[i]);
     if (cluster->accepted.number != 0)
-        accepted(s, cluster->accepted.number, cluster->accepted.conn_id);
+        complete_accept(s, cluster->accepted.number, cluster->accepted.conn_id);
     for (size_t i = 0; i < cluster->conns_n; i++)
-        do_conn(s, n, &cluster->conns[i]);
+        run_conn_op(s, n, &cluster->conns[i]);
     if (cluster->resolve)
-        sim_file_for(s, s->now + rand_between(&s->rand.cluster, 1, 200), on_resolved, n);
+        sim_schedule_for(s, s->now + rand_between(&s->rand.cluster, 1, 200), on_resolved, n);
     if (cluster->left)
-        has_left(s, n);
+        exit_after_leaving(s, n);
 }
 
 static void set_timers(const struct sim *s, struct gossip_timing *timing,
                        int64_t *settle_timeout_ms)
 {
-    if (s->o.seed % SEEDS_BY_DEFAULT_TIMERS != 5) {
+    if (s->o.seed % SEEDS_WITH_DEFAULT_TIMERS != 5) {
         /* Most seeds use slower timers, because gossip costs CPU time in every run. */
         timing->gossip_interval_ms = MS_PER_S;
         timing->probe_interval_ms = 4 * MS_PER_S;

@@ -79,11 +79,11 @@ int64_t config_delay_ms(const struct sim *s, const struct h_page *p)
 
 void config_make(struct sim *s)
 {
-    static const char *const of_teams[] = {"sre-pager",  "plat-pager",  "plat-lead",
-                                           "stor-pager", "quiet-pager", "plat-chat"};
-    static const char *const of_people[] = {"push", "call"};
-    const char *const *names = s->o.people ? of_people : of_teams;
-    size_t names_n = s->o.people ? ARRAY_SIZE(of_people) : ARRAY_SIZE(of_teams);
+    static const char *const team_receivers[] = {"sre-pager",  "plat-pager",  "plat-lead",
+                                                 "stor-pager", "quiet-pager", "plat-chat"};
+    static const char *const user_receivers[] = {"push", "call"};
+    const char *const *names = s->o.people ? user_receivers : team_receivers;
+    size_t names_n = s->o.people ? ARRAY_SIZE(user_receivers) : ARRAY_SIZE(team_receivers);
     struct buf b;
 
     buf_init(&b, 0);
@@ -158,8 +158,8 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
     buf_init(&a, 0);
     buf_init(&f, 0);
     buf_add_fmt(&a, alertmanager_yml, n->site, n->site);
-    if (inhibits_on(s))
-        buf_add_str(&a, str_from(inhibits_yml));
+    if (inhibitions_enabled(s))
+        buf_add_str(&a, str_from(inhibitions_yml));
     buf_add_fmt(&f,
                 "version: 1\nsite: %s\nuplink:\n  trust_domain: sim\n"
                 "  tls: {cert_file: a, key_file: b, ca_file: c}\n  globals:\n",

@@ -168,7 +168,7 @@ void disk_commit(struct disk *d, uint64_t *ret_txn, enum store_result *ret_resul
         write_first(d);
 }
 
-size_t disk_untold(const struct disk *d)
+size_t disk_pending(const struct disk *d)
 {
     return d->queue.n;
 }

@@ -64,7 +64,7 @@ void disk_commit(struct disk *d, uint64_t *ret_txn, enum store_result *ret_resul
 bool disk_wants_commit(const struct disk *d);
 /* Simulates a crash. The first `keep` pending transactions are written, and the rest are lost. */
 void disk_crash(struct disk *d, size_t keep);
-size_t disk_untold(const struct disk *d);
+size_t disk_pending(const struct disk *d);
 /* Rolls back the last `ops` operations, rounded up to whole transactions. Returns the newest
  * remaining transaction of the node's last process, or 0 if none remains. */
 uint64_t disk_regress(struct disk *d, size_t ops);

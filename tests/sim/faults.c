@@ -11,25 +11,25 @@ void fault_cut(struct sim *s, int a, int b, bool on)
     s->links[b][a].cut += on ? 1U : -1U;
 }
 
-static struct rand *dice(struct sim *s)
+static struct rand *fault_rand(struct sim *s)
 {
     return &s->rand.nemesis;
 }
 
 static int random_edge(struct sim *s)
 {
-    return (int)rand_below(dice(s), (uint64_t)(s->sites_n * s->edges_n));
+    return (int)rand_below(fault_rand(s), (uint64_t)(s->sites_n * s->edges_n));
 }
 
 static int random_global(struct sim *s)
 {
-    return sim_global(s, (int)rand_below(dice(s), (uint64_t)s->globals_n));
+    return sim_global(s, (int)rand_below(fault_rand(s), (uint64_t)s->globals_n));
 }
 
 /* Picks a global node as often as an edge. */
 static int random_node(struct sim *s)
 {
-    return rand_chance(dice(s), 5000) ? random_edge(s) : random_global(s);
+    return rand_chance(fault_rand(s), 5000) ? random_edge(s) : random_global(s);
 }
 
 int64_t fault_length(struct sim *s, int64_t low, int64_t high)
@@ -39,8 +39,8 @@ int64_t fault_length(struct sim *s, int64_t low, int64_t high)
 
     while (low << (doublings + 1) <= high)
         doublings++;
-    v = low << rand_below(dice(s), (uint64_t)doublings + 1);
-    return min_i64(high, v + (int64_t)rand_below(dice(s), (uint64_t)v));
+    v = low << rand_below(fault_rand(s), (uint64_t)doublings + 1);
+    return min_i64(high, v + (int64_t)rand_below(fault_rand(s), (uint64_t)v));
 }
 
 /* ---- Link faults ---- */
@@ -77,7 +77,7 @@ static void congest(struct sim *s, const struct sim_fault *f, int64_t until)
     }
 }
 
-static void lose(struct sim *s, const struct sim_fault *f, bool on)
+static void set_loss(struct sim *s, const struct sim_fault *f, bool on)
 {
     for (int i = 0; i < s->nodes_n; i++) {
         s->links[i][f->node].loss_per_10000 = on ? (unsigned)f->amount : 0;
@@ -87,19 +87,19 @@ static void lose(struct sim *s, const struct sim_fault *f, bool on)
 
 /* ---- Starting and ending a fault ---- */
 
-static enum receiver_mood mood_of(enum mark_kind k)
+static enum receiver_mode receiver_mode_for(enum mark_kind k)
 {
     switch (k) {
     case MARK_FAULT_RECEIVER_5XX:
-        return MOOD_5XX;
+        return RECEIVER_5XX;
     case MARK_FAULT_RECEIVER_HANG:
-        return MOOD_HANG;
+        return RECEIVER_HANGS;
     case MARK_FAULT_RECEIVER_4XX:
-        return MOOD_4XX;
+        return RECEIVER_4XX;
     case MARK_FAULT_RECEIVER_MUTE:
-        return MOOD_MUTE;
+        return RECEIVER_LOSES_RESPONSE;
     default:
-        return MOOD_DOWN;
+        return RECEIVER_DOWN;
     }
 }
 
@@ -109,7 +109,7 @@ static bool needs_node_up(enum mark_kind k)
            k == MARK_FAULT_REGRESS || k == MARK_FAULT_WIPE;
 }
 
-static void down_with(struct sim *s, struct sim_node *n, const struct sim_fault *f)
+static void take_node_down(struct sim *s, struct sim_node *n, const struct sim_fault *f)
 {
     if (f->kind == MARK_FAULT_STOP) {
         node_stop(s, n);
@@ -125,7 +125,7 @@ static void down_with(struct sim *s, struct sim_node *n, const struct sim_fault 
         history_store_lost(s, n, disk_regress(&n->disk, (size_t)f->amount));
         n->regressed = true;
         if (f->flag) /* Replay an old batch after the node has restarted its row numbering. */
-            net_repeat_batch(s, n, rand_between(dice(s), 20 * MS_PER_S, 300 * MS_PER_S));
+            net_repeat_batch(s, n, rand_between(fault_rand(s), 20 * MS_PER_S, 300 * MS_PER_S));
     }
     if (f->kind == MARK_FAULT_WIPE) {
         disk_wipe(&n->disk);
@@ -134,7 +134,7 @@ static void down_with(struct sim *s, struct sim_node *n, const struct sim_fault 
     }
 }
 
-static bool begin(struct sim *s, const struct sim_fault *f, int64_t until)
+static bool apply_fault(struct sim *s, const struct sim_fault *f, int64_t until)
 {
     struct sim_node *n = &s->nodes[f->node];
 
@@ -145,7 +145,7 @@ static bool begin(struct sim *s, const struct sim_fault *f, int64_t until)
     case MARK_FAULT_STOP:
     case MARK_FAULT_REGRESS:
     case MARK_FAULT_WIPE:
-        down_with(s, n, f);
+        take_node_down(s, n, f);
         return true;
     case MARK_FAULT_PAUSE:
         n->paused_until = until;
@@ -177,7 +177,7 @@ static bool begin(struct sim *s, const struct sim_fault *f, int64_t until)
         congest(s, f, until);
         return true;
     case MARK_FAULT_LOSS:
-        lose(s, f, true);
+        set_loss(s, f, true);
         return true;
     case MARK_FAULT_DISK_FULL:
     case MARK_FAULT_DISK_ERROR:
@@ -192,14 +192,14 @@ static bool begin(struct sim *s, const struct sim_fault *f, int64_t until)
         n->wall_offset_ms += f->amount;
         return true;
     default:
-        if (s->receivers[f->other].mood != MOOD_WELL)
+        if (s->receivers[f->other].mode != RECEIVER_HEALTHY)
             return false;
-        s->receivers[f->other].mood = mood_of(f->kind);
+        s->receivers[f->other].mode = receiver_mode_for(f->kind);
         return true;
     }
 }
 
-static void end(struct sim *s, const struct sim_fault *f)
+static void revert_fault(struct sim *s, const struct sim_fault *f)
 {
     struct sim_node *n = &s->nodes[f->node];
 
@@ -230,7 +230,7 @@ static void end(struct sim *s, const struct sim_fault *f)
         isolate(s, f, false);
         break;
     case MARK_FAULT_LOSS:
-        lose(s, f, false);
+        set_loss(s, f, false);
         break;
     case MARK_FAULT_DISK_FULL:
     case MARK_FAULT_DISK_ERROR:
@@ -248,7 +248,7 @@ static void end(struct sim *s, const struct sim_fault *f)
     case MARK_FAULT_GLOBALS_CLOG:
         break; /* These faults expire automatically. */
     default:
-        s->receivers[f->other].mood = MOOD_WELL;
+        s->receivers[f->other].mode = RECEIVER_HEALTHY;
         break;
     }
 }
@@ -258,7 +258,7 @@ static void end(struct sim *s, const struct sim_fault *f)
 /* Picks two different edges of one site, in random order. */
 static void choose_edges(struct sim *s, struct sim_fault *f)
 {
-    int k = (int)rand_between(dice(s), 1, s->edges_n - 1), first;
+    int k = (int)rand_between(fault_rand(s), 1, s->edges_n - 1), first;
 
     f->node = random_edge(s);
     first = f->node - f->node % s->edges_n;
@@ -267,16 +267,16 @@ static void choose_edges(struct sim *s, struct sim_fault *f)
 
 static void choose_globals(struct sim *s, struct sim_fault *f)
 {
-    int a = (int)rand_below(dice(s), (uint64_t)s->globals_n);
-    int k = (int)rand_between(dice(s), 1, s->globals_n - 1);
+    int a = (int)rand_below(fault_rand(s), (uint64_t)s->globals_n);
+    int k = (int)rand_between(fault_rand(s), 1, s->globals_n - 1);
 
     f->node = sim_global(s, a);
     f->other = sim_global(s, (a + k) % s->globals_n);
 }
 
-static int64_t choose(struct sim *s, enum mark_kind kind, struct sim_fault *ret)
+static int64_t choose_fault(struct sim *s, enum mark_kind kind, struct sim_fault *ret)
 {
-    struct rand *r = dice(s);
+    struct rand *r = fault_rand(s);
     int64_t ms = fault_length(s, 4 * MS_PER_S, 200 * MS_PER_S);
 
     *ret = (struct sim_fault){.kind = kind, .node = random_node(s), .other = -1};
@@ -358,14 +358,14 @@ static void on_end(struct sim *s, struct sim_event *e)
 
     sim_trace(s, "fault ends: %s", mark_names[f->kind]);
     s->faults_active--;
-    end(s, f);
+    revert_fault(s, f);
 }
 
 bool fault_begin(struct sim *s, const struct sim_fault *f, int64_t until)
 {
     struct sim_fault *copy;
 
-    if (!begin(s, f, until))
+    if (!apply_fault(s, f, until))
         return false;
     sim_trace(s, "fault begins: %s node=%s other=%d amount=%ld until %.3f", mark_names[f->kind],
               s->nodes[f->node].id, f->other, f->amount, (double)until / 1000);
@@ -384,7 +384,7 @@ static void on_begin(struct sim *s, struct sim_event *e)
 {
     for (int tries = 0; tries <= 20; tries++) {
         struct sim_fault f;
-        int64_t until = s->now + choose(s, (enum mark_kind)e->a, &f);
+        int64_t until = s->now + choose_fault(s, (enum mark_kind)e->a, &f);
 
         if (fault_begin(s, &f, min_i64(until, (int64_t)e->b)))
             return;
@@ -399,7 +399,7 @@ static void on_heal(struct sim *s, struct sim_event *e)
 
 /* Schedules faults on the links within a cluster. They are added on top of the other faults,
  * because they affect only the cluster. */
-static void cluster_faults(struct sim *s, enum mark_kind first, int64_t from, int64_t to)
+static void schedule_cluster_faults(struct sim *s, enum mark_kind first, int64_t from, int64_t to)
 {
     struct rand *r = &s->rand.cluster;
 
@@ -413,7 +413,7 @@ static void cluster_faults(struct sim *s, enum mark_kind first, int64_t from, in
 
 void faults_start(struct sim *s, int64_t from, int64_t to)
 {
-    struct rand *r = dice(s);
+    struct rand *r = fault_rand(s);
     enum mark_kind kinds[MARK_FAULT_WIPE + 1];
     size_t kinds_n = 0;
     int64_t n = rand_between(r, 26, 46);
@@ -448,9 +448,9 @@ void faults_start(struct sim *s, int64_t from, int64_t to)
         e->b = (uint64_t)to;
     }
     if (cluster_is_on(s))
-        cluster_faults(s, MARK_FAULT_EDGES_CUT, from, to);
+        schedule_cluster_faults(s, MARK_FAULT_EDGES_CUT, from, to);
     if (cluster_of_globals(s))
-        cluster_faults(s, MARK_FAULT_GLOBALS_CUT, from, to);
+        schedule_cluster_faults(s, MARK_FAULT_GLOBALS_CUT, from, to);
     sim_file(s, to, on_heal);
 }
 

@@ -38,19 +38,19 @@ void history_clear(struct history *h)
     struct text *t, *next;
 
     VEC_CLEAR(&h->ledger);
-    VEC_CLEAR(&h->said);
+    VEC_CLEAR(&h->alert_verdicts);
     VEC_CLEAR(&h->pages);
     VEC_CLEAR(&h->answers);
     VEC_CLEAR(&h->receipts);
-    VEC_CLEAR(&h->acts);
+    VEC_CLEAR(&h->user_actions);
     VEC_CLEAR(&h->overrides);
     VEC_CLEAR(&h->standby);
     VEC_CLEAR(&h->faults);
     VEC_CLEAR(&h->lives);
     VEC_CLEAR(&h->incidents);
-    VEC_CLEAR(&h->stories);
+    VEC_CLEAR(&h->timelines);
     VEC_CLEAR(&h->views);
-    VEC_CLEAR(&h->turns);
+    VEC_CLEAR(&h->transitions);
     VEC_CLEAR(&h->losses);
     VEC_CLEAR(&h->silences);
     VEC_CLEAR(&h->silence_views);
@@ -131,35 +131,35 @@ static void show_ledger(struct sim *s, const struct sim_node *n, const struct h_
         l->reason, l->cause);
 }
 
-static void note_said(struct sim *s, const struct sim_node *n, const struct ledger_row *r)
+static void record_verdicts(struct sim *s, const struct sim_node *n, const struct ledger_row *r)
 {
-    struct h_said said = {.t = s->now,
-                          .node = n->index,
-                          .verdict = r->verdict,
-                          .target = history_text(&s->h, r->target),
-                          .cause = history_text(&s->h, r->cause)};
+    struct h_verdict entry = {.t = s->now,
+                              .node = n->index,
+                              .verdict = r->verdict,
+                              .target = history_text(&s->h, r->target),
+                              .cause = history_text(&s->h, r->cause)};
 
     if (r->verdict == LEDGER_SUPPRESSED) {
-        sim_trace(s, "%-8s says muted by %s of %016lx to %s", n->id, said.cause, r->fp,
-                  said.target);
-        said.fp = r->fp;
-        *VEC_PUSH(&s->h.said) = said;
+        sim_trace(s, "%-8s says muted by %s of %016lx to %s", n->id, entry.cause, r->fp,
+                  entry.target);
+        entry.fp = r->fp;
+        *VEC_PUSH(&s->h.alert_verdicts) = entry;
     }
     for (size_t i = 0; i < r->fps_n; i++) {
-        said.fp = r->fps[i];
-        said.firing = i < r->firing_n;
-        *VEC_PUSH(&s->h.said) = said;
+        entry.fp = r->fps[i];
+        entry.firing = i < r->firing_n;
+        *VEC_PUSH(&s->h.alert_verdicts) = entry;
         if (s->o.trace)
             sim_trace(s, "%-8s says %s %s of %016lx (%s) to %s", n->id,
-                      ledger_verdict_name(r->verdict), said.cause, said.fp,
-                      said.firing ? "fires" : "over", said.target);
+                      ledger_verdict_name(r->verdict), entry.cause, entry.fp,
+                      entry.firing ? "fires" : "over", entry.target);
     }
 }
 
 void history_ledger(struct sim *s, struct sim_node *n, const struct engine_output *o)
 {
     for (size_t i = 0; s->o.verdicts && i < o->ledger_n; i++)
-        note_said(s, n, &o->ledger[i]);
+        record_verdicts(s, n, &o->ledger[i]);
     for (size_t i = 0; i < o->ledger_n; i++) {
         const struct ledger_row *r = &o->ledger[i];
         struct history *h = &s->h;
@@ -195,7 +195,7 @@ void history_ledger(struct sim *s, struct sim_node *n, const struct engine_outpu
     }
 }
 
-static void note_standby(struct sim *s, const struct sim_node *n, const struct log_record *r)
+static void record_standby(struct sim *s, const struct sim_node *n, const struct log_record *r)
 {
     static const char begins[] = "no global node can page for this site: its edges escalate by "
                                  "standby.steps",
@@ -213,7 +213,7 @@ void history_logs(struct sim *s, const struct sim_node *n, const struct engine_o
     static const struct {
         const char *msg;
         enum mark_kind mark;
-    } words[] = {
+    } log_marks[] = {
         {"a member that was suspected is alive", MARK_CLUSTER_REFUTED},
         {"we were taken for dead and have refuted it", MARK_CLUSTER_REFUTED},
         {"a wait for other members is over", MARK_CLUSTER_WAITED},
@@ -227,12 +227,12 @@ void history_logs(struct sim *s, const struct sim_node *n, const struct engine_o
         const struct log_record *r = &o->logs[i];
 
         if (strcmp(r->component, "standby") == 0)
-            note_standby(s, n, r);
+            record_standby(s, n, r);
         if (strcmp(r->msg, "a member is gone") == 0)
             history_mark(s, r->level == LOG_WARN ? MARK_CLUSTER_DEAD : MARK_CLUSTER_LEFT);
-        for (size_t k = 0; k < ARRAY_SIZE(words); k++) {
-            if (strcmp(r->msg, words[k].msg) == 0)
-                history_mark(s, words[k].mark);
+        for (size_t k = 0; k < ARRAY_SIZE(log_marks); k++) {
+            if (strcmp(r->msg, log_marks[k].msg) == 0)
+                history_mark(s, log_marks[k].mark);
         }
     }
 }
@@ -268,36 +268,37 @@ void history_store_lost(struct sim *s, const struct sim_node *n, uint64_t kept)
 
 /* ---- Comparing responses with the disk when they are sent ---- */
 
-static bool durable(const struct sim_node *n, const struct sim_alert *a, bool firing)
+static bool is_on_disk(const struct sim_node *n, const struct sim_alert *a, bool firing)
 {
     char key[17];
     const struct disk_row *r;
-    bool says;
+    bool stored_firing;
 
     (void)snprintf(key, sizeof(key), "%016lx", a->fp);
     r = disk_find(&n->disk, EDGE_ROW_ALERT, str_from(key));
     if (r == NULL)
         return !firing;
-    says = str_contains((struct str){r->value, r->value_n}, STR("\"firing\":true"));
-    return says == firing;
+    stored_firing = str_contains((struct str){r->value, r->value_n}, STR("\"firing\":true"));
+    return stored_firing == firing;
 }
 
-void history_turn(struct sim *s, size_t alert, bool firing)
+void history_transition(struct sim *s, size_t alert, bool firing)
 {
-    s->alerts.v[alert].turn = s->h.turns.n;
-    *VEC_PUSH(&s->h.turns) = (struct h_turn){.t = s->now, .alert = alert, .firing = firing};
+    s->alerts.v[alert].transition = s->h.transitions.n;
+    *VEC_PUSH(&s->h.transitions) =
+        (struct h_transition){.t = s->now, .alert = alert, .firing = firing};
 }
 
-static void heard(struct sim *s, const struct sim_node *n, const struct sim_alert *a, bool firing,
-                  bool ended)
+static void record_receipt(struct sim *s, const struct sim_node *n, const struct sim_alert *a,
+                           bool firing, bool ended)
 {
-    struct h_turn *t = &s->h.turns.v[a->turn];
+    struct h_transition *t = &s->h.transitions.v[a->transition];
     int edge = n->index % s->edges_n;
 
     if (t->firing != firing)
         return;
-    if (t->heard_at[edge] == 0)
-        t->heard_at[edge] = s->now;
+    if (t->received_at[edge] == 0)
+        t->received_at[edge] = s->now;
     if (t->known_at[edge] == 0 && (firing || ended))
         t->known_at[edge] = s->now;
 }
@@ -311,7 +312,7 @@ void history_posted(struct sim *s, const struct sim_node *n, const struct sim_ca
     if (p == NULL) {
         /* This is a delayed duplicate, which may override a request that is still pending. */
         VEC_EACH (&s->alerts, struct sim_alert, a)
-            a->told[n->index] = 0;
+            a->received[n->index] = 0;
         return;
     }
     for (size_t i = 0; i < p->n; i++) {
@@ -320,11 +321,11 @@ void history_posted(struct sim *s, const struct sim_node *n, const struct sim_ca
          * not resolved there yet. */
         bool ended = s->now + n->wall_offset_ms >= a->ends_at;
 
-        heard(s, n, a, p->v[i].firing, ended);
+        record_receipt(s, n, a, p->v[i].firing, ended);
         /* The edge may ignore a resolve that arrives after the next firing. */
-        if (a->firing && s->h.turns.v[a->turn].heard_at[n->index % s->edges_n] != 0)
+        if (a->firing && s->h.transitions.v[a->transition].received_at[n->index % s->edges_n] != 0)
             ended = false;
-        a->told[n->index] = p->v[i].firing ? 2 : ended ? 1 : 0;
+        a->received[n->index] = p->v[i].firing ? 2 : ended ? 1 : 0;
     }
 }
 
@@ -338,9 +339,9 @@ void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
         return;
     for (size_t i = 0; i < p->n; i++) {
         const struct sim_alert *a = &s->alerts.v[p->v[i].alert];
-        uint8_t said = p->v[i].firing ? 2 : 1;
+        uint8_t posted = p->v[i].firing ? 2 : 1;
 
-        if (strcmp(a->severity, "warning") == 0 || a->told[n->index] != said)
+        if (strcmp(a->severity, "warning") == 0 || a->received[n->index] != posted)
             continue; /* The alert is not forwarded, or a later POST has changed its state. */
         *VEC_PUSH(&s->h.answers) =
             (struct h_answer){.t = s->now,
@@ -349,13 +350,13 @@ void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
                               .fp = a->fp,
                               .aid = history_text(&s->h, str_from(a->aid)),
                               .firing = p->v[i].firing,
-                              .durable = durable(n, a, p->v[i].firing) ||
+                              .durable = is_on_disk(n, a, p->v[i].firing) ||
                                          n->wall_offset_ms > 2000 || n->wall_offset_ms < -2000};
     }
 }
 
 /* Records the version of the silence that is on the edge's disk. */
-static void silence_on_disk(struct sim *s, const struct sim_node *n, struct str id)
+static void record_stored_silence(struct sim *s, const struct sim_node *n, struct str id)
 {
     const struct disk_row *r = disk_find(&n->disk, EDGE_ROW_SILENCE, id);
     struct json_object *o = NULL;
@@ -386,7 +387,7 @@ void history_silence(struct sim *s, const struct sim_node *n, const struct sim_c
     if (c->status != 200 || !n->edge || !cluster_is_on(s))
         return;
     if (strncmp(c->path, one, sizeof(one) - 1) == 0 && strcmp(c->method, "DELETE") == 0)
-        silence_on_disk(s, n, str_from(c->path + sizeof(one) - 1));
+        record_stored_silence(s, n, str_from(c->path + sizeof(one) - 1));
     if (strcmp(c->path, "/api/v2/silences") != 0 || strcmp(c->method, "POST") != 0)
         return;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -397,12 +398,12 @@ void history_silence(struct sim *s, const struct sim_node *n, const struct sim_c
             continue;
         (void)!json_get_str(o, i == 0 ? "id" : "silenceID", &id, NULL);
         if (id.n > 0)
-            silence_on_disk(s, n, id);
+            record_stored_silence(s, n, id);
         json_object_put(o);
     }
 }
 
-static void stream_on_disk(const struct sim_node *n, struct str stream, struct h_receipt *ret)
+static void read_stored_cursor(const struct sim_node *n, struct str stream, struct h_receipt *ret)
 {
     const struct disk_row *r = disk_find(&n->disk, GLOBAL_ROW_STREAM, stream);
     struct json_object *o = NULL;
@@ -417,20 +418,20 @@ static void stream_on_disk(const struct sim_node *n, struct str stream, struct h
 
 void history_receipt(struct sim *s, struct sim_node *n, struct str body, const struct sim_call *c)
 {
-    struct json_object *answer = NULL, *asked = NULL;
+    struct json_object *answer = NULL, *request = NULL;
     struct h_receipt r = {.t = s->now, .node = n->index};
     struct str stream = STR_EMPTY;
 
     if (c->status != 200 || json_parse(body, (struct json_opt){0}, &answer, NULL) < 0)
         return;
-    if (json_parse((struct str){c->body, c->body_n}, (struct json_opt){0}, &asked, NULL) == 0 &&
-        json_get_str(asked, "stream", &stream, NULL) == 0 &&
+    if (json_parse((struct str){c->body, c->body_n}, (struct json_opt){0}, &request, NULL) == 0 &&
+        json_get_str(request, "stream", &stream, NULL) == 0 &&
         json_get_u64(answer, "epoch", &r.epoch, NULL) == 0 &&
         json_get_u64(answer, "cursor", &r.cursor, NULL) == 0) {
         r.stream = history_text(&s->h, stream);
-        stream_on_disk(n, stream, &r);
+        read_stored_cursor(n, stream, &r);
         *VEC_PUSH(&s->h.receipts) = r;
     }
     json_object_put(answer);
-    json_object_put(asked);
+    json_object_put(request);
 }

@@ -38,7 +38,7 @@ struct h_ledger {
 };
 
 /* The verdict of a ledger row on one alert. Recorded only with --verdicts. */
-struct h_said {
+struct h_verdict {
     int64_t t;
     int node;
     uint64_t fp;
@@ -61,7 +61,7 @@ struct h_page {
     const char *key; /* The dedup key of a page, or the group key of a notification. */
     /* The alerts in the message, as " +aid" for each firing alert and " -aid" for each resolved
      * alert, followed by a space. */
-    const char *told;
+    const char *alert_list;
     const char *foreign; /* The first alert that is labeled with the wrong site, or NULL. */
     uint64_t generation;
     unsigned phase, round, step;
@@ -98,14 +98,14 @@ struct h_silence {
 #define H_EDGES_MAX 3 /* Maximum number of edges per site. */
 
 /* A transition of an alert in Prometheus, either to firing or to resolved. */
-struct h_turn {
+struct h_transition {
     int64_t t;
     size_t alert;
     bool firing;
     /* When each edge of the site received the transition, or 0 if it has not. */
-    int64_t heard_at[H_EDGES_MAX];
-    /* Like heard_at, except that a resolve counts only once its end time has passed on the edge's
-     * clock. */
+    int64_t received_at[H_EDGES_MAX];
+    /* Like received_at, except that a resolve counts only once its end time has passed on the
+     * edge's clock. */
     int64_t known_at[H_EDGES_MAX];
 };
 
@@ -121,7 +121,7 @@ struct h_loss {
 };
 
 /* An action that a user requested, such as an acknowledgement, and the response status. */
-struct h_act {
+struct h_action {
     int64_t t;
     int node;
     const char *verb, *incident;
@@ -178,7 +178,7 @@ struct h_incident {
 };
 
 /* An incident's timeline as returned by a global node's API at the end of the run. */
-struct h_story {
+struct h_timeline {
     int node;
     const char *id, *text;
 };
@@ -198,27 +198,28 @@ struct h_view {
 struct history {
     struct text *texts;
     HISTORY(h_ledger, ledger);
-    HISTORY(h_said, said);
+    HISTORY(h_verdict, alert_verdicts);
     HISTORY(h_page, pages);
     HISTORY(h_answer, answers);
     HISTORY(h_receipt, receipts);
-    HISTORY(h_act, acts);
+    HISTORY(h_action, user_actions);
     HISTORY(h_override, overrides);
     HISTORY(h_standby, standby);
     HISTORY(h_fault, faults);
     HISTORY(h_life, lives);
     HISTORY(violation, violations);
     HISTORY(h_incident, incidents);
-    HISTORY(h_story, stories);
+    HISTORY(h_timeline, timelines);
     HISTORY(h_view, views);
-    HISTORY(h_turn, turns);
+    HISTORY(h_transition, transitions);
     HISTORY(h_loss, losses);
     HISTORY(h_silence, silences);      /* Versions that an edge accepted with status 200. */
     HISTORY(h_silence, silence_views); /* Versions that the edges return at the end of the run. */
     uint64_t marks[MARKS];
     uint64_t episodes, posts, requests, foreign_sent;
     uint64_t duplicates_flagged, duplicates_excused, pages_accepted;
-    uint64_t cluster_packets, notes_accepted, notes_again, notes_at_once;
+    uint64_t cluster_packets, notifications_accepted, notifications_repeated,
+        notifications_concurrent;
     int64_t heal_at, end_at;
 };
 
@@ -233,7 +234,7 @@ void history_ledger(struct sim *s, struct sim_node *n, const struct engine_outpu
 void history_logs(struct sim *s, const struct sim_node *n, const struct engine_output *o);
 struct sim_call;
 /* Records that an alert fires or resolves in Prometheus. */
-void history_turn(struct sim *s, size_t alert, bool firing);
+void history_transition(struct sim *s, size_t alert, bool firing);
 /* Records that an edge received a POST of alerts, which becomes its latest state for each alert. */
 void history_posted(struct sim *s, const struct sim_node *n, const struct sim_call *c);
 /* Records an edge's response to a POST of alerts, and whether the accepted alerts are on disk at

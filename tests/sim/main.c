@@ -22,13 +22,13 @@ const char *__asan_default_options(void)
     return "malloc_context_size=4:quarantine_size_mb=32";
 }
 
-static uint64_t seed_under_way;
+static uint64_t current_seed;
 
 static void on_abort(int signo)
 {
     char text[128];
     int n = snprintf(text, sizeof(text), "seed %lu: aborted; replay: tests/sim/run --seed %lu\n",
-                     seed_under_way, seed_under_way);
+                     current_seed, current_seed);
 
     (void)!write(STDERR_FILENO, text, (size_t)n);
     (void)signal(signo, SIG_DFL);
@@ -37,7 +37,7 @@ static void on_abort(int signo)
 
 struct totals {
     uint64_t seeds, failed, events, requests, episodes, faults, pages, flagged, excused;
-    uint64_t packets, notes, notes_again, notes_at_once;
+    uint64_t packets, notes, notifications_repeated, notifications_concurrent;
     int64_t virtual_ms;
     uint64_t marks[MARKS];
     uint64_t min_faults, min_episodes;
@@ -51,7 +51,7 @@ static int64_t real_ms(void)
     return t.tv_sec * MS_PER_S + t.tv_nsec / 1000000;
 }
 
-static struct totals of_one(const struct sim *s)
+static struct totals totals_of_run(const struct sim *s)
 {
     struct totals t = {.seeds = 1,
                        .failed = s->h.violations.n > 0,
@@ -63,9 +63,9 @@ static struct totals of_one(const struct sim *s)
                        .flagged = s->h.duplicates_flagged,
                        .excused = s->h.duplicates_excused,
                        .packets = s->h.cluster_packets,
-                       .notes = s->h.notes_accepted,
-                       .notes_again = s->h.notes_again,
-                       .notes_at_once = s->h.notes_at_once,
+                       .notes = s->h.notifications_accepted,
+                       .notifications_repeated = s->h.notifications_repeated,
+                       .notifications_concurrent = s->h.notifications_concurrent,
                        .virtual_ms = s->now,
                        .min_faults = s->h.faults.n,
                        .min_episodes = s->h.episodes};
@@ -74,7 +74,7 @@ static struct totals of_one(const struct sim *s)
     return t;
 }
 
-static void add_up(struct totals *t, const struct totals *one)
+static void add_totals(struct totals *t, const struct totals *one)
 {
     if (t->seeds == 0 || one->min_faults < t->min_faults)
         t->min_faults = one->min_faults;
@@ -91,8 +91,8 @@ static void add_up(struct totals *t, const struct totals *one)
     t->excused += one->excused;
     t->packets += one->packets;
     t->notes += one->notes;
-    t->notes_again += one->notes_again;
-    t->notes_at_once += one->notes_at_once;
+    t->notifications_repeated += one->notifications_repeated;
+    t->notifications_concurrent += one->notifications_concurrent;
     t->virtual_ms += one->virtual_ms;
     for (int i = 0; i < MARKS; i++)
         t->marks[i] += one->marks[i];
@@ -125,16 +125,16 @@ static void report(const struct sim *s, const char *bug)
 enum bug bug_selected;
 
 static const struct {
-    const char *name, *judge;
+    const char *name, *checker;
 } bugs[BUGS] = {
-#define PLANTED(name, judge) [BUG_##name] = {#name, judge " "},
+#define PLANTED(name, checker) [BUG_##name] = {#name, checker " "},
 #include "tests/sim/bugs.def"
 #undef PLANTED
 };
 
 /* Appends the names of the failed checkers to `names`. Each name ends with a space, so that a
  * search for I1 does not match I11. */
-static void add_names(const struct sim *s, char *names, size_t size)
+static void add_failed_checkers(const struct sim *s, char *names, size_t size)
 {
     VEC_EACH (&s->h.violations, const struct violation, v) {
         char word[16];
@@ -146,45 +146,45 @@ static void add_names(const struct sim *s, char *names, size_t size)
 }
 
 /* Returns whether the bug's checker runs only with --cuts or --people. */
-static bool shows_in_cuts(enum bug bug)
+static bool needs_cuts_mode(enum bug bug)
 {
-    return strstr("late tiers kept shifts ", bugs[bug].judge) != NULL;
+    return strstr("late tiers kept shifts ", bugs[bug].checker) != NULL;
 }
 
-static bool shows_with_people(enum bug bug)
+static bool needs_people_mode(enum bug bug)
 {
-    return strcmp("shifts ", bugs[bug].judge) == 0;
+    return strcmp("shifts ", bugs[bug].checker) == 0;
 }
 
 /* Runs seeds with the bug enabled and returns whether its checker detects it. Also prints which
  * other checkers detect it, and whether a single checker was the only one to do so in some seed. */
-static bool hunt(struct sim_options o, enum bug bug, uint64_t seeds)
+static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
 {
     char all[64] = "", first[64] = "", alone[64] = "";
     uint64_t found = 0;
     /* This bug appears only with the workload in workloads/resolving_alerts.c, and only without
      * faults. */
-    bool by_ends = bug == BUG_old_end;
+    bool needs_resolve_workload = bug == BUG_old_end;
 
     bug_selected = bug;
-    o.faults = o.faults && !by_ends;
-    o.cuts = shows_in_cuts(bug);
-    o.people = shows_with_people(bug);
+    o.faults = o.faults && !needs_resolve_workload;
+    o.cuts = needs_cuts_mode(bug);
+    o.people = needs_people_mode(bug);
     o.escalation = bug >= BUG_waits_for_site;
-    o.verdicts = strcmp("verdict ", bugs[bug].judge) == 0;
+    o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
     if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
         seeds *= 10;
     for (uint64_t i = 0; i < seeds; i++) {
         struct sim *s;
         char names[64] = "";
 
-        if (by_ends && !ends_in_seed(i + 1))
+        if (needs_resolve_workload && !resolving_alerts_in_seed(i + 1))
             continue;
-        o.seed = seed_under_way = i + 1;
+        o.seed = current_seed = i + 1;
         s = sim_run(&o);
-        add_names(s, names, sizeof(names));
-        add_names(s, all, sizeof(all));
-        if (strstr(names, bugs[bug].judge) != NULL && found == 0) {
+        add_failed_checkers(s, names, sizeof(names));
+        add_failed_checkers(s, all, sizeof(all));
+        if (strstr(names, bugs[bug].checker) != NULL && found == 0) {
             found = i + 1;
             memcpy(first, names, sizeof(first));
         }
@@ -197,7 +197,7 @@ static bool hunt(struct sim_options o, enum bug bug, uint64_t seeds)
     bug_selected = BUG_none;
     if (found == 0)
         printf("%-22s NOT CAUGHT by %sin %lu seeds; by others: %s\n", bugs[bug].name,
-               bugs[bug].judge, seeds, all[0] != '\0' ? all : "-");
+               bugs[bug].checker, seeds, all[0] != '\0' ? all : "-");
     else
         printf("%-22s seed %-4lu first by %-16s only by %-6s all %s\n", bugs[bug].name, found,
                first, alone[0] != '\0' ? alone : "-", all);
@@ -205,31 +205,31 @@ static bool hunt(struct sim_options o, enum bug bug, uint64_t seeds)
     return found > 0;
 }
 
-struct hunted {
+struct bug_search {
     const struct sim_options *o;
     const char *name; /* The bug to test, or NULL for all bugs. */
     uint64_t seeds;
 };
 
-static void hunt_one(size_t i, void *row, const void *arg)
+static void detect_bug_task(size_t i, void *row, const void *arg)
 {
-    const struct hunted *h = arg;
+    const struct bug_search *h = arg;
     enum bug bug = (enum bug)(BUG_none + 1 + i);
     bool *missed = row;
 
-    *missed =
-        (h->name == NULL || strcmp(h->name, bugs[bug].name) == 0) && !hunt(*h->o, bug, h->seeds);
+    *missed = (h->name == NULL || strcmp(h->name, bugs[bug].name) == 0) &&
+              !detect_bug(*h->o, bug, h->seeds);
 }
 
-static int hunt_all(const struct hunted *h, size_t jobs)
+static int detect_bugs(const struct bug_search *h, size_t jobs)
 {
     size_t n = BUGS - BUG_none - 1;
-    bool *missed = crew_rows(n, sizeof(*missed));
-    bool ok = crew_run(jobs, n, hunt_one, missed, sizeof(*missed), h);
+    bool *missed = parallel_rows(n, sizeof(*missed));
+    bool ok = parallel_run(jobs, n, detect_bug_task, missed, sizeof(*missed), h);
 
     for (size_t i = 0; i < n; i++)
         ok &= !missed[i];
-    crew_rows_free(missed, n, sizeof(*missed));
+    parallel_rows_free(missed, n, sizeof(*missed));
     return !ok;
 }
 
@@ -246,10 +246,10 @@ static void summary(const struct totals *t, int64_t took_ms)
            t->flagged, t->excused);
     printf("meshes: %lu packets; the sites' own receivers took %lu notifications, %lu of them "
            "again, %lu by two edges within a packet's way\n",
-           t->packets, t->notes, t->notes_again, t->notes_at_once);
+           t->packets, t->notes, t->notifications_repeated, t->notifications_concurrent);
 }
 
-static int marks(const struct totals *t, const struct sim_options *o, bool must)
+static int report_marks(const struct totals *t, const struct sim_options *o, bool required)
 {
     int from = o->escalation ? MARK_ESC_PARTITION
                : o->verdicts ? MARK_VERDICT_MUTED
@@ -268,16 +268,16 @@ static int marks(const struct totals *t, const struct sim_options *o, bool must)
         printf("  %8lu %s%s\n", t->marks[i], mark_names[i], t->marks[i] == 0 ? "  <- never" : "");
         missing += t->marks[i] == 0;
     }
-    if (missing > 0 && must)
+    if (missing > 0 && required)
         printf("%d marks were never reached: the simulator does not see what they stand for\n",
                missing);
-    return missing > 0 && must;
+    return missing > 0 && required;
 }
 
 struct arguments {
     struct sim_options o;
     uint64_t seeds, first, jobs;
-    bool twice, marks_must, bugs;
+    bool twice, marks_required, bugs;
     const char *bug;
 };
 
@@ -294,14 +294,14 @@ static void run_seed(size_t i, void *ret, const void *arg)
     struct sim *s;
     uint64_t digest;
 
-    o.seed = seed_under_way = a->first + i;
+    o.seed = current_seed = a->first + i;
     s = sim_run(&o);
     digest = s->digest;
     report(s, a->bug);
     if (a->seeds <= 4 || s->h.violations.n > 0)
         printf("seed %lu: digest %016lx, %lu events, %zu faults, %lu episodes, %lu pages\n", o.seed,
                digest, s->events, s->h.faults.n, s->h.episodes, s->h.pages_accepted);
-    row->of = of_one(s);
+    row->of = totals_of_run(s);
     sim_free(s);
     if (a->twice) {
         s = sim_run(&o);
@@ -317,20 +317,20 @@ static void run_seed(size_t i, void *ret, const void *arg)
 
 static int run_seeds(const struct arguments *a)
 {
-    struct seed_row *rows = crew_rows(a->seeds, sizeof(*rows));
+    struct seed_row *rows = parallel_rows(a->seeds, sizeof(*rows));
     struct totals t = {0};
     int64_t began = real_ms();
-    bool ok = crew_run(a->jobs, a->seeds, run_seed, rows, sizeof(*rows), a);
+    bool ok = parallel_run(a->jobs, a->seeds, run_seed, rows, sizeof(*rows), a);
 
     for (uint64_t i = 0; i < a->seeds; i++) {
-        add_up(&t, &rows[i].of);
+        add_totals(&t, &rows[i].of);
         ok &= !rows[i].differs;
     }
-    crew_rows_free(rows, a->seeds, sizeof(*rows));
+    parallel_rows_free(rows, a->seeds, sizeof(*rows));
     summary(&t, real_ms() - began);
     ok &= t.failed == 0 && t.seeds == a->seeds;
     if (a->seeds >= 20)
-        ok &= !marks(&t, &a->o, a->marks_must);
+        ok &= !report_marks(&t, &a->o, a->marks_required);
     return !ok;
 }
 
@@ -390,7 +390,7 @@ int main(int argc, char **argv)
         a.o.people |= c == 'p';
         a.o.verdicts |= c == 'v';
         a.o.escalation |= c == 'e';
-        a.marks_must |= c == 'm';
+        a.marks_required |= c == 'm';
         a.bugs |= c == 'b' || c == 'B';
         if (c == 'B')
             a.bug = optarg;
@@ -407,6 +407,7 @@ int main(int argc, char **argv)
     }
 #endif
     if (a.bugs)
-        return hunt_all(&(struct hunted){.o = &a.o, .name = a.bug, .seeds = bug_seeds}, a.jobs);
+        return detect_bugs(&(struct bug_search){.o = &a.o, .name = a.bug, .seeds = bug_seeds},
+                           a.jobs);
     return run_seeds(&a);
 }

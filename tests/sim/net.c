@@ -10,7 +10,7 @@
 #define WEB_TIMEOUT_MS (10 * MS_PER_S)
 #define RECORD_MAX 500 /* Maximum length of a response in a trace. */
 
-static struct sim_call *find(struct sim *s, uint64_t id)
+static struct sim_call *find_call(struct sim *s, uint64_t id)
 {
     struct sim_call *c;
 
@@ -30,9 +30,9 @@ static void free_call(struct sim *s, struct sim_call *c)
     free(c);
 }
 
-static void free_if_over(struct sim *s, struct sim_call *c)
+static void free_if_finished(struct sim *s, struct sim_call *c)
 {
-    if (c->done && !c->arrived && !c->flying)
+    if (c->done && !c->arrived && !c->in_transit)
         free_call(s, c);
 }
 
@@ -59,9 +59,9 @@ static struct sim_call *new_call(struct sim *s, int from, int to)
 
 static const struct sim_link *link_of(struct sim *s, int from, int to)
 {
-    static const struct sim_link people;
+    static const struct sim_link external_link;
 
-    return from >= 0 && to >= 0 ? &s->links[from][to] : &people;
+    return from >= 0 && to >= 0 ? &s->links[from][to] : &external_link;
 }
 
 static int64_t delay(struct sim *s, const struct sim_link *l)
@@ -110,44 +110,44 @@ static void deliver(struct sim *s, struct sim_call *c, enum send_outcome outcome
 
 static void on_gone(struct sim *s, struct sim_event *e)
 {
-    struct sim_call *c = find(s, e->a);
+    struct sim_call *c = find_call(s, e->a);
     struct engine_input in = {.kind = ENGINE_GONE, .request_id = e->a};
 
     if (c == NULL || !c->arrived)
         return;
     c->arrived = false;
     node_step(s, &s->nodes[e->node], &in);
-    c = find(s, e->a);
+    c = find_call(s, e->a);
     if (c != NULL)
-        free_if_over(s, c);
+        free_if_finished(s, c);
 }
 
-static void tell_gone(struct sim *s, struct sim_call *c)
+static void notify_client_gone(struct sim *s, struct sim_call *c)
 {
     bool cut = link_of(s, c->from, c->to)->cut > 0;
 
     /* Across a network partition, the server notices that the client is gone only when its own
      * timeout expires. */
-    sim_file_for(s, s->now + (cut ? 60 * MS_PER_S : s->latency_ms), on_gone, &s->nodes[c->to])->a =
-        c->id;
+    sim_schedule_for(s, s->now + (cut ? 60 * MS_PER_S : s->latency_ms), on_gone, &s->nodes[c->to])
+        ->a = c->id;
 }
 
 /* e->a is the call ID, and e->b is the outcome. */
 static void on_end(struct sim *s, struct sim_event *e)
 {
-    struct sim_call *c = find(s, e->a);
+    struct sim_call *c = find_call(s, e->a);
 
     if (c == NULL || c->done)
         return;
     if ((enum send_outcome)e->b == SEND_NOT_SENT)
-        c->flying = false;
+        c->in_transit = false;
     deliver(s, c, (enum send_outcome)e->b);
-    c = find(s, e->a);
+    c = find_call(s, e->a);
     if (c == NULL)
         return;
     if (c->arrived)
-        tell_gone(s, c);
-    free_if_over(s, c);
+        notify_client_gone(s, c);
+    free_if_finished(s, c);
 }
 
 static void end_at(struct sim *s, struct sim_call *c, int64_t at, enum send_outcome outcome)
@@ -163,16 +163,16 @@ static void end_at(struct sim *s, struct sim_call *c, int64_t at, enum send_outc
 
 static void on_arrive(struct sim *s, struct sim_event *e)
 {
-    struct sim_call *c = find(s, e->a);
+    struct sim_call *c = find_call(s, e->a);
     struct sim_node *n = &s->nodes[e->node];
 
     if (c == NULL)
         return;
-    c->flying = false;
+    c->in_transit = false;
     if (n->engine == NULL) { /* The server is down, so the connection is reset. */
         if (!c->done && link_of(s, c->to, c->from)->cut == 0)
             end_at(s, c, s->now + s->latency_ms, SEND_AMBIGUOUS);
-        free_if_over(s, c);
+        free_if_finished(s, c);
         return;
     }
     if (c->done && !c->copy)
@@ -180,16 +180,16 @@ static void on_arrive(struct sim *s, struct sim_event *e)
     c->arrived = true;
     c->to_life = n->life;
     node_request(s, n, c);
-    c = find(s, e->a);
+    c = find_call(s, e->a);
     if (c != NULL && c->done && c->arrived && !c->copy)
-        tell_gone(s, c);
+        notify_client_gone(s, c);
 }
 
 static void arrive_at(struct sim *s, struct sim_call *c, int64_t at)
 {
     struct sim_event *e = sim_file(s, at, on_arrive);
 
-    c->flying = true;
+    c->in_transit = true;
     e->node = c->to;
     e->a = c->id;
 }
@@ -198,13 +198,13 @@ static void on_more(struct sim *s, struct sim_event *e)
 {
     struct engine_input in = {.kind = ENGINE_MORE, .request_id = e->a};
 
-    if (find(s, e->a) != NULL)
+    if (find_call(s, e->a) != NULL)
         node_step(s, &s->nodes[e->node], &in);
 }
 
 void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r)
 {
-    struct sim_call *c = find(s, r->request_id);
+    struct sim_call *c = find_call(s, r->request_id);
     const struct sim_link *back;
 
     if (c == NULL || !c->arrived)
@@ -216,7 +216,7 @@ void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r)
     if (r->status != 0)
         c->status = r->status;
     if (r->more) {
-        sim_file_for(s, s->now, on_more, n)->a = c->id;
+        sim_schedule_for(s, s->now, on_more, n)->a = c->id;
         return;
     }
     sim_trace(s, "%-8s %d to %s %s from %s", n->id, c->status, c->method, c->path,
@@ -232,7 +232,7 @@ void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r)
         history_receipt(s, n, (struct str){c->answer, c->answer_n}, c);
     back = link_of(s, c->to, c->from);
     if (c->done)
-        free_if_over(s, c);
+        free_if_finished(s, c);
     else if (lost(s, back))
         history_mark(s, MARK_NET_REPLY_LOST);
     else
@@ -282,7 +282,7 @@ static struct sim_call *peer_call(struct sim *s, const struct sim_node *from, in
     return c;
 }
 
-static void copy_later(struct sim *s, const struct sim_call *c, int64_t after_ms)
+static void schedule_duplicate(struct sim *s, const struct sim_call *c, int64_t after_ms)
 {
     struct sim_call *d = new_call(s, c->from, c->to);
 
@@ -328,13 +328,13 @@ void net_repeat_batch(struct sim *s, struct sim_node *from, int64_t after_ms)
     c->query = xstrdup("");
     c->body = xstrdup(from->last_batch);
     c->body_n = strlen(c->body);
-    copy_later(s, c, after_ms);
+    schedule_duplicate(s, c, after_ms);
     free_call(s, c);
 }
 
 /* Records when a POST of alerts overtakes an older one, because the older one then delivers
  * outdated alert states. */
-static void note_order(struct sim *s, const struct sim_call *c, int64_t at)
+static void record_reordering(struct sim *s, const struct sim_call *c, int64_t at)
 {
     struct sim_node *to = &s->nodes[c->to];
 
@@ -349,20 +349,20 @@ static void note_order(struct sim *s, const struct sim_call *c, int64_t at)
 static void dispatch(struct sim *s, struct sim_call *c, int64_t timeout_ms)
 {
     const struct sim_link *l = link_of(s, c->from, c->to);
-    bool cut = l->cut > 0 || link_of(s, c->to, c->from)->cut > 0, left = true;
+    bool cut = l->cut > 0 || link_of(s, c->to, c->from)->cut > 0, was_sent = true;
 
     end_at(s, c, s->now + timeout_ms, SEND_AMBIGUOUS);
     if (s->nodes[c->to].engine == NULL && !cut) {
         end_at(s, c, s->now + 2 * s->latency_ms, SEND_NOT_SENT); /* Connection refused. */
-        left = false;
+        was_sent = false;
     } else if (cut && rand_chance(&s->rand.net, 5000)) {
         /* Cannot connect. */
         end_at(s, c, s->now + min_i64(timeout_ms, 3 * MS_PER_S), SEND_NOT_SENT);
-        left = false;
+        was_sent = false;
     } else if (!lost(s, l)) { /* The request uses an existing connection. */
         int64_t at = s->now + delay(s, l);
 
-        note_order(s, c, at);
+        record_reordering(s, c, at);
         arrive_at(s, c, at);
     }
     /* Duplicate batches more often than other requests, because their order matters most. A request
@@ -370,8 +370,8 @@ static void dispatch(struct sim *s, struct sim_call *c, int64_t timeout_ms)
      * as a grant of paging duty. */
     if (rand_chance(&s->rand.net,
                     (unsigned)s->dup_per_10000 * (strstr(c->path, "/batches") != NULL ? 6 : 1)) &&
-        left)
-        copy_later(s, c, rand_between(&s->rand.net, 500, 90 * MS_PER_S));
+        was_sent)
+        schedule_duplicate(s, c, rand_between(&s->rand.net, 500, 90 * MS_PER_S));
 }
 
 void net_send(struct sim *s, struct sim_node *from, const struct engine_send *send)
@@ -402,8 +402,8 @@ void net_cancel(struct sim *s, struct sim_node *from, uint64_t send_id)
             continue;
         c->done = true;
         if (c->arrived)
-            tell_gone(s, c);
-        free_if_over(s, c);
+            notify_client_gone(s, c);
+        free_if_finished(s, c);
         return;
     }
     receiver_cancel(s, from, send_id);
@@ -457,8 +457,8 @@ void net_node_down(struct sim *s, struct sim_node *n)
         if (c->from == n->index && !c->done) {
             c->done = true;
             if (c->arrived)
-                tell_gone(s, c);
+                notify_client_gone(s, c);
         }
-        free_if_over(s, c);
+        free_if_finished(s, c);
     }
 }

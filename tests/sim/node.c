@@ -49,7 +49,7 @@ static void commit_soon(struct sim *s, struct sim_node *n)
         return;
     n->disk.committing = true;
     took = rand_between(&s->rand.disk, n->disk_min_ms, n->disk_max_ms);
-    sim_file_for(s, s->now + took, on_commit, n);
+    sim_schedule_for(s, s->now + took, on_commit, n);
 }
 
 static void on_commit(struct sim *s, struct sim_event *e)
@@ -87,7 +87,7 @@ static void on_wake(struct sim *s, struct sim_event *e)
     node_step(s, n, &in);
 }
 
-static void arm(struct sim *s, struct sim_node *n, int64_t mono_ms)
+static void schedule_wake_up(struct sim *s, struct sim_node *n, int64_t mono_ms)
 {
     int64_t at;
 
@@ -99,7 +99,7 @@ static void arm(struct sim *s, struct sim_node *n, int64_t mono_ms)
     if (mono_ms == TIME_NEVER)
         return;
     at = max_i64(node_mono_to_true(n, mono_ms), s->now);
-    n->wake = sim_file_for(s, at, on_wake, n);
+    n->wake = sim_schedule_for(s, at, on_wake, n);
 }
 
 static void show_logs(struct sim *s, const struct sim_node *n, const struct engine_output *o)
@@ -118,7 +118,7 @@ static void show_logs(struct sim *s, const struct sim_node *n, const struct engi
 
 /* Executes the engine's output in the order that engine.h requires: rows, sends, replies, and the
  * next wake-up. */
-static void carry_out(struct sim *s, struct sim_node *n, const struct engine_output *o)
+static void execute_output(struct sim *s, struct sim_node *n, const struct engine_output *o)
 {
     if (o->rows_n > 0)
         n->last_txn = o->txn;
@@ -138,11 +138,11 @@ static void carry_out(struct sim *s, struct sim_node *n, const struct engine_out
     }
     for (size_t i = 0; i < o->replies_n; i++)
         net_reply(s, n, &o->replies[i]);
-    cluster_carry_out(s, n, &o->cluster);
+    cluster_execute_output(s, n, &o->cluster);
     history_logs(s, n, o);
     show_logs(s, n, o);
     history_ledger(s, n, o);
-    arm(s, n, o->wake_mono_ms);
+    schedule_wake_up(s, n, o->wake_mono_ms);
 }
 
 void node_step(struct sim *s, struct sim_node *n, struct engine_input *in)
@@ -153,7 +153,7 @@ void node_step(struct sim *s, struct sim_node *n, struct engine_input *in)
     o = engine_step(n->engine, in, s->arena);
     sim_mix(s, o.rows_n << 40 | o.sends_n << 20 | o.replies_n);
     sim_mix(s, (uint64_t)o.wake_mono_ms);
-    carry_out(s, n, &o);
+    execute_output(s, n, &o);
     arena_reset(s->arena);
 }
 
@@ -189,7 +189,7 @@ static void on_health(struct sim *s, struct sim_event *e)
                                          .free_bytes = MIB(1000)}};
 
     node_step(s, n, &in);
-    sim_file_for(s, s->now + 60 * MS_PER_S, on_health, n);
+    sim_schedule_for(s, s->now + 60 * MS_PER_S, on_health, n);
 }
 
 static struct engine *make_engine(struct sim *s, struct sim_node *n)
@@ -272,7 +272,7 @@ void node_start(struct sim *s, struct sim_node *n)
     restore(s, n);
     node_step(s, n, &in);
     n->clean = n->regressed = n->wiped = false;
-    sim_file_for(s, s->now, on_health, n);
+    sim_schedule_for(s, s->now, on_health, n);
 }
 
 void node_down(struct sim *s, struct sim_node *n, bool clean)
@@ -284,21 +284,21 @@ void node_down(struct sim *s, struct sim_node *n, bool clean)
     n->engine = NULL;
     n->clean = clean;
     n->paused_until = 0;
-    arm(s, n, TIME_NEVER);
+    schedule_wake_up(s, n, TIME_NEVER);
     net_node_down(s, n);
     cluster_node_down(s, n);
 }
 
 void node_crash(struct sim *s, struct sim_node *n)
 {
-    size_t untold = disk_untold(&n->disk);
+    size_t pending = disk_pending(&n->disk);
 
     if (n->engine == NULL)
         return;
-    if (untold > 0)
+    if (pending > 0)
         history_mark(s, MARK_CRASH_FORGOT);
-    disk_crash(&n->disk, (size_t)rand_below(&s->rand.disk, untold + 1));
-    sim_trace(s, "%-8s crashes, %zu transactions were not told", n->id, untold);
+    disk_crash(&n->disk, (size_t)rand_below(&s->rand.disk, pending + 1));
+    sim_trace(s, "%-8s crashes, %zu transactions were not told", n->id, pending);
     node_down(s, n, false);
 }
 
@@ -310,7 +310,7 @@ static void on_crash(struct sim *s, struct sim_event *e)
 void node_crash_soon(struct sim *s, struct sim_node *n, int64_t after_ms)
 {
     n->crash_on = 0;
-    sim_file_for(s, s->now + after_ms, on_crash, n);
+    sim_schedule_for(s, s->now + after_ms, on_crash, n);
 }
 
 static void on_stopped(struct sim *s, struct sim_event *e)
@@ -327,7 +327,7 @@ static void on_stopped(struct sim *s, struct sim_event *e)
 
 void node_ends_at(struct sim *s, struct sim_node *n, int64_t at)
 {
-    sim_file_for(s, at, on_stopped, n);
+    sim_schedule_for(s, at, on_stopped, n);
 }
 
 void node_stop(struct sim *s, struct sim_node *n)

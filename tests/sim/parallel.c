@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-void *crew_rows(size_t n, size_t size)
+void *parallel_rows(size_t n, size_t size)
 {
     void *rows = mmap(NULL, n * size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
@@ -16,15 +16,15 @@ void *crew_rows(size_t n, size_t size)
     return rows;
 }
 
-void crew_rows_free(void *rows, size_t n, size_t size)
+void parallel_rows_free(void *rows, size_t n, size_t size)
 {
     (void)munmap(rows, n * size);
 }
 
-bool crew_run(size_t jobs, size_t n, void (*work)(size_t i, void *row, const void *arg), void *rows,
-              size_t size, const void *arg)
+bool parallel_run(size_t jobs, size_t n, void (*work)(size_t i, void *row, const void *arg),
+                  void *rows, size_t size, const void *arg)
 {
-    atomic_size_t *next = crew_rows(1, sizeof(*next));
+    atomic_size_t *next = parallel_rows(1, sizeof(*next));
     bool ok = true;
     int status;
 
@@ -42,6 +42,6 @@ bool crew_run(size_t jobs, size_t n, void (*work)(size_t i, void *row, const voi
     }
     while (jobs > 1 && wait(&status) > 0)
         ok &= WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS;
-    crew_rows_free(next, 1, sizeof(*next));
+    parallel_rows_free(next, 1, sizeof(*next));
     return ok;
 }

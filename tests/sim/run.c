@@ -4,14 +4,14 @@
 #include "tests/sim/workloads/verdicts.h"
 
 #define WARM_UP_MS (2 * MS_PER_MIN)
-#define SAFETY_MS (62 * MS_PER_MIN)
-#define REST_MS (15 * MS_PER_MIN)
+#define FAULT_PHASE_MS (62 * MS_PER_MIN)
+#define RECOVERY_MS (15 * MS_PER_MIN)
 
 /* Stops alerts from starting to fire. About half of the firing alerts resolve immediately, and the
  * others fire until the end of the run. */
-static void settle_work(struct sim *s)
+static void wind_down_alerts(struct sim *s)
 {
-    s->work_over = true;
+    s->work_stopped = true;
     VEC_EACH (&s->alerts, struct sim_alert, a) {
         if (!a->firing)
             continue;
@@ -24,7 +24,7 @@ static void settle_work(struct sim *s)
 struct sim *sim_run(const struct sim_options *o)
 {
     struct sim *s;
-    int64_t heal = WARM_UP_MS + (o->safety_ms > 0 ? o->safety_ms : SAFETY_MS);
+    int64_t heal = WARM_UP_MS + (o->fault_phase_ms > 0 ? o->fault_phase_ms : FAULT_PHASE_MS);
 
     if (o->cuts)
         return cuts_run(o);
@@ -34,20 +34,20 @@ struct sim *sim_run(const struct sim_options *o)
         return verdicts_run(o);
     s = sim_new(o);
     work_start(s);
-    silences_start(s);
-    edits_start(s);
-    inhibits_start(s);
-    ends_start(s);
-    planned_start(s);
+    edge_silences_start(s);
+    silence_edits_start(s);
+    inhibitions_start(s);
+    resolving_alerts_start(s);
+    global_silences_start(s);
     if (rand_chance(&s->rand.human, 5000))
         adversary_start(s);
     if (o->faults)
         faults_start(s, WARM_UP_MS, heal);
     sim_run_until(s, heal);
     s->healed = true;
-    settle_work(s);
-    sim_run_until(s, heal + REST_MS);
-    views_ask(s);
+    wind_down_alerts(s);
+    sim_run_until(s, heal + RECOVERY_MS);
+    api_snapshots_fetch(s);
     sim_run_until(s, s->now + 12 * MS_PER_S);
     s->h.end_at = s->now;
     for (int i = 0; i < s->nodes_n; i++)

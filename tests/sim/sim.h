@@ -82,10 +82,10 @@ struct sim_call {
     unsigned from_life, to_life;
     uint64_t send_id; /* The ID that the sending node gave the request. */
     int to;
-    bool done;    /* The client has received the response or given up. */
-    bool arrived; /* The server has received the request and not yet responded. */
-    bool flying;  /* The request is in transit and will arrive. */
-    bool copy;    /* The request is a network duplicate, so its response is discarded. */
+    bool done;       /* The client has received the response or given up. */
+    bool arrived;    /* The server has received the request and not yet responded. */
+    bool in_transit; /* The request is in transit and will arrive. */
+    bool copy;       /* The request is a network duplicate, so its response is discarded. */
     char *method, *path, *query, *body;
     size_t body_n;
     enum engine_listener listener;
@@ -102,18 +102,25 @@ struct sim_call {
     UT_hash_handle hh;
 };
 
-enum receiver_mood { MOOD_WELL, MOOD_5XX, MOOD_HANG, MOOD_4XX, MOOD_MUTE, MOOD_DOWN };
+enum receiver_mode {
+    RECEIVER_HEALTHY,
+    RECEIVER_5XX,
+    RECEIVER_HANGS,
+    RECEIVER_4XX,
+    RECEIVER_LOSES_RESPONSE,
+    RECEIVER_DOWN
+};
 
 struct sim_receiver {
     char name[24];
     bool pager; /* A person reads the pages sent to this receiver and may acknowledge them. */
-    enum receiver_mood mood;
+    enum receiver_mode mode;
 };
 
 /* An alert that the Prometheus server of a site evaluates. */
 struct sim_alert {
     /* The last state that each edge received: 0 for unknown, 1 for resolved, 2 for firing. */
-    uint8_t told[SIM_NODES_MAX];
+    uint8_t received[SIM_NODES_MAX];
     char aid[24]; /* Alert ID, in the form <site>-<number>. */
     int site;
     char alertname[24], service[16], team[16], severity[12];
@@ -124,7 +131,7 @@ struct sim_alert {
     bool firing;
     int64_t starts_at, ends_at; /* The current or last episode, in simulation time. */
     uint64_t episodes;
-    size_t turn;          /* Index of the alert's latest transition in the history. */
+    size_t transition;    /* Index of the alert's latest transition in the history. */
     int64_t resend_until; /* Prometheus resends the resolved alert until this time. */
     uint64_t fp;
 };
@@ -143,7 +150,7 @@ struct sim_options {
     bool trace;
     bool faults;
     /* Length of the fault phase, or 0 for the default. */
-    int64_t safety_ms;
+    int64_t fault_phase_ms;
     /* The following options select a scenario or a simulation mode. */
     bool quiet;      /* Generate no random alerts, user actions or faults. */
     bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
@@ -192,7 +199,7 @@ struct sim {
     uint64_t next_id;
     int64_t dup_per_10000, loss_per_10000; /* Background duplication and loss rates on all links. */
     int64_t latency_ms;
-    bool work_over; /* No more alerts start to fire. */
+    bool work_stopped; /* No more alerts start to fire. */
     bool healed;
     int faults_active;
     int64_t fault_last_end;
@@ -209,7 +216,7 @@ struct sim *sim_new(const struct sim_options *o);
 void sim_free(struct sim *s);
 void sim_run_until(struct sim *s, int64_t t);
 struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn);
-struct sim_event *sim_file_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n);
+struct sim_event *sim_schedule_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n);
 void sim_trace(struct sim *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void sim_mix(struct sim *s, uint64_t v); /* Mixes a value into the run's digest. */
 int sim_site_edge(const struct sim *s, int site, int edge);
@@ -273,7 +280,8 @@ bool cluster_of_globals(const struct sim *s);
 struct cluster_options cluster_edge(const struct sim *s, const struct sim_node *n, char *name,
                                     size_t size);
 struct cluster_options cluster_global(const struct sim *s, const struct sim_node *n);
-void cluster_carry_out(struct sim *s, struct sim_node *n, const struct engine_cluster *cluster);
+void cluster_execute_output(struct sim *s, struct sim_node *n,
+                            const struct engine_cluster *cluster);
 void cluster_node_down(struct sim *s, const struct sim_node *n);
 void cluster_free(struct sim *s);
 
@@ -292,27 +300,27 @@ void work_start(struct sim *s);
 void work_post(struct sim *s, int site);
 void work_fire(struct sim *s, struct sim_alert *a, int64_t for_ms);
 /* Makes the alert fire or resolve in Prometheus without sending it to the edges. */
-void work_turn(struct sim *s, struct sim_alert *a, bool firing);
-void work_tell(struct sim *s, const struct sim_alert *a, int edge);
+void work_set_firing(struct sim *s, struct sim_alert *a, bool firing);
+void work_post_alert(struct sim *s, const struct sim_alert *a, int edge);
 void work_resolve(struct sim *s, struct sim_alert *a);
 /* Schedules the alert's next episode. */
 void work_schedule(struct sim *s, size_t alert, int64_t at);
 /* Starts the workload in workloads/edge_silences.c, which silences a noisy alert at each edge. */
-void silences_start(struct sim *s);
+void edge_silences_start(struct sim *s);
 /* Starts the workload in workloads/silence_edits.c, which creates, edits and expires silences. */
-void edits_start(struct sim *s);
+void silence_edits_start(struct sim *s);
 /* Starts the workload in workloads/global_silences.c, in which one team creates a global
  * silence. */
-void planned_start(struct sim *s);
+void global_silences_start(struct sim *s);
 /* Starts the workload in workloads/inhibitions.c, in which one alert inhibits another. */
-void inhibits_start(struct sim *s);
+void inhibitions_start(struct sim *s);
 /* Starts the workload in workloads/resolving_alerts.c, whose resolves reach the edges at different
  * times. */
-void ends_start(struct sim *s);
+void resolving_alerts_start(struct sim *s);
 /* Returns whether the seed runs the workload in workloads/resolving_alerts.c. */
-bool ends_in_seed(uint64_t seed);
-bool inhibits_on(const struct sim *s);
-extern const char inhibits_yml[];
+bool resolving_alerts_in_seed(uint64_t seed);
+bool inhibitions_enabled(const struct sim *s);
+extern const char inhibitions_yml[];
 struct sim_alert *work_alert(struct sim *s, int site, const char *alertname, const char *service,
                              const char *team, const char *severity);
 void receiver_send(struct sim *s, struct sim_node *from, const struct engine_send *send);
@@ -320,7 +328,7 @@ void receiver_cancel(struct sim *s, struct sim_node *from, uint64_t send_id);
 struct sim_receiver *receiver_find(struct sim *s, struct str name);
 struct json_object;
 /* Sets the key and the alert list of p from a notification body (notification_parse.c). */
-void note_read(struct sim *s, struct h_page *p, struct json_object *o);
+void notification_parse(struct sim *s, struct h_page *p, struct json_object *o);
 void human_ack(struct sim *s, int global, const char *incident, uint64_t generation,
                const char *verb, int tries);
 void adversary_start(struct sim *s);
@@ -328,7 +336,7 @@ void adversary_start(struct sim *s);
 /* ---- API snapshots (api_snapshots.c) ---- */
 
 /* Queries every node's API. The responses are added to the history when they arrive. */
-void views_ask(struct sim *s);
+void api_snapshots_fetch(struct sim *s);
 
 /* ---- Running a seed (run.c) ---- */
 

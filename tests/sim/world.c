@@ -10,7 +10,7 @@
     2000 /* The engines' state is mixed into the digest after this many events. \
           */
 /* More events than this in one millisecond mean that a node is stuck in a busy loop. */
-#define INSTANT_MAX 100000
+#define EVENTS_PER_MS_MAX 100000
 
 void sim_mix(struct sim *s, uint64_t v)
 {
@@ -40,7 +40,7 @@ struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn)
     return e;
 }
 
-struct sim_event *sim_file_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n)
+struct sim_event *sim_schedule_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n)
 {
     struct sim_event *e = sim_file(s, at, fn);
 
@@ -84,18 +84,18 @@ static void run_one(struct sim *s, struct sim_event *e)
 
 /* Advances the clock to `at`. Aborts the run and returns false if a node keeps requesting immediate
  * wake-ups, because the history would otherwise exhaust memory. */
-static bool goes_on(struct sim *s, int64_t at, int node)
+static bool advance_clock(struct sim *s, int64_t at, int node)
 {
     if (at > s->now) {
         s->now = at;
         s->events_before = s->events;
     }
-    if (s->events - s->events_before <= INSTANT_MAX)
+    if (s->events - s->events_before <= EVENTS_PER_MS_MAX)
         return true;
     s->stuck = true;
     history_violation(s, s->now, "rest",
-                      "more than %d events within one millisecond, the last for %s", INSTANT_MAX,
-                      node >= 0 ? s->nodes[node].id : "nobody");
+                      "more than %d events within one millisecond, the last for %s",
+                      EVENTS_PER_MS_MAX, node >= 0 ? s->nodes[node].id : "nobody");
     return false;
 }
 
@@ -106,7 +106,7 @@ void sim_run_until(struct sim *s, int64_t t)
     while (!s->stuck && (first = heap_first(&s->heap)) != NULL && first->at_ms <= t) {
         struct sim_event *e = CONTAINER_OF(first, struct sim_event, at);
 
-        if (goes_on(s, first->at_ms, e->node))
+        if (advance_clock(s, first->at_ms, e->node))
             run_one(s, e);
     }
     if (!s->stuck)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #define SLACK_MS (10 * MS_PER_S)
-#define DENIED_MS (130 * MS_PER_S) /* Time for two anti-entropy digests. */
+#define ANTI_ENTROPY_MS (130 * MS_PER_S) /* Time for two anti-entropy digests. */
 
 static bool shows(const struct sim *s, int node, const char *aid)
 {
@@ -16,7 +16,7 @@ static bool shows(const struct sim *s, int node, const char *aid)
     return false;
 }
 
-static void view_of(struct sim *s, int node)
+static void check_listed_alerts(struct sim *s, int node)
 {
     const struct sim_node *n = &s->nodes[node];
 
@@ -35,14 +35,14 @@ static void view_of(struct sim *s, int node)
 /* ---- Resolves must come from the site ---- */
 
 /* The latest state of an alert at one edge or global node. */
-struct said {
+struct alert_state {
     struct {
         uint64_t fp;
         int64_t node;
     } key;
     /* When an edge accepted the resolve and the firing, or -1 if none has. */
     int64_t resolved_at, fired_at;
-    int64_t filed_at; /* When the global node last applied a row for the alert. */
+    int64_t applied_at; /* When the global node last applied a row for the alert. */
     /* The incident and site to which the global node assigned the alert. */
     const char *incident, *site;
     UT_hash_handle hh;
@@ -58,14 +58,14 @@ struct accepted {
     UT_hash_handle hh;
 };
 
-struct words {
-    struct said *edges, *globals;
+struct tables {
+    struct alert_state *edges, *globals;
     struct accepted *rows;
 };
 
-static struct said *said_of(struct said **table, uint64_t fp, int node)
+static struct alert_state *alert_state_of(struct alert_state **table, uint64_t fp, int node)
 {
-    struct said probe = {.key = {.fp = fp, .node = node}}, *w;
+    struct alert_state probe = {.key = {.fp = fp, .node = node}}, *w;
 
     HASH_FIND(hh, *table, &probe.key, sizeof(probe.key), w);
     if (w == NULL) {
@@ -78,13 +78,13 @@ static struct said *said_of(struct said **table, uint64_t fp, int node)
     return w;
 }
 
-static bool resolves(const char *reason)
+static bool is_resolve(const char *reason)
 {
     return strcmp(reason, "explicit") == 0 || strcmp(reason, "timeout") == 0 ||
            strcmp(reason, "anti_entropy") == 0;
 }
 
-static struct accepted *row_of(struct words *w, const struct h_ledger *l)
+static struct accepted *row_of(struct tables *w, const struct h_ledger *l)
 {
     struct accepted probe = {.key = {.stream = l->stream, .epoch = l->epoch, .seq = l->seq}}, *a;
 
@@ -98,21 +98,21 @@ static struct accepted *row_of(struct words *w, const struct h_ledger *l)
     return a;
 }
 
-static void take_word(struct words *w, const struct h_ledger *l)
+static void apply_ledger_row(struct tables *w, const struct h_ledger *l)
 {
-    struct said *m;
+    struct alert_state *m;
 
     if (l->verdict == LEDGER_ACCEPTED) {
         row_of(w, l)->t = l->t;
-        if (resolves(l->cause))
-            said_of(&w->edges, l->fp, l->node)->resolved_at = l->t;
+        if (is_resolve(l->cause))
+            alert_state_of(&w->edges, l->fp, l->node)->resolved_at = l->t;
     }
     if (l->verdict == LEDGER_APPLIED && strncmp(l->stream, "aaaaaaaa", 8) != 0) {
-        m = said_of(&w->globals, l->fp, l->node);
+        m = alert_state_of(&w->globals, l->fp, l->node);
         m->incident = l->incident;
         m->site = l->site;
-        m->filed_at = l->t;
-        if (!resolves(l->reason) && row_of(w, l)->t > m->fired_at)
+        m->applied_at = l->t;
+        if (!is_resolve(l->reason) && row_of(w, l)->t > m->fired_at)
             m->fired_at = row_of(w, l)->t;
     }
 }
@@ -120,25 +120,26 @@ static void take_word(struct words *w, const struct h_ledger *l)
 /* Returns whether an edge of the site resolved the alert after the last firing that the global node
  * knows of. An edge that lost its database also counts, because it does not remember which alerts
  * it reported as firing. */
-static bool site_resolved(struct sim *s, struct words *w, const struct said *m)
+static bool site_resolved(struct sim *s, struct tables *w, const struct alert_state *m)
 {
     for (int i = 0; i < s->nodes_n; i++) {
         const struct sim_node *n = &s->nodes[i];
 
         if (!n->edge || strcmp(n->site, m->site) != 0)
             continue;
-        if (n->store_life > 1 || said_of(&w->edges, m->key.fp, i)->resolved_at >= m->fired_at)
+        if (n->store_life > 1 ||
+            alert_state_of(&w->edges, m->key.fp, i)->resolved_at >= m->fired_at)
             return true;
     }
     return false;
 }
 
-static void resolved(struct sim *s, struct words *w, const struct h_ledger *l)
+static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger *l)
 {
-    for (const struct said *m = w->globals; m != NULL; m = m->hh.next) {
+    for (const struct alert_state *m = w->globals; m != NULL; m = m->hh.next) {
         if (m->key.node != l->node || m->incident != l->incident || m->fired_at < 0)
             continue;
-        if (check_store_lost(s, (int)l->node, m->filed_at, l->t))
+        if (check_store_lost(s, (int)l->node, m->applied_at, l->t))
             continue; /* The node lost its database and has not received the alert again yet. */
         if (!site_resolved(s, w, m))
             history_violation(s, l->t, "I7",
@@ -147,26 +148,26 @@ static void resolved(struct sim *s, struct words *w, const struct h_ledger *l)
     }
 }
 
-static bool forced(const struct sim *s, const char *incident)
+static bool was_force_resolved(const struct sim *s, const char *incident)
 {
-    VEC_EACH (&s->h.acts, const struct h_act, a) {
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
         if (a->incident == incident && strcmp(a->verb, "resolve") == 0)
             return true;
     }
     return false;
 }
 
-static void resolves_follow(struct sim *s)
+static void check_resolves(struct sim *s)
 {
-    struct words w = {0};
-    struct said *m, *next_m;
+    struct tables w = {0};
+    struct alert_state *m, *next_m;
     struct accepted *a, *next_a;
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        take_word(&w, l);
+        apply_ledger_row(&w, l);
         if (l->verdict == LEDGER_INCIDENT && strcmp(l->cause, "resolved") == 0 &&
-            !forced(s, l->incident))
-            resolved(s, &w, l);
+            !was_force_resolved(s, l->incident))
+            check_resolve(s, &w, l);
     }
     HASH_ITER (hh, w.edges, m, next_m) {
         HASH_DEL(w.edges, m);
@@ -203,20 +204,21 @@ static bool open_elsewhere(const struct inc *i, const struct h_page *p, const st
  * treats the alert as firing, and pages to be safe, until two digests from the edges, a minute
  * apart, have corrected it. If the incident has opened again meanwhile, only the other nodes record
  * that. */
-static bool cannot_know(const struct sim *s, const struct inc *i, const struct h_page *p,
-                        const struct inc_event *end)
+static bool lost_the_resolve(const struct sim *s, const struct inc *i, const struct h_page *p,
+                             const struct inc_event *end)
 {
     if (!end->forgotten)
         return false;
     VEC_EACH (&s->h.lives, const struct h_life, l) {
         if (l->node == p->node && (l->regressed || l->wiped) && l->from > end->t)
-            return p->sent_at >= l->from && (p->sent_at <= check_deadline(s, l->from, DENIED_MS) ||
-                                             open_elsewhere(i, p, end));
+            return p->sent_at >= l->from &&
+                   (p->sent_at <= check_deadline(s, l->from, ANTI_ENTROPY_MS) ||
+                    open_elsewhere(i, p, end));
     }
     return false;
 }
 
-static void zombies(struct sim *s)
+static void check_pages_after_resolve(struct sim *s)
 {
     struct inc *table = inc_table(s);
 
@@ -234,19 +236,19 @@ static void zombies(struct sim *s)
             if (e->what == INC_REOPENED || e->what == INC_OPENED)
                 end = NULL;
         }
-        if (end != NULL && p->sent_at > end->t + SLACK_MS && !cannot_know(s, i, p, end))
+        if (end != NULL && p->sent_at > end->t + SLACK_MS && !lost_the_resolve(s, i, p, end))
             history_violation(s, p->sent_at, "I7", "%s paged %.8s, which it resolved at %.1f s",
                               s->nodes[p->node].id, p->incident, (double)end->t / 1000);
     }
     inc_free(table);
 }
 
-void check_views(struct sim *s)
+void check_api_views(struct sim *s)
 {
     if (!s->o.quiet) {
         for (int i = 0; i < s->nodes_n; i++)
-            view_of(s, i);
+            check_listed_alerts(s, i);
     }
-    resolves_follow(s);
-    zombies(s);
+    check_resolves(s);
+    check_pages_after_resolve(s);
 }

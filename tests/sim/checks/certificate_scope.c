@@ -12,12 +12,12 @@ static const char *site_of_stream(const struct sim *s, const char *stream)
 
 /* Returns a string that starts with the alert's real site. This is the alert ID, or the edge's site
  * for an alert about the edge itself, which has no ID. */
-static const char *whose(const struct sim *s, const struct h_view *v)
+static const char *real_site(const struct sim *s, const struct h_view *v)
 {
     return v->aid[0] == '\0' && s->nodes[v->node].edge ? s->nodes[v->node].site : v->aid;
 }
 
-void check_scope(struct sim *s)
+void check_certificate_scope(struct sim *s)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         const char *own;
@@ -35,11 +35,11 @@ void check_scope(struct sim *s)
                               s->nodes[p->node].id, p->foreign);
     }
     VEC_EACH (&s->h.views, const struct h_view, v) {
-        if (v->site[0] != '\0' && strncmp(whose(s, v), v->site, strlen(v->site)) != 0)
+        if (v->site[0] != '\0' && strncmp(real_site(s, v), v->site, strlen(v->site)) != 0)
             history_violation(s, s->now, "I12", "%s shows %s at %s", s->nodes[v->node].id, v->aid,
                               v->site);
     }
-    VEC_EACH (&s->h.acts, const struct h_act, a) {
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
         if (strcmp(a->verb, "foreign") == 0 && a->status != 403 && a->status != 0)
             history_violation(s, a->t, "I12", "%s answered %d to a stream of another site",
                               s->nodes[a->node].id, a->status);

@@ -13,35 +13,35 @@ void check_all(struct sim *s)
         return;
     }
     if (s->o.cuts) {
-        check_late(s);
-        check_tiers(s);
-        check_kept(s);
+        check_page_delay(s);
+        check_one_tier_pages(s);
+        check_standby_acks(s);
         if (s->o.people)
-            check_shifts(s);
+            check_on_call_users(s);
         return;
     }
-    check_custody(s);
+    check_durability(s);
     check_paging(s);
-    check_woken(s);
-    check_once(s);
+    check_first_page(s);
+    check_duplicates(s);
     check_ack(s);
-    check_duty(s);
-    check_progress(s);
-    check_views(s);
-    check_stories(s);
-    check_merge(s);
-    check_mute(s);
-    check_inhibit(s);
-    check_told(s);
-    check_ends(s);
-    check_silences(s);
+    check_paging_duty(s);
+    check_escalation_progress(s);
+    check_api_views(s);
+    check_timelines(s);
+    check_merging(s);
+    check_muting(s);
+    check_inhibition(s);
+    check_site_notifications(s);
+    check_resolved_alerts(s);
+    check_silence_convergence(s);
     check_conservation(s);
-    check_scope(s);
+    check_certificate_scope(s);
 }
 
 /* Returns whether the fault affects only the links within a cluster. Such faults do not extend
  * paging deadlines. */
-static bool of_cluster(const struct h_fault *f)
+static bool is_cluster_link_fault(const struct h_fault *f)
 {
     return f->kind >= MARK_FAULT_EDGES_CUT && f->kind <= MARK_FAULT_GLOBALS_CLOG;
 }
@@ -54,7 +54,8 @@ int64_t check_deadline(const struct sim *s, int64_t from, int64_t bound)
     while (moved) {
         moved = false;
         VEC_EACH (&s->h.faults, const struct h_fault, f) {
-            if (!of_cluster(f) && f->from <= d && f->to > d - bound && f->to + bound > d) {
+            if (!is_cluster_link_fault(f) && f->from <= d && f->to > d - bound &&
+                f->to + bound > d) {
                 d = f->to + bound;
                 moved = true;
             }
@@ -63,16 +64,16 @@ int64_t check_deadline(const struct sim *s, int64_t from, int64_t bound)
     return d;
 }
 
-int64_t check_heard_at(const struct sim *s, int64_t t)
+int64_t check_replicated_at(const struct sim *s, int64_t t)
 {
-    int64_t at = t + CHECK_HEARD_MS;
+    int64_t at = t + CHECK_REPLICATION_MS;
     bool moved = true;
 
     while (moved) {
         moved = false;
         VEC_EACH (&s->h.faults, const struct h_fault, f) {
-            if (f->kind != MARK_FAULT_WALL && f->from <= at && f->to + CHECK_HEARD_MS > at) {
-                at = f->to + CHECK_HEARD_MS;
+            if (f->kind != MARK_FAULT_WALL && f->from <= at && f->to + CHECK_REPLICATION_MS > at) {
+                at = f->to + CHECK_REPLICATION_MS;
                 moved = true;
             }
         }
@@ -83,7 +84,7 @@ int64_t check_heard_at(const struct sim *s, int64_t t)
 bool check_fault_near(const struct sim *s, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.faults, const struct h_fault, f) {
-        if (!of_cluster(f) && f->from <= to && f->to >= from)
+        if (!is_cluster_link_fault(f) && f->from <= to && f->to >= from)
             return true;
     }
     return false;
@@ -94,7 +95,7 @@ static bool overlaps(const struct h_fault *f, int64_t from, int64_t to)
     return f->from <= to && f->to >= from;
 }
 
-static bool of_edges(enum mark_kind k)
+static bool is_node_fault(enum mark_kind k)
 {
     switch (k) {
     case MARK_FAULT_CRASH:
@@ -115,20 +116,20 @@ static bool of_edges(enum mark_kind k)
 bool check_edge_fault(const struct sim *s, int node, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.faults, const struct h_fault, f) {
-        if (of_edges(f->kind) && f->node == node && overlaps(f, from, to))
+        if (is_node_fault(f->kind) && f->node == node && overlaps(f, from, to))
             return true;
     }
     return false;
 }
 
-static bool touches(const struct sim *s, const struct h_fault *f, int site)
+static bool affects_site(const struct sim *s, const struct h_fault *f, int site)
 {
     if (f->kind >= MARK_FAULT_RECEIVER_5XX && f->kind <= MARK_FAULT_RECEIVER_DOWN) {
         const char *name = s->receivers[f->other].name;
 
         return strncmp(name, "dc-", 3) == 0 && strcmp(name + 3, s->site_names[site]) == 0;
     }
-    return (of_edges(f->kind) || of_cluster(f) || f->kind == MARK_FAULT_LOSS) &&
+    return (is_node_fault(f->kind) || is_cluster_link_fault(f) || f->kind == MARK_FAULT_LOSS) &&
            s->nodes[f->node].edge && f->node / s->edges_n == site;
 }
 
@@ -136,7 +137,7 @@ bool check_site_fault(const struct sim *s, int site, int64_t from, int64_t to, u
 {
     VEC_EACH (&s->h.faults, const struct h_fault, f) {
         if (overlaps(f, from, to) && (kinds == 0 || (kinds & BIT(f->kind)) != 0) &&
-            touches(s, f, site))
+            affects_site(s, f, site))
             return true;
     }
     return false;
@@ -151,7 +152,7 @@ bool check_store_lost(const struct sim *s, int node, int64_t from, int64_t to)
     return false;
 }
 
-int64_t check_over_at(const struct sim *s, int node, unsigned life)
+int64_t check_stopped_at(const struct sim *s, int node, unsigned life)
 {
     VEC_EACH (&s->h.lives, const struct h_life, l) {
         if (l->node == node && l->life == life)
@@ -165,7 +166,7 @@ bool check_concerns(const struct sim *s, int node, int site)
     return !s->nodes[node].edge || node / s->edges_n == site;
 }
 
-int64_t check_restarted_off(const struct sim *s, int site, int64_t from, int64_t to)
+int64_t check_skewed_restart_at(const struct sim *s, int site, int64_t from, int64_t to)
 {
     int64_t last = 0;
 
@@ -180,20 +181,20 @@ int64_t check_restarted_off(const struct sim *s, int site, int64_t from, int64_t
     return last;
 }
 
-bool check_tells(const struct h_page *p, const struct sim_alert *a)
+bool check_reports_firing(const struct h_page *p, const struct sim_alert *a)
 {
-    char word[sizeof(a->aid) + 4];
+    char entry[sizeof(a->aid) + 4];
 
-    (void)snprintf(word, sizeof(word), " +%s ", a->aid);
-    return strstr(p->told, word) != NULL;
+    (void)snprintf(entry, sizeof(entry), " +%s ", a->aid);
+    return strstr(p->alert_list, entry) != NULL;
 }
 
-int64_t check_episode_end(const struct sim *s, size_t turn)
+int64_t check_episode_end(const struct sim *s, size_t transition)
 {
-    const struct h_turn *v = s->h.turns.v;
+    const struct h_transition *v = s->h.transitions.v;
 
-    for (size_t i = turn + 1; i < s->h.turns.n; i++) {
-        if (v[i].alert == v[turn].alert)
+    for (size_t i = transition + 1; i < s->h.transitions.n; i++) {
+        if (v[i].alert == v[transition].alert)
             return v[i].t;
     }
     return s->h.end_at;
@@ -213,14 +214,14 @@ static bool event_of(const struct h_ledger *l, enum inc_what *ret)
     static const struct {
         const char *cause;
         enum inc_what what;
-    } words[] = {{"opened", INC_OPENED},
-                 {"reopened", INC_REOPENED},
-                 {"resolved", INC_RESOLVED},
-                 {"superseded", INC_RESOLVED},
-                 {"unacked", INC_UNACKED},
-                 {"uncovered", INC_UNACKED},        /* Unacknowledged alerts joined. */
-                 {"covered", INC_ACKED},            /* The unacknowledged alerts resolved. */
-                 {"ack refused", INC_ACK_REFUSED}}; /* Successful acks use LEDGER_ACK. */
+    } causes[] = {{"opened", INC_OPENED},
+                  {"reopened", INC_REOPENED},
+                  {"resolved", INC_RESOLVED},
+                  {"superseded", INC_RESOLVED},
+                  {"unacked", INC_UNACKED},
+                  {"uncovered", INC_UNACKED},         /* Unacknowledged alerts joined. */
+                  {"covered", INC_ACKED},             /* The unacknowledged alerts resolved. */
+                  {"ack refused", INC_ACK_REJECTED}}; /* Successful acks use LEDGER_ACK. */
 
     if (l->verdict == LEDGER_STEP_CLAIMED || l->verdict == LEDGER_TERMINAL) {
         *ret = l->verdict == LEDGER_TERMINAL ? INC_TERMINAL : INC_CLAIMED;
@@ -230,16 +231,16 @@ static bool event_of(const struct h_ledger *l, enum inc_what *ret)
         *ret = INC_ACKED;
         return true;
     }
-    for (size_t i = 0; l->verdict == LEDGER_INCIDENT && i < ARRAY_SIZE(words); i++) {
-        if (strcmp(l->cause, words[i].cause) == 0) {
-            *ret = words[i].what;
+    for (size_t i = 0; l->verdict == LEDGER_INCIDENT && i < ARRAY_SIZE(causes); i++) {
+        if (strcmp(l->cause, causes[i].cause) == 0) {
+            *ret = causes[i].what;
             return true;
         }
     }
     return false;
 }
 
-static void note_muted(const struct sim *s, struct inc *i, uint64_t fp)
+static void record_muted(const struct sim *s, struct inc *i, uint64_t fp)
 {
     VEC_EACH (&s->alerts, const struct sim_alert, a) {
         if (!a->muted || a->fp != fp)
@@ -255,7 +256,7 @@ static void note_muted(const struct sim *s, struct inc *i, uint64_t fp)
 
 /* Returns the ledger row of the node at which the user made the acknowledgement, or NULL. The other
  * nodes receive it through mirrors. */
-static const struct h_ledger *ack_given(const struct sim *s, const char *id)
+static const struct h_ledger *find_original_ack(const struct sim *s, const char *id)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->verdict == LEDGER_ACK && l->what == id && strcmp(l->cause, "api") == 0)
@@ -264,22 +265,22 @@ static const struct h_ledger *ack_given(const struct sim *s, const char *id)
     return NULL;
 }
 
-static bool ack_refused(const struct sim *s, const struct h_ledger *l)
+static bool ack_was_rejected(const struct sim *s, const struct h_ledger *l)
 {
-    bool refused = false;
+    bool rejected = false;
 
-    l = l->verdict == LEDGER_ACK ? ack_given(s, l->what) : NULL;
+    l = l->verdict == LEDGER_ACK ? find_original_ack(s, l->what) : NULL;
     if (l == NULL)
         return false;
-    VEC_EACH (&s->h.acts, const struct h_act, a) {
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
         if (a->node != l->node || a->incident != l->incident || strcmp(a->verb, "ack") != 0 ||
             a->t < l->t || a->t > l->t + SAME_ACK_MS)
             continue;
         if (a->status == 200 || a->status == 202)
             return false;
-        refused |= a->status == 503;
+        rejected |= a->status == 503;
     }
-    return refused;
+    return rejected;
 }
 
 struct inc *inc_table(const struct sim *s)
@@ -301,7 +302,7 @@ struct inc *inc_table(const struct sim *s)
         if (strncmp(l->stream, "aaaaaaaa", 8) == 0)
             i->adversary = true;
         if (l->verdict == LEDGER_APPLIED)
-            note_muted(s, i, l->fp);
+            record_muted(s, i, l->fp);
         if (l->verdict == LEDGER_INCIDENT)
             i->key = l->what;
         if (event_of(l, &what))
@@ -309,7 +310,7 @@ struct inc *inc_table(const struct sim *s)
                                                        .node = l->node,
                                                        .what = what,
                                                        .forgotten = l->forgotten,
-                                                       .refused = ack_refused(s, l)};
+                                                       .rejected = ack_was_rejected(s, l)};
     }
     return table;
 }
@@ -388,7 +389,7 @@ void inc_free(struct inc *table)
     }
 }
 
-bool check_word_lost(const struct sim *s, int site, int64_t from, int64_t to)
+bool check_message_lost(const struct sim *s, int site, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.losses, const struct h_loss, l) {
         if (l->t >= from && l->t <= to && l->to / s->edges_n == site)

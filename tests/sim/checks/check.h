@@ -5,27 +5,31 @@
 
 #include "tests/sim/sim.h"
 
-void check_custody(struct sim *s); /* I1: accepted alerts are stored and reach every global node. */
-void check_paging(struct sim *s);  /* I2: every open incident is paged in time. */
-void check_woken(struct sim *s);   /* I2: every new firing leads to a page. */
-void check_once(struct sim *s);    /* I3: duplicate pages are flagged. */
-void check_ack(struct sim *s);     /* I4: an acknowledgement stops the escalation. */
-void check_duty(struct sim *s);    /* I5: one global node at a time has paging duty for a site. */
-void check_progress(struct sim *s); /* I6: unacknowledged incidents keep escalating. */
-void check_views(struct sim *s);    /* I7: after recovery, nodes list exactly the firing alerts. */
-void check_stories(struct sim *s);  /* All global nodes have the same incident timelines. */
-void check_merge(struct sim *s);    /* I8: merging hides no site and no higher severity. */
-void check_mute(struct sim *s);     /* I2: silenced alerts are not notified or paged. */
-void check_inhibit(struct sim *s);  /* An inhibition applies at all edges of the site. */
-void check_told(struct sim *s);     /* A site's receiver is notified of every alert. */
-void check_ends(struct sim *s);     /* Resolved alerts are not notified as firing again. */
-void check_silences(struct sim *s); /* The edges of a site converge on the same silences. */
+void check_durability(
+    struct sim *s);               /* I1: accepted alerts are stored and reach every global node. */
+void check_paging(struct sim *s); /* I2: every open incident is paged in time. */
+void check_first_page(struct sim *s); /* I2: every new firing leads to a page. */
+void check_duplicates(struct sim *s); /* I3: duplicate pages are flagged. */
+void check_ack(struct sim *s);        /* I4: an acknowledgement stops the escalation. */
+void check_paging_duty(
+    struct sim *s); /* I5: one global node at a time has paging duty for a site. */
+void check_escalation_progress(struct sim *s); /* I6: unacknowledged incidents keep escalating. */
+void check_api_views(struct sim *s); /* I7: after recovery, nodes list exactly the firing alerts. */
+void check_timelines(struct sim *s); /* All global nodes have the same incident timelines. */
+void check_merging(struct sim *s);   /* I8: merging hides no site and no higher severity. */
+void check_muting(struct sim *s);    /* I2: silenced alerts are not notified or paged. */
+void check_inhibition(struct sim *s);         /* An inhibition applies at all edges of the site. */
+void check_site_notifications(struct sim *s); /* A site's receiver is notified of every alert. */
+void check_resolved_alerts(struct sim *s); /* Resolved alerts are not notified as firing again. */
+void check_silence_convergence(
+    struct sim *s);                     /* The edges of a site converge on the same silences. */
 void check_conservation(struct sim *s); /* I11: every accepted row is accounted for. */
-void check_scope(struct sim *s);        /* I12: a certificate is valid for its own site only. */
-void check_late(struct sim *s);         /* With --cuts, firing alerts are paged in time. */
-void check_tiers(struct sim *s);        /* With --cuts, only one tier pages at a time. */
-void check_kept(struct sim *s);         /* With --cuts, both tiers respect an acknowledgement. */
-void check_shifts(struct sim *s);       /* With --people, each step pages the user on call. */
+void check_certificate_scope(
+    struct sim *s);                       /* I12: a certificate is valid for its own site only. */
+void check_page_delay(struct sim *s);     /* With --cuts, firing alerts are paged in time. */
+void check_one_tier_pages(struct sim *s); /* With --cuts, only one tier pages at a time. */
+void check_standby_acks(struct sim *s);   /* With --cuts, both tiers respect an acknowledgement. */
+void check_on_call_users(struct sim *s);  /* With --people, each step pages the user on call. */
 void check_verdicts(struct sim *s); /* With --verdicts, the ledgers match the reference model. */
 void check_all(struct sim *s);
 
@@ -37,7 +41,7 @@ enum inc_what {
     INC_RESOLVED,
     INC_ACKED,
     INC_UNACKED,
-    INC_ACK_REFUSED, /* An acknowledgement was rolled back because it could not be stored. */
+    INC_ACK_REJECTED, /* An acknowledgement was rolled back because it could not be stored. */
     INC_CLAIMED,
     INC_TERMINAL
 };
@@ -47,7 +51,8 @@ struct inc_event {
     int node;
     enum inc_what what;
     bool forgotten; /* The node's database later lost this event. */
-    bool refused; /* The event is an acknowledgement whose request returned an error to the user. */
+    bool
+        rejected; /* The event is an acknowledgement whose request returned an error to the user. */
 };
 
 /* The events of one incident from the ledgers of all global nodes, in time order. */
@@ -96,9 +101,9 @@ void inc_free(struct inc *table);
  * ends, except for faults on the links within a cluster. */
 int64_t check_deadline(const struct sim *s, int64_t from, int64_t bound);
 /* Time that mirrors need to reach all nodes, counted from the end of the last fault. */
-#define CHECK_HEARD_MS (100 * MS_PER_S)
+#define CHECK_REPLICATION_MS (100 * MS_PER_S)
 /* Returns the time by which a change made at time t has been replicated to all nodes. */
-int64_t check_heard_at(const struct sim *s, int64_t t);
+int64_t check_replicated_at(const struct sim *s, int64_t t);
 bool check_fault_near(const struct sim *s, int64_t from, int64_t to);
 /* Returns whether a fault affected the site's edges or their receiver in [from, to]. `kinds` is a
  * bit mask of MARK_FAULT_* values, or 0 for all kinds. */
@@ -107,15 +112,15 @@ bool check_site_fault(const struct sim *s, int site, int64_t from, int64_t to, u
 bool check_edge_fault(const struct sim *s, int node, int64_t from, int64_t to);
 /* Returns when the given life of the node stopped holding paging duty, which is when it was asked
  * to shut down or when it crashed. Returns INT64_MAX if it is still running. */
-int64_t check_over_at(const struct sim *s, int node, unsigned life);
+int64_t check_stopped_at(const struct sim *s, int node, unsigned life);
 /* Returns whether the node is a global node or an edge of the site. */
 bool check_concerns(const struct sim *s, int node, int site);
 /* Returns the last time in [from, to] at which a global node or an edge of the site restarted with
  * a wrong clock, or 0 if none did. Such a node cannot tell how old its stored state is. An edge
  * treats firing alerts as resolved until Prometheus resends them, and then treats them as new. */
-int64_t check_restarted_off(const struct sim *s, int site, int64_t from, int64_t to);
+int64_t check_skewed_restart_at(const struct sim *s, int site, int64_t from, int64_t to);
 /* Returns whether the page or notification reports the alert as firing. */
-bool check_tells(const struct h_page *p, const struct sim_alert *a);
+bool check_reports_firing(const struct h_page *p, const struct sim_alert *a);
 /* Returns whether the global tier sent the page for a site that it cannot reach. I4 and I5 do not
  * apply to such pages. */
 static inline bool check_is_site_silent(const struct h_page *p)
@@ -128,12 +133,12 @@ static inline bool check_is_shift_change(const struct h_page *p)
 {
     return strncmp(p->reason, "shift_change", strlen("shift_change")) == 0;
 }
-/* Returns the time of the alert's next transition after `turn`, or the end of the run if there is
- * none. */
-int64_t check_episode_end(const struct sim *s, size_t turn);
+/* Returns the time of the alert's next transition after `transition`, or the end of the run if
+ * there is none. */
+int64_t check_episode_end(const struct sim *s, size_t transition);
 /* Returns whether the node started with a wiped or rolled-back database in [from, to]. */
 bool check_store_lost(const struct sim *s, int node, int64_t from, int64_t to);
 /* Returns whether a message to one of the site's edges was lost or late in [from, to]. Each change
  * is gossiped only a few times, so one lost packet can leave an edge without it until the next full
  * state exchange. */
-bool check_word_lost(const struct sim *s, int site, int64_t from, int64_t to);
+bool check_message_lost(const struct sim *s, int site, int64_t from, int64_t to);

@@ -11,7 +11,7 @@ struct count {
         uint64_t store_life;
     } key;
     uint64_t fp;
-    unsigned accepted, over, applied, duplicate;
+    unsigned accepted, ended, applied, duplicate;
     int64_t t;
     UT_hash_handle hh;
 };
@@ -36,7 +36,7 @@ static struct count *count_of(struct count **table, const struct h_ledger *l)
     return c;
 }
 
-static void count(struct sim *s, struct count **table)
+static void count_rows(struct sim *s, struct count **table)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->lost)
@@ -47,7 +47,7 @@ static void count(struct sim *s, struct count **table)
             break;
         case LEDGER_COALESCED:
         case LEDGER_FREED:
-            count_of(table, l)->over++;
+            count_of(table, l)->ended++;
             break;
         case LEDGER_APPLIED:
             count_of(table, l)->applied++;
@@ -77,22 +77,22 @@ static unsigned accepted_before(const struct count *table, const struct count *c
     return 0;
 }
 
-static void edge_row(struct sim *s, const struct count *table, const struct count *c)
+static void check_edge_row(struct sim *s, const struct count *table, const struct count *c)
 {
     const struct sim_node *n = &s->nodes[c->key.node];
     unsigned accepted = c->accepted > 0 ? c->accepted : accepted_before(table, c);
 
     if (c->key.store_life != n->store_life || strcmp(c->key.stream, n->uuid) != 0)
         return; /* The row belongs to a database that has been lost. */
-    if (accepted != 1 || c->over > 1)
+    if (accepted != 1 || c->ended > 1)
         history_violation(s, c->t, "I11", "row %lu/%lu of %s: accepted %u times, ended %u times",
-                          c->key.epoch, c->key.seq, n->id, accepted, c->over);
-    else if (c->over == 0)
+                          c->key.epoch, c->key.seq, n->id, accepted, c->ended);
+    else if (c->ended == 0)
         history_violation(s, c->t, "I11", "row %lu/%lu of %s has come to no end", c->key.epoch,
                           c->key.seq, n->id);
 }
 
-static void global_row(struct sim *s, const struct count *c)
+static void check_global_row(struct sim *s, const struct count *c)
 {
     const struct sim_node *n = &s->nodes[c->key.node];
 
@@ -110,7 +110,7 @@ struct newest {
         int64_t node;
     } key;
     uint64_t epoch, seq;
-    bool over; /* The row resolved the alert. */
+    bool ended; /* The row resolved the alert. */
     UT_hash_handle hh;
 };
 
@@ -134,10 +134,10 @@ static bool was_replaced(const struct sim *s, const struct h_ledger *row)
  * that another node resolved its incident. */
 static bool is_overruled(const struct newest *known, const struct h_ledger *row)
 {
-    return (known->over || known->epoch == 0) && strcmp(row->cause, "overruled") == 0;
+    return (known->ended || known->epoch == 0) && strcmp(row->cause, "overruled") == 0;
 }
 
-static void dropped(struct sim *s)
+static void check_dropped_rows(struct sim *s)
 {
     struct newest *table = NULL, *w, *next;
 
@@ -159,7 +159,7 @@ static void dropped(struct sim *s)
             (l->epoch > w->epoch || (l->epoch == w->epoch && l->seq > w->seq))) {
             w->epoch = l->epoch;
             w->seq = l->seq;
-            w->over = strcmp(l->cause, "resolved") == 0;
+            w->ended = strcmp(l->cause, "resolved") == 0;
         }
         if (l->verdict == LEDGER_DUPLICATE &&
             (l->epoch > w->epoch || (l->epoch == w->epoch && l->seq > w->seq)) &&
@@ -177,14 +177,14 @@ void check_conservation(struct sim *s)
 {
     struct count *table = NULL, *c, *next;
 
-    dropped(s);
-    count(s, &table);
+    check_dropped_rows(s);
+    count_rows(s, &table);
     for (c = table; c != NULL; c = c->hh.next) {
         if (s->nodes[c->key.node].edge) {
             if (!s->o.quiet)
-                edge_row(s, table, c);
+                check_edge_row(s, table, c);
         } else {
-            global_row(s, c);
+            check_global_row(s, c);
         }
     }
     HASH_ITER (hh, table, c, next) {

@@ -22,7 +22,8 @@ static bool is_renumbered(const struct sim *s, const struct h_page *p, const str
            !check_store_lost(s, p->node, p->sent_at - NEAR_MS, p->sent_at);
 }
 
-static void again(struct sim *s, const struct h_page *p, const struct h_page *first)
+static void check_unflagged_duplicate(struct sim *s, const struct h_page *p,
+                                      const struct h_page *first)
 {
     if (p->node != first->node ? check_fault_near(s, first->sent_at - NEAR_MS, p->sent_at)
                                : is_renumbered(s, p, first)) {
@@ -36,7 +37,7 @@ static void again(struct sim *s, const struct h_page *p, const struct h_page *fi
                       (double)p->sent_at / 1000);
 }
 
-void check_once(struct sim *s)
+void check_duplicates(struct sim *s)
 {
     struct sent *table = NULL, *e, *next;
 
@@ -60,7 +61,7 @@ void check_once(struct sim *s)
         if (p->duplicate[0] != '\0')
             continue;
         if (e->first != NULL)
-            again(s, p, e->first);
+            check_unflagged_duplicate(s, p, e->first);
         else
             e->first = p;
     }

@@ -2,7 +2,7 @@
 #include "tests/sim/checks/check.h"
 
 /* The newest row that a node has for one alert of one stream. */
-struct word {
+struct newest_row {
     struct {
         const char *stream;
         uint64_t fp;
@@ -15,10 +15,10 @@ struct word {
     UT_hash_handle hh;
 };
 
-static struct word *word_at(struct word **table, const char *stream, uint64_t fp, int node,
-                            bool make)
+static struct newest_row *find_row(struct newest_row **table, const char *stream, uint64_t fp,
+                                   int node, bool make)
 {
-    struct word probe = {.key = {.stream = stream, .fp = fp, .node = node}}, *w;
+    struct newest_row probe = {.key = {.stream = stream, .fp = fp, .node = node}}, *w;
 
     HASH_FIND(hh, *table, &probe.key, sizeof(probe.key), w);
     if (w == NULL && make) {
@@ -29,9 +29,9 @@ static struct word *word_at(struct word **table, const char *stream, uint64_t fp
     return w;
 }
 
-static void note(struct word **table, const struct h_ledger *l, int node, bool firing)
+static void record_row(struct newest_row **table, const struct h_ledger *l, int node, bool firing)
 {
-    struct word *w = word_at(table, l->stream, l->fp, node, true);
+    struct newest_row *w = find_row(table, l->stream, l->fp, node, true);
 
     if (l->epoch < w->epoch || (l->epoch == w->epoch && l->seq < w->seq))
         return;
@@ -41,22 +41,24 @@ static void note(struct word **table, const struct h_ledger *l, int node, bool f
     w->firing = firing;
 }
 
-static bool resolves(const struct h_ledger *l)
+static bool is_resolve(const struct h_ledger *l)
 {
     return strcmp(l->cause, "explicit") == 0 || strcmp(l->cause, "timeout") == 0 ||
            strcmp(l->cause, "anti_entropy") == 0;
 }
 
-static void arrived(struct sim *s, struct word *accepted, struct word **applied)
+static void check_replicated(struct sim *s, struct newest_row *accepted,
+                             struct newest_row **applied)
 {
-    for (struct word *w = accepted; w != NULL; w = w->hh.next) {
+    for (struct newest_row *w = accepted; w != NULL; w = w->hh.next) {
         const struct sim_node *edge = &s->nodes[w->key.node];
 
         if (w->store_life != edge->store_life || strcmp(w->key.stream, edge->uuid) != 0)
             continue; /* The row belongs to an earlier database of this edge. */
         for (int g = 0; g < s->globals_n; g++) {
             int node = sim_global(s, g);
-            const struct word *have = word_at(applied, w->key.stream, w->key.fp, node, false);
+            const struct newest_row *have =
+                find_row(applied, w->key.stream, w->key.fp, node, false);
             bool forgot = have == NULL || have->store_life != s->nodes[node].store_life;
 
             /* The global node has lost its database since, and edges do not resend resolves. */
@@ -70,9 +72,9 @@ static void arrived(struct sim *s, struct word *accepted, struct word **applied)
     }
 }
 
-void check_custody(struct sim *s)
+void check_durability(struct sim *s)
 {
-    struct word *accepted = NULL, *applied = NULL, *w, *next;
+    struct newest_row *accepted = NULL, *applied = NULL, *w, *next;
 
     VEC_EACH (&s->h.answers, const struct h_answer, a) {
         if (!a->durable)
@@ -90,11 +92,11 @@ void check_custody(struct sim *s)
         if (l->lost)
             continue;
         if (l->verdict == LEDGER_ACCEPTED)
-            note(&accepted, l, l->node, !resolves(l));
+            record_row(&accepted, l, l->node, !is_resolve(l));
         if (l->verdict == LEDGER_APPLIED)
-            note(&applied, l, l->node, true);
+            record_row(&applied, l, l->node, true);
     }
-    arrived(s, accepted, &applied);
+    check_replicated(s, accepted, &applied);
     HASH_ITER (hh, accepted, w, next) {
         HASH_DEL(accepted, w);
         free(w);

@@ -15,8 +15,8 @@
  * An incident that was force-resolved at another node is exempt only if no node held duty for it
  * during the fault-free period before `due`. A lease that ends before the shortest step delay has
  * passed is ignored, because no step is due during it. */
-static bool excused(const struct sim *s, struct inc *table, const struct inc *i, int64_t since,
-                    int64_t due)
+static bool is_exempt(const struct sim *s, struct inc *table, const struct inc *i, int64_t since,
+                      int64_t due)
 {
     return inc_other_open(table, i, due) || !inc_in_duty(s, i, since, due) ||
            inc_forgotten(s, i, due) || inc_renumbered(s, table, i, due) ||
@@ -24,7 +24,7 @@ static bool excused(const struct sim *s, struct inc *table, const struct inc *i,
             inc_closed_before(s, table, i, due));
 }
 
-static void judge(struct sim *s, struct inc *table, const struct inc *i)
+static void check_incident(struct sim *s, struct inc *table, const struct inc *i)
 {
     /* Time of the last progress, or -1 while the incident is acknowledged or resolved. */
     int64_t since = -1;
@@ -38,7 +38,7 @@ static void judge(struct sim *s, struct inc *table, const struct inc *i)
 
         if (since >= 0) {
             due = check_deadline(s, since, BOUND_MS);
-            if (t > due && !excused(s, table, i, since, due)) {
+            if (t > due && !is_exempt(s, table, i, since, due)) {
                 history_violation(s, due, "I6",
                                   "incident %.8s is open, not acknowledged, and rests since %.1f s",
                                   i->id, (double)since / 1000);
@@ -59,10 +59,10 @@ static void judge(struct sim *s, struct inc *table, const struct inc *i)
             break;
         case INC_ACKED:
             /* A user whose acknowledgement failed expects the escalation to continue. */
-            acked |= !e->refused;
+            acked |= !e->rejected;
             break;
         case INC_UNACKED:
-        case INC_ACK_REFUSED:
+        case INC_ACK_REJECTED:
             acked = false;
             break;
         case INC_CLAIMED:
@@ -72,13 +72,13 @@ static void judge(struct sim *s, struct inc *table, const struct inc *i)
     }
 }
 
-void check_progress(struct sim *s)
+void check_escalation_progress(struct sim *s)
 {
     struct inc *table = inc_table(s);
 
     for (const struct inc *i = table; i != NULL; i = i->hh.next) {
         if (!i->adversary && !i->muted)
-            judge(s, table, i);
+            check_incident(s, table, i);
     }
     inc_free(table);
 }

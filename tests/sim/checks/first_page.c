@@ -28,16 +28,16 @@ static const char **keys_of(const struct sim *s, struct inc *table)
     return keys;
 }
 
-/* Returns when the last alert with the same dedup key resolved before the transition `turn`, or -1
- * if such an alert is still firing. */
-static int64_t quiet_since(const struct sim *s, const char *const *keys, size_t turn)
+/* Returns when the last alert with the same dedup key resolved before the transition `transition`,
+ * or -1 if such an alert is still firing. */
+static int64_t quiet_since(const struct sim *s, const char *const *keys, size_t transition)
 {
-    const struct h_turn *v = s->h.turns.v;
+    const struct h_transition *v = s->h.transitions.v;
     size_t firing = 0;
     int64_t since = 0;
 
-    for (size_t i = 0; i < turn; i++) {
-        if (keys[v[i].alert] != keys[v[turn].alert])
+    for (size_t i = 0; i < transition; i++) {
+        if (keys[v[i].alert] != keys[v[transition].alert])
             continue;
         firing = v[i].firing ? firing + 1 : firing - 1;
         if (firing == 0)
@@ -46,7 +46,8 @@ static int64_t quiet_since(const struct sim *s, const char *const *keys, size_t 
     return firing == 0 ? since : -1;
 }
 
-static bool paged(const struct sim *s, struct inc *table, const char *key, int64_t from, int64_t to)
+static bool was_paged(const struct sim *s, struct inc *table, const char *key, int64_t from,
+                      int64_t to)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         const struct inc *i = p->accepted && p->page ? inc_find(table, p->incident) : NULL;
@@ -57,13 +58,13 @@ static bool paged(const struct sim *s, struct inc *table, const char *key, int64
     return false;
 }
 
-void check_woken(struct sim *s)
+void check_first_page(struct sim *s)
 {
     struct inc *table = inc_table(s);
     const char **keys = keys_of(s, table);
 
-    for (size_t n = 0; n < s->h.turns.n; n++) {
-        const struct h_turn *t = &s->h.turns.v[n];
+    for (size_t n = 0; n < s->h.transitions.n; n++) {
+        const struct h_transition *t = &s->h.transitions.v[n];
         const struct sim_alert *a = &s->alerts.v[t->alert];
         int64_t since, deadline = check_deadline(s, t->t, BOUND_MS);
 
@@ -75,7 +76,7 @@ void check_woken(struct sim *s)
         /* An edge with a restored database can cause a page after the previous firing has resolved.
          * Such a page counts, because it is for the same alert and its acknowledgement still
          * applies. */
-        if (!paged(s, table, keys[t->alert], since + MARGIN_MS, deadline))
+        if (!was_paged(s, table, keys[t->alert], since + MARGIN_MS, deadline))
             history_violation(s, deadline, "I2",
                               "%s fires since %.1f s, after a pause of %.0f s, and nobody is paged",
                               a->aid, (double)t->t / 1000, (double)(t->t - since) / 1000);

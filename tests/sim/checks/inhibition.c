@@ -8,7 +8,7 @@
 /* Time for the source alert to reach all edges and global nodes. */
 #define KNOWN_MS (20 * MS_PER_S)
 /* Time until the next flush, plus the margin that site_notifications.c allows. */
-#define TOLD_MS (130 * MS_PER_S)
+#define NOTIFIED_MS (130 * MS_PER_S)
 /* Time after a fault until the edges have each other's source alerts again. */
 #define SETTLED_MS (90 * MS_PER_S)
 /* An alert that fires again after this long opens a new incident. */
@@ -18,21 +18,21 @@
 struct pair {
     size_t target, source; /* Indexes into sim.alerts. */
     int site;
-    const char *key; /* Dedup key of the target's incidents, or NULL if it has none. */
-    int64_t known;   /* When the firing source alert reached its edge, or 0 if it has not. */
-    int64_t chain;   /* Earliest time at which the target's current incident may have opened. */
-    int64_t ended;   /* When the target last resolved. */
+    const char *key;    /* Dedup key of the target's incidents, or NULL if it has none. */
+    int64_t known;      /* When the firing source alert reached its edge, or 0 if it has not. */
+    int64_t open_since; /* Earliest time at which the target's current incident may have opened. */
+    int64_t ended;      /* When the target last resolved. */
 };
 
-static bool is_told(const struct h_page *p, const struct sim_alert *a)
+static bool notifies_firing(const struct h_page *p, const struct sim_alert *a)
 {
-    char word[32];
+    char entry[32];
 
-    (void)snprintf(word, sizeof(word), " +%s ", a->aid);
-    return !p->page && strstr(p->told, word) != NULL;
+    (void)snprintf(entry, sizeof(entry), " +%s ", a->aid);
+    return !p->page && strstr(p->alert_list, entry) != NULL;
 }
 
-static bool is_paged(const struct h_page *p, const struct pair *pair, struct inc *table)
+static bool pages_target(const struct h_page *p, const struct pair *pair, struct inc *table)
 {
     const struct inc *i = p->page && pair->key != NULL ? inc_find(table, p->incident) : NULL;
 
@@ -42,7 +42,7 @@ static bool is_paged(const struct h_page *p, const struct pair *pair, struct inc
 /* Returns whether a lost or late message may have affected the inhibition. A lost packet matters
  * only for SETTLED_MS, because the next update replaces it. A stale POST matters since `from`,
  * because it may resolve the source. */
-static bool word_lost(const struct sim *s, int site, int64_t from, int64_t to)
+static bool message_lost(const struct sim *s, int site, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.losses, const struct h_loss, l) {
         if (l->to / s->edges_n == site && l->t >= (l->stale_alerts ? from : to - SETTLED_MS) &&
@@ -53,8 +53,8 @@ static bool word_lost(const struct sim *s, int site, int64_t from, int64_t to)
 }
 
 /* Checks a period in which both the source and the target are firing. */
-static void must_be_muted(struct sim *s, const struct pair *pair, struct inc *table, int64_t from,
-                          int64_t to)
+static void check_inhibited(struct sim *s, const struct pair *pair, struct inc *table, int64_t from,
+                            int64_t to)
 {
     const struct sim_alert *a = &s->alerts.v[pair->target];
 
@@ -64,13 +64,13 @@ static void must_be_muted(struct sim *s, const struct pair *pair, struct inc *ta
     if (from < to && !check_site_fault(s, pair->site, from - SETTLED_MS, from, 0))
         history_mark(s, MARK_INHIBITED);
     VEC_EACH (&s->h.pages, const struct h_page, p) {
-        if (p->sent_at < from || p->sent_at >= to || word_lost(s, pair->site, from, p->sent_at))
+        if (p->sent_at < from || p->sent_at >= to || message_lost(s, pair->site, from, p->sent_at))
             continue;
-        if (is_told(p, a) && p->node / s->edges_n == pair->site &&
+        if (notifies_firing(p, a) && p->node / s->edges_n == pair->site &&
             !check_site_fault(s, pair->site, pair->known - SETTLED_MS, p->sent_at, 0))
             history_violation(s, p->sent_at, "inhibit", "%s told %s, whose source %s knows",
                               s->nodes[p->node].id, a->aid, s->site_names[pair->site]);
-        if (is_paged(p, pair, table) &&
+        if (pages_target(p, pair, table) &&
             !check_site_fault(s, pair->site, pair->known - SETTLED_MS, p->sent_at, 0) &&
             !check_fault_near(s, pair->known - SETTLED_MS, p->sent_at))
             history_violation(s, p->sent_at, "inhibit", "%s paged %.8s, whose source %s knows",
@@ -78,76 +78,77 @@ static void must_be_muted(struct sim *s, const struct pair *pair, struct inc *ta
     }
 }
 
-static char last_word(const struct sim *s, const struct sim_alert *a, int64_t by)
+static char last_notified_state(const struct sim *s, const struct sim_alert *a, int64_t by)
 {
     const struct h_page *last = NULL;
 
     VEC_EACH (&s->h.pages, const struct h_page, p) {
-        if (!p->page && p->accepted && p->got_at <= by && strstr(p->told, a->aid) != NULL &&
+        if (!p->page && p->accepted && p->got_at <= by && strstr(p->alert_list, a->aid) != NULL &&
             (last == NULL || p->got_at >= last->got_at))
             last = p;
     }
-    return last == NULL ? 0 : is_told(last, a) ? '+' : '-';
+    return last == NULL ? 0 : notifies_firing(last, a) ? '+' : '-';
 }
 
 /* Checks a period in which the target is firing and the source is not. */
-static void must_be_told(struct sim *s, const struct pair *pair, struct inc *table, int64_t from,
-                         int64_t to)
+static void check_not_inhibited(struct sim *s, const struct pair *pair, struct inc *table,
+                                int64_t from, int64_t to)
 {
     const struct sim_alert *a = &s->alerts.v[pair->target];
     int64_t paged_by = check_deadline(s, from, PAGED_MS);
     bool paged = false;
 
-    if (from + TOLD_MS < to && !word_lost(s, pair->site, from - SETTLED_MS, from + TOLD_MS) &&
-        !check_site_fault(s, pair->site, from - 2 * SETTLED_MS, from + TOLD_MS, 0)) {
+    if (from + NOTIFIED_MS < to &&
+        !message_lost(s, pair->site, from - SETTLED_MS, from + NOTIFIED_MS) &&
+        !check_site_fault(s, pair->site, from - 2 * SETTLED_MS, from + NOTIFIED_MS, 0)) {
         history_mark(s, MARK_INHIBITION_OVER);
-        if (last_word(s, a, from + TOLD_MS) != '+')
-            history_violation(s, from + TOLD_MS, "inhibit",
+        if (last_notified_state(s, a, from + NOTIFIED_MS) != '+')
+            history_violation(s, from + NOTIFIED_MS, "inhibit",
                               "%s fires and is not inhibited since %.1f s, and is not told", a->aid,
                               (double)from / 1000);
     }
     VEC_EACH (&s->h.pages, const struct h_page, p)
-        paged |= p->accepted && p->got_at >= pair->chain && p->got_at <= paged_by &&
-                 is_paged(p, pair, table);
+        paged |= p->accepted && p->got_at >= pair->open_since && p->got_at <= paged_by &&
+                 pages_target(p, pair, table);
     if (paged_by < to && !paged)
         history_violation(s, paged_by, "inhibit",
                           "%s fires and is not inhibited since %.1f s, and nobody is paged", a->aid,
                           (double)from / 1000);
 }
 
-static void judge(struct sim *s, struct pair *pair, struct inc *table)
+static void check_pair(struct sim *s, struct pair *pair, struct inc *table)
 {
     const struct sim_alert *source = &s->alerts.v[pair->source];
     bool fires = false, inhibited = false;
     int64_t since = 0;
 
-    for (size_t n = 0; n <= s->h.turns.n; n++) {
-        const struct h_turn *t = n < s->h.turns.n ? &s->h.turns.v[n] : NULL;
+    for (size_t n = 0; n <= s->h.transitions.n; n++) {
+        const struct h_transition *t = n < s->h.transitions.n ? &s->h.transitions.v[n] : NULL;
         int64_t now = t != NULL ? t->t : s->h.end_at;
 
         if (t != NULL && t->alert != pair->target && t->alert != pair->source)
             continue;
         if (fires && inhibited)
-            must_be_muted(s, pair, table, since, now);
+            check_inhibited(s, pair, table, since, now);
         else if (fires)
-            must_be_told(s, pair, table, since, now);
+            check_not_inhibited(s, pair, table, since, now);
         if (t == NULL)
             return;
         since = now;
         if (t->alert == pair->source) {
             inhibited = t->firing;
-            pair->known = t->firing ? t->heard_at[source->edge] : 0;
+            pair->known = t->firing ? t->received_at[source->edge] : 0;
         } else {
             fires = t->firing;
             if (fires && now - pair->ended > REOPEN_MS)
-                pair->chain = now;
+                pair->open_since = now;
             if (!fires)
                 pair->ended = now;
         }
     }
 }
 
-void check_inhibit(struct sim *s)
+void check_inhibition(struct sim *s)
 {
     struct inc *table = inc_table(s);
 
@@ -164,7 +165,7 @@ void check_inhibit(struct sim *s)
             if (i != NULL)
                 pair.key = i->key;
         }
-        judge(s, &pair, table);
+        check_pair(s, &pair, table);
     }
     inc_free(table);
 }

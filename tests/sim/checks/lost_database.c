@@ -3,17 +3,17 @@
  * checked like any other. */
 #include "tests/sim/checks/check.h"
 
-static bool at(const struct h_ledger *l, int node, int64_t from, int64_t to)
+static bool is_row_of_node(const struct h_ledger *l, int node, int64_t from, int64_t to)
 {
     return l->node == node && l->t >= from && l->t <= to;
 }
 
 /* ---- Silent-site incidents known only to the lost database ---- */
 
-static bool site_heard(const struct sim *s, int node, const char *site, int64_t from, int64_t to)
+static bool site_reported(const struct sim *s, int node, const char *site, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (at(l, node, from, to) && l->site == site &&
+        if (is_row_of_node(l, node, from, to) && l->site == site &&
             (l->verdict == LEDGER_APPLIED || l->verdict == LEDGER_DUTY))
             return true;
     }
@@ -24,16 +24,17 @@ static bool site_heard(const struct sim *s, int node, const char *site, int64_t 
  * time `opened`. All such sites are checked, because the ledger does not record which site an
  * incident is about. Returns false if no site became silent then, because the incident has another
  * cause. */
-static bool silence_over(const struct sim *s, int node, int64_t opened, int64_t from, int64_t to)
+static bool silent_sites_returned(const struct sim *s, int node, int64_t opened, int64_t from,
+                                  int64_t to)
 {
     bool any = false;
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (!at(l, node, opened, opened) || l->verdict != LEDGER_SITE ||
+        if (!is_row_of_node(l, node, opened, opened) || l->verdict != LEDGER_SITE ||
             strcmp(l->cause, "silent") != 0)
             continue;
         any = true;
-        if (!site_heard(s, node, l->site, from, to))
+        if (!site_reported(s, node, l->site, from, to))
             return false;
     }
     return any;
@@ -78,7 +79,7 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
             continue;
         any = true;
         next = wiped_after(s, node, opened[node], by);
-        if (next < 0 || !silence_over(s, node, opened[node], next, by))
+        if (next < 0 || !silent_sites_returned(s, node, opened[node], next, by))
             return false;
     }
     return any;
@@ -109,7 +110,7 @@ bool inc_renumbered(const struct sim *s, const struct inc *table, const struct i
 
 /* Returns when the node resolved the incident in response to the user's request, or -1 if it did
  * not. */
-static int64_t closed_by_hand(const struct inc *o, const struct h_act *a)
+static int64_t force_resolved_at(const struct inc *o, const struct h_action *a)
 {
     int64_t t = -1;
 
@@ -120,11 +121,11 @@ static int64_t closed_by_hand(const struct inc *o, const struct h_act *a)
     return t;
 }
 
-static bool in_before(const struct sim *s, const struct h_ledger *row, const struct inc *o,
-                      int node, int64_t t)
+static bool had_row(const struct sim *s, const struct h_ledger *row, const struct inc *o, int node,
+                    int64_t t)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (at(l, node, 0, t) && l->verdict == LEDGER_APPLIED && l->incident == o->id &&
+        if (is_row_of_node(l, node, 0, t) && l->verdict == LEDGER_APPLIED && l->incident == o->id &&
             l->fp == row->fp && l->stream == row->stream && l->epoch == row->epoch &&
             l->seq == row->seq)
             return true;
@@ -134,8 +135,8 @@ static bool in_before(const struct sim *s, const struct h_ledger *row, const str
 
 /* Returns whether every firing row applied for the incident's dedup key in (t, by] is one that the
  * node already had at time t. */
-static bool only_what_was_closed(const struct sim *s, struct inc *table, const struct inc *o,
-                                 int node, int64_t t, int64_t by)
+static bool has_only_old_rows(const struct sim *s, struct inc *table, const struct inc *o, int node,
+                              int64_t t, int64_t by)
 {
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         const struct inc *of;
@@ -144,7 +145,7 @@ static bool only_what_was_closed(const struct sim *s, struct inc *table, const s
             strcmp(l->cause, "resolved") == 0)
             continue;
         of = inc_find(table, l->incident);
-        if (of != NULL && of->key == o->key && !in_before(s, l, o, node, t))
+        if (of != NULL && of->key == o->key && !had_row(s, l, o, node, t))
             return false;
     }
     return true;
@@ -162,18 +163,18 @@ bool inc_closed_before(const struct sim *s, struct inc *table, const struct inc 
             opener = e->node;
         }
     }
-    VEC_EACH (&s->h.acts, const struct h_act, a) {
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
         const struct inc *o = inc_find(table, a->incident);
         int64_t t;
 
         if (a->status != 200 || strcmp(a->verb, "resolve") != 0 || o == NULL || o == i ||
             o->key == NULL || o->key != i->key)
             continue;
-        t = closed_by_hand(o, a);
+        t = force_resolved_at(o, a);
         /* The opening node must have lost its database, because otherwise it would not have opened
          * the incident. */
         if (t >= 0 && t < opened && wiped_after(s, opener, t, opened) >= 0 &&
-            only_what_was_closed(s, table, o, a->node, t, by))
+            has_only_old_rows(s, table, o, a->node, t, by))
             return true;
     }
     return false;

@@ -23,15 +23,15 @@ struct joins {
     size_t n, cap;
 };
 
-static bool has(const char *sites, const char *site)
+static bool has_site(const char *sites, const char *site)
 {
-    char word[24];
+    char entry[24];
 
-    (void)snprintf(word, sizeof(word), " %s ", site);
-    return strstr(sites, word) != NULL;
+    (void)snprintf(entry, sizeof(entry), " %s ", site);
+    return strstr(sites, entry) != NULL;
 }
 
-static void pages(struct sim *s, const struct joins *j)
+static void check_pages(struct sim *s, const struct joins *j)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         unsigned life = 0;
@@ -46,7 +46,8 @@ static void pages(struct sim *s, const struct joins *j)
         }
         VEC_EACH (j, const struct joined, m) {
             if (m->incident == p->incident && m->node == p->node && m->store_life == life &&
-                m->t < p->sent_at - SLACK_MS && p->sent_at < m->until && !has(p->sites, m->site)) {
+                m->t < p->sent_at - SLACK_MS && p->sent_at < m->until &&
+                !has_site(p->sites, m->site)) {
                 history_violation(s, p->sent_at, "I8", "%s paged %.8s for%sand hides %s",
                                   s->nodes[p->node].id, p->incident, p->sites, m->site);
                 break;
@@ -66,7 +67,7 @@ static int rank(const char *severity)
     return 0;
 }
 
-static void at_rest(struct sim *s, const struct joins *j)
+static void check_final_incidents(struct sim *s, const struct joins *j)
 {
     VEC_EACH (&s->h.incidents, const struct h_incident, i) {
         int severity = 0;
@@ -75,7 +76,7 @@ static void at_rest(struct sim *s, const struct joins *j)
             if (m->incident != i->id || m->node != i->node || m->until != INT64_MAX ||
                 m->store_life != s->nodes[i->node].store_life)
                 continue;
-            if (!has(i->sites, m->site))
+            if (!has_site(i->sites, m->site))
                 history_violation(s, s->now, "I8", "%s shows %.8s with%sand hides %s",
                                   s->nodes[i->node].id, i->id, i->sites, m->site);
             VEC_EACH (&s->alerts, const struct sim_alert, a) {
@@ -90,7 +91,7 @@ static void at_rest(struct sim *s, const struct joins *j)
     }
 }
 
-static void begin_anew(struct joins *j, const struct h_ledger *l)
+static void end_replaced_incident(struct joins *j, const struct h_ledger *l)
 {
     VEC_EACH (j, struct joined, m) {
         if (m->incident == l->incident && m->node == l->node)
@@ -98,13 +99,13 @@ static void begin_anew(struct joins *j, const struct h_ledger *l)
     }
 }
 
-void check_merge(struct sim *s)
+void check_merging(struct sim *s)
 {
     struct joins joins = {0};
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->verdict == LEDGER_INCIDENT && strcmp(l->cause, "begun anew") == 0)
-            begin_anew(&joins, l);
+            end_replaced_incident(&joins, l);
         if (l->verdict == LEDGER_APPLIED && !l->lost && l->incident[0] != '\0' &&
             strcmp(l->cause, "firing") == 0)
             *VEC_PUSH(&joins) = (struct joined){.t = l->t,
@@ -115,7 +116,7 @@ void check_merge(struct sim *s)
                                                 .site = l->site,
                                                 .fp = l->fp};
     }
-    pages(s, &joins);
-    at_rest(s, &joins);
+    check_pages(s, &joins);
+    check_final_incidents(s, &joins);
     VEC_CLEAR(&joins);
 }

@@ -3,7 +3,7 @@
  * edge may not apply the silence. */
 #include "tests/sim/checks/check.h"
 
-static bool may_have_forgotten(const struct sim *s, int node, int64_t by)
+static bool may_ignore_silence(const struct sim *s, int node, int64_t by)
 {
     VEC_EACH (&s->h.lives, const struct h_life, l) {
         if (l->node == node && l->from <= by && (l->wiped || l->regressed || l->store_life > 1))
@@ -19,24 +19,24 @@ static bool may_have_forgotten(const struct sim *s, int node, int64_t by)
 static bool site_may_page(const struct sim *s, int site, int64_t at)
 {
     for (int k = 0; k < s->edges_n; k++) {
-        if (may_have_forgotten(s, sim_site_edge(s, site, k), at))
+        if (may_ignore_silence(s, sim_site_edge(s, site, k), at))
             return true;
     }
     return false;
 }
 
 /* Checks that the site's receiver gets no notification for the silenced alert. */
-static void judge_notes(struct sim *s, const struct sim_alert *a)
+static void check_notifications(struct sim *s, const struct sim_alert *a)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
-        if (!p->page && str_contains(str_from(p->told), str_from(a->aid)) &&
+        if (!p->page && str_contains(str_from(p->alert_list), str_from(a->aid)) &&
             !site_may_page(s, a->site, p->sent_at))
             history_violation(s, p->sent_at, "I2", "%s told %s, which is silenced",
                               s->nodes[p->node].id, a->aid);
     }
 }
 
-void check_mute(struct sim *s)
+void check_muting(struct sim *s)
 {
     struct inc *table = inc_table(s);
 
@@ -52,6 +52,6 @@ void check_mute(struct sim *s)
     inc_free(table);
     VEC_EACH (&s->alerts, const struct sim_alert, a) {
         if (a->muted && !a->inhibited)
-            judge_notes(s, a);
+            check_notifications(s, a);
     }
 }

@@ -5,12 +5,12 @@
  * alerts in an incident that this user has acknowledged. */
 #include "tests/sim/checks/check.h"
 
-#define CLOCKS_MS (5 * MS_PER_S) /* Maximum clock skew between two nodes. */
-#define CALM_MS \
+#define CLOCK_SKEW_MS (5 * MS_PER_S) /* Maximum clock skew between two nodes. */
+#define REPLICATION_MS \
     (5 * MS_PER_S) /* Time for an override to reach all nodes when there is no fault. \
                     */
 /* Maximum delay of an override request. Its duration counts from its arrival. */
-#define ASKED_MS (20 * MS_PER_S)
+#define REQUEST_DELAY_MS (20 * MS_PER_S)
 
 static int64_t known_at(const struct sim *s, const struct h_override *o, int node)
 {
@@ -18,10 +18,10 @@ static int64_t known_at(const struct sim *s, const struct h_override *o, int nod
 
     if (node == o->node)
         return at;
-    if (check_heard_at(s, at - CHECK_HEARD_MS) == at &&
-        check_heard_at(s, at) == at + CHECK_HEARD_MS)
-        return at + CALM_MS;
-    return check_heard_at(s, at);
+    if (check_replicated_at(s, at - CHECK_REPLICATION_MS) == at &&
+        check_replicated_at(s, at) == at + CHECK_REPLICATION_MS)
+        return at + REPLICATION_MS;
+    return check_replicated_at(s, at);
 }
 
 /* Returns an override of the schedule that may be active at time t, or NULL. Sets *ret_certain if
@@ -31,9 +31,9 @@ static const struct h_override *override_at(const struct sim *s, const char *sch
 {
     VEC_EACH (&s->h.overrides, const struct h_override, o) {
         if ((o->status != 200 && o->status > 0) || strcmp(o->schedule, schedule) != 0 ||
-            t < o->asked_at - CLOCKS_MS || t > o->to + CLOCKS_MS + ASKED_MS)
+            t < o->asked_at - CLOCK_SKEW_MS || t > o->to + CLOCK_SKEW_MS + REQUEST_DELAY_MS)
             continue;
-        *ret_certain = o->status == 200 && t >= known_at(s, o, node) && t < o->to - CLOCKS_MS;
+        *ret_certain = o->status == 200 && t >= known_at(s, o, node) && t < o->to - CLOCK_SKEW_MS;
         return o;
     }
     *ret_certain = false;
@@ -41,8 +41,8 @@ static const struct h_override *override_at(const struct sim *s, const char *sch
 }
 
 /* Returns whether the user may have been on call for the step at the time when it was claimed. */
-static bool finds(const struct sim *s, const struct h_page *p, const struct h_ledger *claim,
-                  const char *user)
+static bool may_be_on_call(const struct sim *s, const struct h_page *p,
+                           const struct h_ledger *claim, const char *user)
 {
     const char *schedule = shifts_schedule(p, claim->phase, claim->step);
     bool certain;
@@ -50,13 +50,13 @@ static bool finds(const struct sim *s, const struct h_page *p, const struct h_le
 
     if (o != NULL && strcmp(o->user, user) == 0)
         return true;
-    return !certain && (strcmp(shifts_planned(schedule, claim->t - CLOCKS_MS), user) == 0 ||
-                        strcmp(shifts_planned(schedule, claim->t + CLOCKS_MS), user) == 0);
+    return !certain && (strcmp(shifts_planned(schedule, claim->t - CLOCK_SKEW_MS), user) == 0 ||
+                        strcmp(shifts_planned(schedule, claim->t + CLOCK_SKEW_MS), user) == 0);
 }
 
 static bool has_acked(const struct sim *s, const struct h_page *p, const char *user)
 {
-    VEC_EACH (&s->h.acts, const struct h_act, a) {
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
         char who[SHIFTS_USER_MAX];
 
         shifts_reader(s, &s->h.pages.v[a->page], who);
@@ -68,12 +68,14 @@ static bool has_acked(const struct sim *s, const struct h_page *p, const char *u
 
 /* Returns whether p may be a late page for an earlier step, because it comes from a later
  * notification rule or because a fault has delayed it. */
-static bool is_owed_still(const struct sim *s, const struct h_ledger *claim, const struct h_page *p)
+static bool may_be_pending(const struct sim *s, const struct h_ledger *claim,
+                           const struct h_page *p)
 {
-    return shifts_is_reminder(p) || check_heard_at(s, claim->t) > claim->t + CHECK_HEARD_MS;
+    return shifts_is_reminder(p) ||
+           check_replicated_at(s, claim->t) > claim->t + CHECK_REPLICATION_MS;
 }
 
-static void judge(struct sim *s, const struct h_page *p)
+static void check_step_page(struct sim *s, const struct h_page *p)
 {
     const struct h_ledger *last = NULL;
     char user[SHIFTS_USER_MAX];
@@ -84,7 +86,7 @@ static void judge(struct sim *s, const struct h_page *p)
 
         if (l->verdict != LEDGER_STEP_CLAIMED || l->incident != p->incident || l->t > p->sent_at)
             continue;
-        if ((same || is_owed_still(s, l, p)) && finds(s, p, l, user))
+        if ((same || may_be_pending(s, l, p)) && may_be_on_call(s, p, l, user))
             return;
         if (same)
             last = l;
@@ -99,13 +101,14 @@ static void judge(struct sim *s, const struct h_page *p)
 }
 
 /* Checks that a page for a shift change goes to a user who is on call when it is sent. */
-static void judge_shift_change(struct sim *s, const struct h_page *p)
+static void check_shift_change_page(struct sim *s, const struct h_page *p)
 {
     char user[SHIFTS_USER_MAX];
 
     shifts_reader(s, p, user);
     for (unsigned step = 0; step <= 1; step++) {
-        if (finds(s, p, &(struct h_ledger){.t = p->sent_at, .node = p->node, .step = step}, user))
+        if (may_be_on_call(s, p, &(struct h_ledger){.t = p->sent_at, .node = p->node, .step = step},
+                           user))
             return;
     }
     history_violation(s, p->sent_at, "shifts",
@@ -115,7 +118,7 @@ static void judge_shift_change(struct sim *s, const struct h_page *p)
 
 /* ---- Coverage marks ---- */
 
-static void mark(struct sim *s, const struct h_page *p)
+static void mark_coverage(struct sim *s, const struct h_page *p)
 {
     const char *schedule = shifts_schedule(p, p->phase, p->step);
     char user[SHIFTS_USER_MAX], other[SHIFTS_USER_MAX];
@@ -137,15 +140,15 @@ static void mark(struct sim *s, const struct h_page *p)
     }
 }
 
-void check_shifts(struct sim *s)
+void check_on_call_users(struct sim *s)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (!p->page || s->nodes[p->node].edge)
             continue;
         if (check_is_shift_change(p))
-            judge_shift_change(s, p);
+            check_shift_change_page(s, p);
         else
-            judge(s, p);
-        mark(s, p);
+            check_step_page(s, p);
+        mark_coverage(s, p);
     }
 }

@@ -5,7 +5,7 @@
 
 #define SLACK_MS (5 * MS_PER_S) /* Allows for clock skew and a round trip. */
 
-static void holder_at(struct sim *s, const struct h_standby *b)
+static void check_no_duty_holder(struct sim *s, const struct h_standby *b)
 {
     const struct sim_node *n = &s->nodes[b->node];
 
@@ -14,7 +14,7 @@ static void holder_at(struct sim *s, const struct h_standby *b)
 
         if (l->verdict != LEDGER_DUTY || l->t > b->t || strcmp(l->site, n->site) != 0)
             continue;
-        until = min_i64(l->until, check_over_at(s, l->node, l->life));
+        until = min_i64(l->until, check_stopped_at(s, l->node, l->life));
         if (until <= b->t)
             continue;
         history_violation(s, b->t, "tiers", "%s stands by while %s holds duty for %s until %.3f",
@@ -23,8 +23,8 @@ static void holder_at(struct sim *s, const struct h_standby *b)
     }
 }
 
-static void follow(struct sim *s, const struct sim_alert *a, const struct h_page *last,
-                   const struct h_page *p)
+static void check_tier_change(struct sim *s, const struct sim_alert *a, const struct h_page *last,
+                              const struct h_page *p)
 {
     bool edge = s->nodes[p->node].edge;
     int64_t due = last->sent_at + config_delay_ms(s, last);
@@ -36,7 +36,7 @@ static void follow(struct sim *s, const struct sim_alert *a, const struct h_page
         return;
     if (p->duplicate[0] != '\0')
         history_mark(s, MARK_STANDBY_CAUSE);
-    else if (check_restarted_off(s, a->site, last->sent_at, p->sent_at) == 0)
+    else if (check_skewed_restart_at(s, a->site, last->sent_at, p->sent_at) == 0)
         history_violation(s, p->sent_at, "tiers",
                           "%s pages %s %.1f s after %s, whose step lasts %.0f s, and says no cause",
                           s->nodes[p->node].id, a->aid, (double)(p->sent_at - last->sent_at) / 1000,
@@ -45,7 +45,7 @@ static void follow(struct sim *s, const struct sim_alert *a, const struct h_page
 
 /* Returns whether p is a flagged repeat of the last page, which a node sends when it takes over
  * from a failed node. A repeat does not start a new step. */
-static bool repeats(const struct h_page *p, const struct h_page *last)
+static bool is_flagged_repeat(const struct h_page *p, const struct h_page *last)
 {
     return p->duplicate[0] != '\0' && p->incident == last->incident &&
            p->generation == last->generation && p->phase == last->phase &&
@@ -67,43 +67,43 @@ static bool restarts_policy(const struct h_page *p)
             str_starts(str_from(p->reason), STR("new_alerts")));
 }
 
-static void judge(struct sim *s, size_t turn)
+static void check_episode(struct sim *s, size_t transition)
 {
-    const struct h_turn *t = &s->h.turns.v[turn];
+    const struct h_transition *t = &s->h.transitions.v[transition];
     const struct sim_alert *a = &s->alerts.v[t->alert];
-    int64_t over = check_episode_end(s, turn);
+    int64_t episode_end = check_episode_end(s, transition);
     const struct h_page *last = NULL;
     bool team_paged = false, silent_is_latest = false;
 
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         bool edge = s->nodes[p->node].edge;
 
-        if (!p->page || !p->accepted || p->sent_at < t->t || p->sent_at >= over ||
-            !check_tells(p, a) || !starts_a_step(p))
+        if (!p->page || !p->accepted || p->sent_at < t->t || p->sent_at >= episode_end ||
+            !check_reports_firing(p, a) || !starts_a_step(p))
             continue;
         /* After a reconnect, the global tier immediately pages an owning team that has not been
          * paged yet. It continues from its own step if that step is the latest one. */
         if (!edge && restarts_policy(p))
             team_paged = false;
         if (last != NULL && !check_is_site_silent(p) && (edge || (team_paged && !silent_is_latest)))
-            follow(s, a, last, p);
+            check_tier_change(s, a, last, p);
         team_paged |= !edge;
         silent_is_latest = check_is_site_silent(p);
         if (silent_is_latest)
             continue;
-        if (last == NULL || !repeats(p, last))
+        if (last == NULL || !is_flagged_repeat(p, last))
             last = p;
     }
 }
 
-void check_tiers(struct sim *s)
+void check_one_tier_pages(struct sim *s)
 {
     VEC_EACH (&s->h.standby, const struct h_standby, b) {
         if (b->on)
-            holder_at(s, b);
+            check_no_duty_holder(s, b);
     }
-    for (size_t i = 0; i < s->h.turns.n; i++) {
-        if (s->h.turns.v[i].firing)
-            judge(s, i);
+    for (size_t i = 0; i < s->h.transitions.n; i++) {
+        if (s->h.transitions.v[i].firing)
+            check_episode(s, i);
     }
 }

@@ -10,8 +10,8 @@
 
 /* Returns whether the incident was paged by the deadline. A recent page for another generation also
  * counts, because nodes that were partitioned may number the generations differently. */
-static bool paged(const struct sim *s, struct inc *table, const struct inc *i, int64_t opened,
-                  int64_t deadline)
+static bool was_paged(const struct sim *s, struct inc *table, const struct inc *i, int64_t opened,
+                      int64_t deadline)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         const struct inc *of = p->accepted && p->page ? inc_find(table, p->incident) : NULL;
@@ -24,15 +24,16 @@ static bool paged(const struct sim *s, struct inc *table, const struct inc *i, i
     return false;
 }
 
-static void owed(struct sim *s, struct inc *table, const struct inc *i)
+static void check_incident(struct sim *s, struct inc *table, const struct inc *i)
 {
-    int64_t opened = -1, over = s->h.end_at, terminal = INT64_MAX, deadline;
+    int64_t opened = -1, handled_at = s->h.end_at, terminal = INT64_MAX, deadline;
 
     VEC_EACH (&i->events, const struct inc_event, e) {
         if (e->what == INC_OPENED && opened < 0)
             opened = e->t;
-        if ((e->what == INC_RESOLVED || (e->what == INC_ACKED && !e->refused)) && e->t < over)
-            over = e->t;
+        if ((e->what == INC_RESOLVED || (e->what == INC_ACKED && !e->rejected)) &&
+            e->t < handled_at)
+            handled_at = e->t;
         if (e->what == INC_TERMINAL)
             terminal = min_i64(terminal, e->t);
     }
@@ -40,15 +41,15 @@ static void owed(struct sim *s, struct inc *table, const struct inc *i)
         return;
     deadline = check_deadline(s, opened, BOUND_MS);
     /* A policy with `on_exhausted: stop` may end before a receiver that rejects pages recovers. */
-    if (over <= deadline || terminal <= deadline)
+    if (handled_at <= deadline || terminal <= deadline)
         return;
-    if (!paged(s, table, i, opened, deadline) && !inc_other_open(table, i, deadline) &&
+    if (!was_paged(s, table, i, opened, deadline) && !inc_other_open(table, i, deadline) &&
         inc_in_duty(s, i, opened, deadline) && !inc_forgotten(s, i, deadline))
         history_violation(s, deadline, "I2", "incident %.8s opened at %.1f s was not paged by then",
                           i->id, (double)opened / 1000);
 }
 
-static bool refused(const struct sim *s, const struct h_ledger *l)
+static bool was_rejected(const struct sim *s, const struct h_ledger *l)
 {
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (p->node == l->node && p->incident == l->incident && p->target == l->target &&
@@ -71,13 +72,13 @@ void check_paging(struct sim *s)
     struct inc *table = inc_table(s);
 
     for (const struct inc *i = table; i != NULL; i = i->hh.next)
-        owed(s, table, i);
+        check_incident(s, table, i);
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
         if (l->verdict != LEDGER_PAGE_DROPPED || muted(table, l->incident) ||
             strcmp(l->cause, "acked") == 0 || strcmp(l->cause, "resolved") == 0 ||
             strcmp(l->cause, "superseded") == 0 || strcmp(l->cause, "policy ended") == 0)
             continue;
-        if (!refused(s, l))
+        if (!was_rejected(s, l))
             history_violation(s, l->t, "I2", "%s gave up the page of %.8s to %s: %s",
                               s->nodes[l->node].id, l->incident, l->target, l->cause);
     }

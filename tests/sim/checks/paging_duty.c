@@ -6,10 +6,10 @@
 /* Maximum time without a duty holder. An edge that was already running needs a lease, a heartbeat
  * and a round trip. An edge that has just started first waits a whole term, then waits for a global
  * node that may return, and then for that node to confirm what it has received. */
-#define NOBODY_MS (75 * MS_PER_S)
+#define NO_HOLDER_MAX_MS (75 * MS_PER_S)
 /* For this long after a partition between edges, two global nodes may hold paging duty for their
  * site. */
-#define APART_MS (60 * MS_PER_S)
+#define AFTER_PARTITION_MS (60 * MS_PER_S)
 
 /* ---- At most one holder per stream and site ---- */
 
@@ -48,10 +48,10 @@ static void free_holds(struct hold *table)
 
 static int64_t held_until(const struct sim *s, const struct hold *h)
 {
-    return h->life == 0 ? 0 : min_i64(h->until, check_over_at(s, (int)h->key.node, h->life));
+    return h->life == 0 ? 0 : min_i64(h->until, check_stopped_at(s, (int)h->key.node, h->life));
 }
 
-static void note(const struct h_ledger *l, struct hold *h)
+static void extend_hold(const struct h_ledger *l, struct hold *h)
 {
     if (h->life != l->life)
         h->until = 0;
@@ -83,13 +83,13 @@ static void check_streams(struct sim *s)
                 history_mark(s, MARK_DUTY_MOVED);
             h->life = 0;
         }
-        note(l, hold_of(&table, l->stream, l->node));
+        extend_hold(l, hold_of(&table, l->stream, l->node));
     }
     free_holds(table);
 }
 
 /* Returns whether the row records paging duty granted by a real edge, not by the adversary. */
-static bool is_of_site(const struct h_ledger *l)
+static bool is_real_duty_row(const struct h_ledger *l)
 {
     return l->verdict == LEDGER_DUTY && strncmp(l->stream, "aaaaaaaa", 8) != 0;
 }
@@ -105,7 +105,7 @@ static int site_of(const struct sim *s, const char *name)
 
 /* Returns whether a fault kept the site's edges from reaching each other at time t or shortly
  * before. */
-static bool were_apart(const struct sim *s, int site, int64_t t)
+static bool were_partitioned(const struct sim *s, int site, int64_t t)
 {
     int first = sim_site_edge(s, site, 0), last = sim_site_edge(s, site, s->edges_n - 1);
 
@@ -115,7 +115,8 @@ static bool were_apart(const struct sim *s, int site, int64_t t)
         bool between = (f->kind >= MARK_FAULT_EDGES_CUT && f->kind <= MARK_FAULT_EDGES_CLOG) ||
                        f->kind == MARK_FAULT_PAUSE || f->kind == MARK_FAULT_LOSS;
 
-        if (between && f->node >= first && f->node <= last && f->from <= t && f->to + APART_MS > t)
+        if (between && f->node >= first && f->node <= last && f->from <= t &&
+            f->to + AFTER_PARTITION_MS > t)
             return true;
     }
     return false;
@@ -126,7 +127,7 @@ static void check_sites(struct sim *s)
     struct hold *table = NULL;
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (!is_of_site(l))
+        if (!is_real_duty_row(l))
             continue;
         for (int g = 0; g < s->globals_n; g++) {
             int other = sim_global(s, g);
@@ -134,7 +135,7 @@ static void check_sites(struct sim *s)
 
             if (other == l->node || held_until(s, h) <= l->t)
                 continue;
-            if (were_apart(s, site_of(s, l->site), l->t))
+            if (were_partitioned(s, site_of(s, l->site), l->t))
                 history_mark(s, MARK_DUTY_SPLIT);
             else
                 history_violation(s, l->t, "I5",
@@ -143,7 +144,7 @@ static void check_sites(struct sim *s)
                                   s->nodes[l->node].id, l->site, s->nodes[other].id,
                                   (double)held_until(s, h) / 1000);
         }
-        note(l, hold_of(&table, l->site, l->node));
+        extend_hold(l, hold_of(&table, l->site, l->node));
     }
     free_holds(table);
 }
@@ -153,7 +154,7 @@ static void check_sites(struct sim *s)
 /* Returns whether the fault can keep the edge and the global node from establishing paging duty.
  * Packet loss at any global node counts, because a node that loses half of its messages may be
  * granted duty again each time it responds. */
-static bool touches(const struct sim *s, const struct h_fault *f, int edge, int global)
+static bool affects_pair(const struct sim *s, const struct h_fault *f, int edge, int global)
 {
     switch (f->kind) {
     case MARK_FAULT_CUT:
@@ -181,33 +182,34 @@ static bool touches(const struct sim *s, const struct h_fault *f, int edge, int 
     }
 }
 
-/* Returns whether the edge and the global node were both healthy and connected for NOBODY_MS
+/* Returns whether the edge and the global node were both healthy and connected for NO_HOLDER_MAX_MS
  * without interruption in [from, to]. */
-static bool were_well(const struct sim *s, int edge, int global, int64_t from, int64_t to)
+static bool were_healthy(const struct sim *s, int edge, int global, int64_t from, int64_t to)
 {
     bool moved = true;
 
     while (moved) {
         moved = false;
         VEC_EACH (&s->h.faults, const struct h_fault, f) {
-            if (f->from <= from + NOBODY_MS && f->to > from && touches(s, f, edge, global)) {
+            if (f->from <= from + NO_HOLDER_MAX_MS && f->to > from &&
+                affects_pair(s, f, edge, global)) {
                 from = f->to;
                 moved = true;
             }
         }
     }
-    return from + NOBODY_MS < to;
+    return from + NO_HOLDER_MAX_MS < to;
 }
 
 static void check_gap(struct sim *s, int site, int64_t from, int64_t to)
 {
-    if (to - from <= NOBODY_MS)
+    if (to - from <= NO_HOLDER_MAX_MS)
         return;
     for (int k = 0; k < s->edges_n; k++) {
         for (int g = 0; g < s->globals_n; g++) {
             int edge = sim_site_edge(s, site, k), global = sim_global(s, g);
 
-            if (!were_well(s, edge, global, from, to))
+            if (!were_healthy(s, edge, global, from, to))
                 continue;
             history_violation(
                 s, to, "I5", "nobody held duty for %s from %.3f on, though %s reached %s",
@@ -223,18 +225,18 @@ static void check_held(struct sim *s, int site)
     int64_t held = 0;
 
     VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (!is_of_site(l) || strcmp(l->site, s->site_names[site]) != 0)
+        if (!is_real_duty_row(l) || strcmp(l->site, s->site_names[site]) != 0)
             continue;
         if (stream != NULL && l->stream != stream)
             history_mark(s, MARK_DUTY_TAKEN_OVER);
         stream = l->stream;
         check_gap(s, site, held, l->t);
-        held = max_i64(held, min_i64(l->until, check_over_at(s, l->node, l->life)));
+        held = max_i64(held, min_i64(l->until, check_stopped_at(s, l->node, l->life)));
     }
     check_gap(s, site, held, s->h.end_at);
 }
 
-void check_duty(struct sim *s)
+void check_paging_duty(struct sim *s)
 {
     check_streams(s);
     check_sites(s);

@@ -11,90 +11,91 @@
 #define APART_MS 200
 
 /* Returns the last transition of the alert that the edge received before `by`, or NULL. */
-static const struct h_turn *last_heard(const struct sim *s, size_t alert, int edge, int64_t by)
+static const struct h_transition *last_received(const struct sim *s, size_t alert, int edge,
+                                                int64_t by)
 {
-    const struct h_turn *last = NULL;
+    const struct h_transition *last = NULL;
 
-    VEC_EACH (&s->h.turns, const struct h_turn, t) {
-        if (t->alert == alert && t->heard_at[edge] > 0 && t->heard_at[edge] < by)
+    VEC_EACH (&s->h.transitions, const struct h_transition, t) {
+        if (t->alert == alert && t->received_at[edge] > 0 && t->received_at[edge] < by)
             last = t;
     }
     return last;
 }
 
-static bool is_calm(const struct sim *s, int site, int64_t by)
+static bool is_fault_free(const struct sim *s, int site, int64_t by)
 {
     return !check_site_fault(s, site, by - NEAR_MS, by, 0) &&
-           !check_word_lost(s, site, by - NEAR_MS, by);
+           !check_message_lost(s, site, by - NEAR_MS, by);
 }
 
 /* Returns whether the site's receiver was notified before `by` of the resolve t or of the firing
  * that preceded it. */
-static bool is_told(const struct sim *s, const struct sim_alert *a, const struct h_turn *t,
-                    int64_t by)
+static bool was_notified(const struct sim *s, const struct sim_alert *a,
+                         const struct h_transition *t, int64_t by)
 {
     int64_t begun = 0;
-    char word[32];
+    char entry[32];
 
-    for (const struct h_turn *u = s->h.turns.v; u < t; u++) {
+    for (const struct h_transition *u = s->h.transitions.v; u < t; u++) {
         if (u->alert == t->alert && u->firing)
             begun = u->t;
     }
     /* Matches both firing and resolved entries. */
-    (void)snprintf(word, sizeof(word), "%s ", a->aid);
+    (void)snprintf(entry, sizeof(entry), "%s ", a->aid);
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (!p->page && p->accepted && p->got_at > begun && p->got_at < by &&
-            strstr(p->told, word) != NULL)
+            strstr(p->alert_list, entry) != NULL)
             return true;
     }
     return false;
 }
 
-static void judge(struct sim *s, size_t alert, const struct h_page *p)
+static void check_notification(struct sim *s, size_t alert, const struct h_page *p)
 {
     const struct sim_alert *a = &s->alerts.v[alert];
     int edge = p->node % s->edges_n;
-    const struct h_turn *t = last_heard(s, alert, edge, p->sent_at);
+    const struct h_transition *t = last_received(s, alert, edge, p->sent_at);
 
     if (t == NULL || t->firing || t->known_at[edge] == 0 || t->known_at[edge] >= p->sent_at)
         return;
-    if (is_calm(s, a->site, p->sent_at) && is_told(s, a, t, p->sent_at))
+    if (is_fault_free(s, a->site, p->sent_at) && was_notified(s, a, t, p->sent_at))
         history_violation(s, p->sent_at, "ends",
                           "%s tells that %s fires, and knew its end at %.3f s",
                           s->nodes[p->node].id, a->aid, (double)t->known_at[edge] / 1000);
 }
 
-static void mark_apart(struct sim *s)
+static void mark_staggered_resolves(struct sim *s)
 {
-    VEC_EACH (&s->h.turns, const struct h_turn, t) {
+    VEC_EACH (&s->h.transitions, const struct h_transition, t) {
         int64_t first = INT64_MAX, last = 0;
 
         for (int k = 0; k < s->edges_n; k++) {
-            first = min_i64(first, t->heard_at[k]);
-            last = max_i64(last, t->heard_at[k]);
+            first = min_i64(first, t->received_at[k]);
+            last = max_i64(last, t->received_at[k]);
         }
         if (!t->firing && first > 0 && last - first >= APART_MS &&
-            is_calm(s, s->alerts.v[t->alert].site, last))
+            is_fault_free(s, s->alerts.v[t->alert].site, last))
             history_mark(s, MARK_CLUSTER_ENDS_APART);
     }
 }
 
-void check_ends(struct sim *s)
+void check_resolved_alerts(struct sim *s)
 {
     if (!cluster_is_on(s))
         return;
-    mark_apart(s);
+    mark_staggered_resolves(s);
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         for (size_t i = 0; !p->page && i < s->alerts.n; i++) {
-            char word[32];
+            char entry[32];
 
             /* Skip alerts that only one edge receives, because the other edges cannot know that
              * they have resolved. */
             if (s->alerts.v[i].edge >= 0)
                 continue;
-            (void)snprintf(word, sizeof(word), " +%s ", s->alerts.v[i].aid);
-            if (strstr(p->told, word) != NULL)
-                judge(s, i, p);
+            (void)snprintf(entry, sizeof(entry), " +%s ", s->alerts.v[i].aid);
+            if (strstr(p->alert_list, entry) != NULL)
+                check_notification(s, i, p);
         }
     }
 }

@@ -12,7 +12,7 @@ static const struct h_silence *view_of(const struct sim *s, int node, const char
     return NULL;
 }
 
-static bool cut_then(const struct sim *s, int site, int64_t t)
+static bool was_partitioned(const struct sim *s, int site, int64_t t)
 {
     return check_site_fault(s, site, t, t,
                             BIT(MARK_FAULT_EDGES_CUT) | BIT(MARK_FAULT_EDGES_ONE_WAY) |
@@ -20,7 +20,7 @@ static bool cut_then(const struct sim *s, int site, int64_t t)
 }
 
 /* Checks that every edge of the site has this version of the silence or a later one. */
-static void judge_version(struct sim *s, const struct h_silence *v)
+static void check_version(struct sim *s, const struct h_silence *v)
 {
     int site = v->node / s->edges_n;
 
@@ -39,12 +39,12 @@ static void judge_version(struct sim *s, const struct h_silence *v)
                               s->nodes[node].id, v->id, has->comment, s->nodes[v->node].id,
                               (double)v->t / 1000, v->comment);
     }
-    history_mark(s, cut_then(s, site, v->t) ? MARK_CLUSTER_SILENCE_APART
-                                            : MARK_CLUSTER_SILENCE_TRAVELLED);
+    history_mark(s, was_partitioned(s, site, v->t) ? MARK_CLUSTER_SILENCE_APART
+                                                   : MARK_CLUSTER_SILENCE_TRAVELLED);
 }
 
 /* Checks that all edges of the site return the same version of the silence. */
-static void judge_view(struct sim *s, const struct h_silence *v)
+static void check_agreement(struct sim *s, const struct h_silence *v)
 {
     for (int k = 0; k < s->edges_n; k++) {
         int node = sim_site_edge(s, v->node / s->edges_n, k);
@@ -57,12 +57,12 @@ static void judge_view(struct sim *s, const struct h_silence *v)
     }
 }
 
-void check_silences(struct sim *s)
+void check_silence_convergence(struct sim *s)
 {
     if (!cluster_is_on(s))
         return;
     VEC_EACH (&s->h.silences, const struct h_silence, v)
-        judge_version(s, v);
+        check_version(s, v);
     VEC_EACH (&s->h.silence_views, const struct h_silence, v)
-        judge_view(s, v);
+        check_agreement(s, v);
 }

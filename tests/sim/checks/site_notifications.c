@@ -10,8 +10,8 @@
 /* Deadlines for a firing and a resolved notification, counted from when an edge receives the alert.
  * They allow for group_interval, the wait for two peers and a margin. If a notification was already
  * in progress when the alert changed, the change waits for the next flush. */
-#define SOON_MS (100 * MS_PER_S)
-#define ENDED_MS (SOON_MS + MS_PER_MIN)
+#define FIRING_DEADLINE_MS (100 * MS_PER_S)
+#define RESOLVED_DEADLINE_MS (FIRING_DEADLINE_MS + MS_PER_MIN)
 /* Time after a fault until the affected edge counts as healthy again. */
 #define SETTLED_MS (90 * MS_PER_S)
 #define NEAR_MS (4 * MS_PER_MIN)
@@ -19,7 +19,7 @@
 #define REPEAT_MS (58 * MS_PER_MIN)
 
 /* The notifications that the receivers accepted, in order of arrival. */
-struct words {
+struct notifications {
     const struct h_page **v;
     size_t n;
 };
@@ -33,9 +33,9 @@ static int by_arrival(const void *x, const void *y)
     return *a < *b ? -1 : *a > *b;
 }
 
-static struct words words_of(const struct sim *s)
+static struct notifications accepted_notifications(const struct sim *s)
 {
-    struct words w = {.v = xcalloc(s->h.pages.n + 1, sizeof(*w.v))};
+    struct notifications w = {.v = xcalloc(s->h.pages.n + 1, sizeof(*w.v))};
 
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (!p->page && p->accepted)
@@ -47,33 +47,34 @@ static struct words words_of(const struct sim *s)
 
 /* ---- Searching the notifications ---- */
 
-static bool says(const struct h_page *p, char what, const char *aid)
+static bool has_entry(const struct h_page *p, char what, const char *aid)
 {
-    char word[32];
+    char entry[32];
 
-    (void)snprintf(word, sizeof(word), " %c%s ", what, aid);
-    return strstr(p->told, word) != NULL;
+    (void)snprintf(entry, sizeof(entry), " %c%s ", what, aid);
+    return strstr(p->alert_list, entry) != NULL;
 }
 
 /* Returns the last state notified for the alert by time `by`: '+' for firing, '-' for resolved, or
  * 0 if there is none. */
-static char last_word(const struct words *w, const char *aid, int64_t by)
+static char last_notified_state(const struct notifications *w, const char *aid, int64_t by)
 {
     char last = 0;
 
     for (size_t i = 0; i < w->n && w->v[i]->got_at <= by; i++) {
-        if (says(w->v[i], '+', aid))
+        if (has_entry(w->v[i], '+', aid))
             last = '+';
-        else if (says(w->v[i], '-', aid))
+        else if (has_entry(w->v[i], '-', aid))
             last = '-';
     }
     return last;
 }
 
-static bool said(const struct words *w, char what, const char *aid, int64_t from, int64_t to)
+static bool was_notified(const struct notifications *w, char what, const char *aid, int64_t from,
+                         int64_t to)
 {
     for (size_t i = 0; i < w->n && w->v[i]->got_at <= to; i++) {
-        if (w->v[i]->got_at >= from && says(w->v[i], what, aid))
+        if (w->v[i]->got_at >= from && has_entry(w->v[i], what, aid))
             return true;
     }
     return false;
@@ -83,7 +84,7 @@ static bool said(const struct words *w, char what, const char *aid, int64_t from
 
 /* Returns whether there was a fault that no edge can work around: a failing receiver, or a wrong
  * clock that makes an alert look resolved. */
-static bool hopeless(const struct sim *s, int site, int64_t from, int64_t to)
+static bool has_unavoidable_fault(const struct sim *s, int site, int64_t from, int64_t to)
 {
     unsigned kinds = BIT(MARK_FAULT_WALL);
 
@@ -94,7 +95,7 @@ static bool hopeless(const struct sim *s, int site, int64_t from, int64_t to)
 
 /* Returns whether a delayed POST gave the edge an outdated alert state, which the edge keeps until
  * the next resend. */
-static bool misled(const struct sim *s, int node, int64_t from, int64_t to)
+static bool got_stale_alerts(const struct sim *s, int node, int64_t from, int64_t to)
 {
     VEC_EACH (&s->h.losses, const struct h_loss, l) {
         if (l->stale_alerts && l->to == node && l->t >= from && l->t <= to)
@@ -105,17 +106,17 @@ static bool misled(const struct sim *s, int node, int64_t from, int64_t to)
 
 /* Returns the time by which one of the edges must have notified the transition, or TIME_NEVER if no
  * edge stays healthy for long enough. */
-static int64_t deadline(const struct sim *s, const struct h_turn *t)
+static int64_t deadline(const struct sim *s, const struct h_transition *t)
 {
     int site = s->alerts.v[t->alert].site;
     int64_t soonest = TIME_NEVER, from = t->t - SETTLED_MS;
 
     for (int k = 0; from >= 0 && k < s->edges_n; k++) {
-        int64_t to = t->heard_at[k] + (t->firing ? SOON_MS : ENDED_MS);
+        int64_t to = t->received_at[k] + (t->firing ? FIRING_DEADLINE_MS : RESOLVED_DEADLINE_MS);
 
-        if (t->heard_at[k] > 0 && to < soonest &&
+        if (t->received_at[k] > 0 && to < soonest &&
             !check_edge_fault(s, sim_site_edge(s, site, k), from, to) &&
-            !misled(s, sim_site_edge(s, site, k), t->t, to))
+            !got_stale_alerts(s, sim_site_edge(s, site, k), t->t, to))
             soonest = to;
     }
     return soonest;
@@ -123,50 +124,50 @@ static int64_t deadline(const struct sim *s, const struct h_turn *t)
 
 /* Returns whether the last notification was a resolve sent by an unhealthy edge. Its peers may not
  * know of that notification, so they see no reason to notify the next firing. */
-static bool ended_unheard(const struct sim *s, const struct words *w, const char *aid, int64_t by,
-                          int64_t to)
+static bool resolve_may_be_unreplicated(const struct sim *s, const struct notifications *w,
+                                        const char *aid, int64_t by, int64_t to)
 {
     const struct h_page *last = NULL;
 
     for (size_t i = 0; i < w->n && w->v[i]->got_at <= by; i++) {
-        if (says(w->v[i], '+', aid) || says(w->v[i], '-', aid))
+        if (has_entry(w->v[i], '+', aid) || has_entry(w->v[i], '-', aid))
             last = w->v[i];
     }
-    return last != NULL && says(last, '-', aid) &&
+    return last != NULL && has_entry(last, '-', aid) &&
            check_edge_fault(s, last->node, last->sent_at - SETTLED_MS, to);
 }
 
 /* Returns whether the transition was notified by time `to`. If there was no fault, it must also be
  * the last state notified, so an outdated notification must not follow it. */
-static bool told_in_time(const struct sim *s, const struct words *w, const struct h_turn *t,
-                         int64_t to)
+static bool notified_in_time(const struct sim *s, const struct notifications *w,
+                             const struct h_transition *t, int64_t to)
 {
     const struct sim_alert *a = &s->alerts.v[t->alert];
     char what = t->firing ? '+' : '-';
 
     if (check_site_fault(s, a->site, t->t - NEAR_MS, to, 0) ||
-        check_word_lost(s, a->site, t->t, to))
-        return said(w, what, a->aid, t->t, to) ||
-               (t->firing &&
-                (last_word(w, a->aid, t->t) == '+' || ended_unheard(s, w, a->aid, t->t, to)));
-    return last_word(w, a->aid, to) == what;
+        check_message_lost(s, a->site, t->t, to))
+        return was_notified(w, what, a->aid, t->t, to) ||
+               (t->firing && (last_notified_state(w, a->aid, t->t) == '+' ||
+                              resolve_may_be_unreplicated(s, w, a->aid, t->t, to)));
+    return last_notified_state(w, a->aid, to) == what;
 }
 
 /* Checks that one transition is notified in time. `began` and `until` are the times of the alert's
  * previous and next transitions. */
-static void judge_turn(struct sim *s, const struct words *w, const struct h_turn *t, int64_t began,
-                       int64_t until)
+static void check_transition(struct sim *s, const struct notifications *w,
+                             const struct h_transition *t, int64_t began, int64_t until)
 {
     const struct sim_alert *a = &s->alerts.v[t->alert];
     int64_t to = deadline(s, t);
-    char before = last_word(w, a->aid, t->t);
+    char before = last_notified_state(w, a->aid, t->t);
 
-    if (a->muted || until <= to || hopeless(s, a->site, t->t - NEAR_MS, to))
+    if (a->muted || until <= to || has_unavoidable_fault(s, a->site, t->t - NEAR_MS, to))
         return;
     history_mark(s, check_site_fault(s, a->site, t->t - SETTLED_MS, to, 0)
                         ? MARK_CLUSTER_TURN_IN_FAULT
                         : MARK_CLUSTER_TURN_CALM);
-    if (told_in_time(s, w, t, to))
+    if (notified_in_time(s, w, t, to))
         return;
     if (t->firing)
         history_violation(s, to, "told", "%s fires since %.1f s, and nobody has told it by then",
@@ -176,23 +177,23 @@ static void judge_turn(struct sim *s, const struct words *w, const struct h_turn
                           a->aid, (double)t->t / 1000);
 }
 
-static void judge_turns(struct sim *s, const struct words *w)
+static void check_transitions(struct sim *s, const struct notifications *w)
 {
-    const struct h_turn *v = s->h.turns.v;
+    const struct h_transition *v = s->h.transitions.v;
 
-    for (size_t i = 0; i < s->h.turns.n; i++) {
+    for (size_t i = 0; i < s->h.transitions.n; i++) {
         int64_t until = s->h.end_at, began = -1;
         size_t k = i + 1;
 
-        while (k < s->h.turns.n && v[k].alert != v[i].alert)
+        while (k < s->h.transitions.n && v[k].alert != v[i].alert)
             k++;
-        if (k < s->h.turns.n)
+        if (k < s->h.transitions.n)
             until = v[k].t;
         for (k = i; k > 0 && began < 0; k--) {
             if (v[k - 1].alert == v[i].alert)
                 began = v[k - 1].t;
         }
-        judge_turn(s, w, &v[i], began, until);
+        check_transition(s, w, &v[i], began, until);
     }
 }
 
@@ -207,10 +208,10 @@ static bool any_store_lost(const struct sim *s, int site)
     return false;
 }
 
-static void judge_end(struct sim *s, const struct words *w)
+static void check_final_state(struct sim *s, const struct notifications *w)
 {
     VEC_EACH (&s->alerts, const struct sim_alert, a) {
-        char last = last_word(w, a->aid, s->h.end_at);
+        char last = last_notified_state(w, a->aid, s->h.end_at);
 
         if (a->muted)
             continue;
@@ -233,26 +234,27 @@ struct group {
     UT_hash_handle hh;
 };
 
-static void judge_pair(struct sim *s, const struct h_page *first, const struct h_page *p)
+static void check_duplicate(struct sim *s, const struct h_page *first, const struct h_page *p)
 {
     int64_t from = min_i64(first->sent_at, p->sent_at), to = max_i64(first->sent_at, p->sent_at);
     int site = p->node / s->edges_n;
 
-    if (first->told != p->told || p->got_at - first->got_at >= REPEAT_MS)
+    if (first->alert_list != p->alert_list || p->got_at - first->got_at >= REPEAT_MS)
         return;
-    s->h.notes_again++;
-    if (check_site_fault(s, site, from - NEAR_MS, to, 0) || check_word_lost(s, site, from, to))
+    s->h.notifications_repeated++;
+    if (check_site_fault(s, site, from - NEAR_MS, to, 0) || check_message_lost(s, site, from, to))
         history_mark(s, MARK_CLUSTER_TOLD_TWICE);
     else if (p->node != first->node && to - from <= H_CLUSTER_MS)
-        s->h.notes_at_once++; /* Neither edge could have known of the other's notification. */
+        s->h.notifications_concurrent++; /* Neither edge could have known of the other's
+                                            notification. */
     else
         history_violation(s, p->got_at, "told",
                           "%s is told the same twice:%s by %s at %.3f, by %s at %.3f", p->receiver,
-                          p->told, s->nodes[first->node].id, (double)first->sent_at / 1000,
+                          p->alert_list, s->nodes[first->node].id, (double)first->sent_at / 1000,
                           s->nodes[p->node].id, (double)p->sent_at / 1000);
 }
 
-static void judge_twice(struct sim *s, const struct words *w)
+static void check_duplicates_by_group(struct sim *s, const struct notifications *w)
 {
     struct group *table = NULL, *g, *next;
 
@@ -267,7 +269,7 @@ static void judge_twice(struct sim *s, const struct words *w)
             g->key = probe.key;
             HASH_ADD(hh, table, key, sizeof(g->key), g);
         } else {
-            judge_pair(s, g->last, p);
+            check_duplicate(s, g->last, p);
         }
         g->last = p;
     }
@@ -277,14 +279,14 @@ static void judge_twice(struct sim *s, const struct words *w)
     }
 }
 
-void check_told(struct sim *s)
+void check_site_notifications(struct sim *s)
 {
-    struct words w = words_of(s);
+    struct notifications w = accepted_notifications(s);
 
     if (cluster_is_on(s)) {
-        judge_turns(s, &w);
-        judge_end(s, &w);
-        judge_twice(s, &w);
+        check_transitions(s, &w);
+        check_final_state(s, &w);
+        check_duplicates_by_group(s, &w);
     }
     free(w.v);
 }

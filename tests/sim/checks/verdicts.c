@@ -6,18 +6,18 @@
 #include <stdio.h>
 
 /* Time for a new firing to reach the edges. No group is flushed during it. */
-#define HEARD_MS (5 * MS_PER_S)
+#define DELIVERY_MS (5 * MS_PER_S)
 
 struct found {
     enum v_verdict verdict;
     /* Number of rows that record that no notification is needed. At most one is allowed. */
-    unsigned unsaid;
+    unsigned skipped;
     bool ended;    /* A row records that the alert resolved before the flush. */
     bool notified; /* This edge sent the notification. */
-    bool is_one_of_many;
+    bool has_peers;
 };
 
-static enum v_verdict verdict_of(const struct h_said *l)
+static enum v_verdict verdict_of(const struct h_verdict *l)
 {
     switch (l->verdict) {
     case LEDGER_NOTIFIED:
@@ -34,7 +34,7 @@ static enum v_verdict verdict_of(const struct h_said *l)
 
 /* Returns whether the row applies to the integration. A row that names only the receiver applies to
  * all of its integrations. */
-static bool is_for(const struct h_said *l, int route, int hook)
+static bool is_for_integration(const struct h_verdict *l, int route, int hook)
 {
     char receiver[8], entry[32];
 
@@ -43,21 +43,22 @@ static bool is_for(const struct h_said *l, int route, int hook)
     return strcmp(l->target, receiver) == 0 || strcmp(l->target, entry) == 0;
 }
 
-static struct found find(const struct sim *s, int node, const struct v_expected *e, int64_t to)
+static struct found find_verdict(const struct sim *s, int node, const struct v_expected *e,
+                                 int64_t to)
 {
-    const struct h_turn *t = &s->h.turns.v[e->turn];
+    const struct h_transition *t = &s->h.transitions.v[e->transition];
     uint64_t fp = s->alerts.v[t->alert].fp;
-    struct found f = {.is_one_of_many = s->edges_n > 1};
+    struct found f = {.has_peers = s->edges_n > 1};
 
-    VEC_EACH (&s->h.said, const struct h_said, l) {
+    VEC_EACH (&s->h.alert_verdicts, const struct h_verdict, l) {
         enum v_verdict v;
 
-        if (l->node != node || l->fp != fp || l->t <= t->t + HEARD_MS || l->t > to ||
-            !is_for(l, e->route, e->hook))
+        if (l->node != node || l->fp != fp || l->t <= t->t + DELIVERY_MS || l->t > to ||
+            !is_for_integration(l, e->route, e->hook))
             continue;
         v = verdict_of(l);
         f.verdict = v > f.verdict ? v : f.verdict;
-        f.unsaid += l->verdict == LEDGER_UNSAID;
+        f.skipped += l->verdict == LEDGER_UNSAID;
         f.notified |= l->verdict == LEDGER_NOTIFIED && l->firing;
         f.ended |= v == V_ENDED;
     }
@@ -82,28 +83,28 @@ static bool is_as_expected(const struct found *f, enum v_verdict expected, bool 
         return true;
     if (f->verdict == V_KNOWN && expected == V_NOTIFIED)
         return others_notified;
-    return f->is_one_of_many && (f->verdict == V_KNOWN || f->verdict == V_ENDED) &&
+    return f->has_peers && (f->verdict == V_KNOWN || f->verdict == V_ENDED) &&
            (expected == V_KNOWN || expected == V_ENDED);
 }
 
-static void complain(struct sim *s, const struct v_expected *e, int node, const char *what,
-                     enum v_verdict verdict)
+static void report_mismatch(struct sim *s, const struct v_expected *e, int node, const char *what,
+                            enum v_verdict verdict)
 {
-    const struct h_turn *t = &s->h.turns.v[e->turn];
+    const struct h_transition *t = &s->h.transitions.v[e->transition];
 
     history_violation(s, t->t, "verdict", "%s at r%d/webhook[%d]: the ledger of %s %s %s, not %s",
                       s->alerts.v[t->alert].aid, e->route, e->hook, s->nodes[node].id, what,
                       v_verdict_names[verdict], v_verdict_names[e->verdict]);
 }
 
-/* Returns the time until which ledger rows belong to the firing that starts with `turn`. */
-static int64_t end_of(const struct sim *s, size_t turn)
+/* Returns the time until which ledger rows belong to the firing that starts with `transition`. */
+static int64_t end_of(const struct sim *s, size_t transition)
 {
-    const struct h_turn *v = s->h.turns.v;
+    const struct h_transition *v = s->h.transitions.v;
 
-    for (size_t i = turn + 1; i < s->h.turns.n; i++) {
-        if (v[i].alert == v[turn].alert && v[i].firing)
-            return v[i].t + HEARD_MS;
+    for (size_t i = transition + 1; i < s->h.transitions.n; i++) {
+        if (v[i].alert == v[transition].alert && v[i].firing)
+            return v[i].t + DELIVERY_MS;
     }
     return s->h.end_at;
 }
@@ -111,11 +112,11 @@ static int64_t end_of(const struct sim *s, size_t turn)
 static void check_one(struct sim *s, const struct v_expected *e)
 {
     struct found found[SIM_EDGES_MAX];
-    int64_t to = end_of(s, e->turn);
+    int64_t to = end_of(s, e->transition);
     int notified = 0, dead = 0;
 
     for (int i = 0; i < s->edges_n; i++) {
-        found[i] = find(s, i, e, to);
+        found[i] = find_verdict(s, i, e, to);
         notified += found[i].notified;
     }
     for (int i = 0; i < s->edges_n; i++) {
@@ -124,12 +125,12 @@ static void check_one(struct sim *s, const struct v_expected *e)
         if (has_died(s, i, to))
             dead++;
         else if (!is_as_expected(f, e->verdict, notified > f->notified))
-            complain(s, e, i, "says", f->verdict);
-        else if (f->unsaid > 1 || (f->ended && f->verdict != V_ENDED))
-            complain(s, e, i, "says more than one thing besides", f->verdict);
+            report_mismatch(s, e, i, "says", f->verdict);
+        else if (f->skipped > 1 || (f->ended && f->verdict != V_ENDED))
+            report_mismatch(s, e, i, "says more than one thing besides", f->verdict);
     }
     if (e->verdict == V_NOTIFIED && notified + dead == 0)
-        complain(s, e, 0, "and of the others say that another one has", V_NOTIFIED);
+        report_mismatch(s, e, 0, "and of the others say that another one has", V_NOTIFIED);
     if (e->verdict != V_NONE)
         history_mark(s, (enum mark_kind)(MARK_VERDICT_MUTED + (int)e->verdict - V_MUTED));
 }

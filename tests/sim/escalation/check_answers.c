@@ -66,7 +66,7 @@ static void check_next_step(const struct esc_incident *i, const struct esc_actio
     int64_t deadline = max_i64(a->next_step_at, a->answered_at) + ESC_SLACK_MS;
     int64_t steady_since = a->asked_at - i->plan->silent_after_ms - ESC_DUTY_MS;
 
-    if (deadline >= i->over_at || esc_last_change(i, deadline) > steady_since ||
+    if (deadline >= i->ended_at || esc_last_change(i, deadline) > steady_since ||
         (i->plan->changed_at >= a->asked_at && i->plan->changed_at <= deadline) ||
         esc_known_at(i, a->node, steady_since, esc_running(i, i->globals, deadline)) >
             a->asked_at ||

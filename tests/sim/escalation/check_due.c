@@ -4,7 +4,7 @@
  * It fails if the deadline has passed although the responsible tier was able to page. */
 #include "tests/sim/escalation/checks.h"
 
-#define LOOK_EVERY_MS (4 * MS_PER_S)
+#define SAMPLE_EVERY_MS (4 * MS_PER_S)
 
 /* Returns when the page's step ends at the latest. A reload applies immediately, so this uses the
  * longer of the old and the new delay. */
@@ -117,7 +117,7 @@ static int64_t standby_overdue(const struct esc_incident *i, int64_t t)
     return due;
 }
 
-static void mark(const struct esc_incident *i)
+static void mark_coverage(const struct esc_incident *i)
 {
     const struct esc_page *previous = NULL;
 
@@ -135,14 +135,14 @@ static void mark(const struct esc_incident *i)
             history_mark(i->s, MARK_ESC_REPEAT);
         previous = p;
     }
-    if (esc_final_step(i, i->over_at) != NULL)
+    if (esc_final_step(i, i->ended_at) != NULL)
         history_mark(i->s, MARK_ESC_STOPPED);
 }
 
 void esc_check_due(const struct esc_incident *i)
 {
-    mark(i);
-    for (int64_t t = i->fired_at; t < i->over_at; t += LOOK_EVERY_MS) {
+    mark_coverage(i);
+    for (int64_t t = i->fired_at; t < i->ended_at; t += SAMPLE_EVERY_MS) {
         int64_t global = global_overdue(i, t), standby = standby_overdue(i, t);
 
         if (global == ESC_NEVER && standby == ESC_NEVER)

@@ -29,21 +29,21 @@ static int64_t earliest_due(const struct esc_incident *i, const struct esc_page 
 
 /* ---- Pages that must be sent ---- */
 
-static bool stays(const struct esc_incident *i, struct esc_target target,
-                  const struct esc_page *start, int64_t until)
+static bool stays_on_call(const struct esc_incident *i, struct esc_target target,
+                          const struct esc_page *start, int64_t until)
 {
     return esc_target_users(i->plan, target, earliest_due(i, start), until + ESC_SLACK_MS) ==
            BIT(start->user);
 }
 
-static bool responder_is_owed(const struct esc_incident *i, const struct esc_page *start,
-                              int64_t until)
+static bool responder_rules_continue(const struct esc_incident *i, const struct esc_page *start,
+                                     int64_t until)
 {
     VEC_EACH (&i->actions, const struct esc_action, a) {
         if (!esc_may_apply(a, ESC_ADD_RESPONDER) || a->asked_at > start->t ||
             (esc_answerers(i, a->target) & BIT(start->user)) == 0)
             continue;
-        if (!stays(i, a->target, start, until) ||
+        if (!stays_on_call(i, a->target, start, until) ||
             esc_may_have_acted(i, ESC_ACK, esc_answerers(i, a->target), a->asked_at, until))
             return false;
     }
@@ -52,7 +52,8 @@ static bool responder_is_owed(const struct esc_incident *i, const struct esc_pag
 
 /* Returns whether the notification rules that began with `start` must still be running at time
  * `until`. */
-static bool is_owed(const struct esc_incident *i, const struct esc_page *start, int64_t until)
+static bool rules_continue(const struct esc_incident *i, const struct esc_page *start,
+                           int64_t until)
 {
     bool on_call = false;
 
@@ -60,9 +61,9 @@ static bool is_owed(const struct esc_incident *i, const struct esc_page *start, 
         esc_may_have_acted(i, ESC_ESCALATE, BIT(start->user), start->t, until))
         return false;
     if (start->responder)
-        return responder_is_owed(i, start, until);
+        return responder_rules_continue(i, start, until);
     for (int k = 0; k < esc_step_of(i, start)->targets_n; k++)
-        on_call |= stays(i, esc_step_of(i, start)->targets[k], start, until);
+        on_call |= stays_on_call(i, esc_step_of(i, start)->targets[k], start, until);
     return on_call && !esc_may_be_acked(i, start->t, until, NULL) &&
            !esc_silent_round_ended(i, until);
 }
@@ -127,7 +128,7 @@ static void check_later_rules(const struct esc_incident *i, const struct esc_pag
         int64_t due = last_copy(i, start)->t + u->rules[k].after_ms;
         int64_t deadline = esc_deadline(i, ESC_REQUEST, start->node, start->t, due);
 
-        if (!is_owed(i, start, deadline))
+        if (!rules_continue(i, start, deadline))
             return;
         mark_rule(i, start, due);
         if (!has_page(i, start, k, deadline))
@@ -161,7 +162,7 @@ static void check_next_method(const struct esc_incident *i, const struct esc_pag
     int64_t deadline = esc_deadline(i, ESC_REQUEST, p->reported_to, p->reported_at,
                                     p->reported_at + (busy ? ESC_REDIAL_MS : 0));
 
-    if (rule == u->rules_n || start == NULL || !is_owed(i, start, deadline))
+    if (rule == u->rules_n || start == NULL || !rules_continue(i, start, deadline))
         return;
     if (has_page(i, busy ? p : start, rule, deadline))
         history_mark(i->s, MARK_ESC_REJECTED + p->outcome - ESC_REJECTED);
@@ -264,7 +265,7 @@ static void mark_canceled(const struct esc_incident *i, const struct esc_page *s
     const struct esc_user *u = &i->plan->users[start->user];
     int64_t due = start->t + u->rules[u->rules_n - 1].after_ms;
 
-    if (has_page(i, start, u->rules_n - 1, due) || u->rules_n == 1 || due >= i->over_at)
+    if (has_page(i, start, u->rules_n - 1, due) || u->rules_n == 1 || due >= i->ended_at)
         return;
     if (esc_may_have_acted(i, ESC_ACK, ~0U, start->t, due))
         history_mark(i->s, MARK_ESC_RULE_CANCELED);

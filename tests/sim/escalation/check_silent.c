@@ -3,7 +3,7 @@
  * policy. */
 #include "tests/sim/escalation/checks.h"
 
-static bool says_silent(const struct esc_page *p)
+static bool is_flagged_silent(const struct esc_page *p)
 {
     return strcmp(p->duplicate, "site_silent") == 0;
 }
@@ -64,7 +64,7 @@ void esc_check_silent(const struct esc_incident *i)
     VEC_EACH (&i->pages, const struct esc_page, p) {
         if (p->user < 0)
             continue;
-        if (says_silent(p) && esc_last_change(i, p->t) == 0)
+        if (is_flagged_silent(p) && esc_last_change(i, p->t) == 0)
             fail(i, p, "as site_silent, although the site has always been connected");
         if (!has_no_duty(i, p->t))
             continue;
@@ -73,12 +73,12 @@ void esc_check_silent(const struct esc_incident *i)
         if (!esc_is_step(p))
             continue;
         check_step(i, p);
-        if (says_silent(p))
+        if (is_flagged_silent(p))
             history_mark(i->s, esc_running(i, i->edges, p->t) != 0 ? MARK_ESC_STEP_PARTITIONED
                                                                    : MARK_ESC_STEP_POWERED_OFF);
     }
-    if (esc_silent_round_ended(i, i->over_at))
+    if (esc_silent_round_ended(i, i->ended_at))
         history_mark(i->s, MARK_ESC_SILENT_ROUND_ENDED);
-    if (i->plan->hold && has_no_duty(i, i->over_at) && esc_last_step(i, i->over_at) != NULL)
+    if (i->plan->hold && has_no_duty(i, i->ended_at) && esc_last_step(i, i->ended_at) != NULL)
         history_mark(i->s, MARK_ESC_HELD);
 }

@@ -23,7 +23,7 @@ struct esc_incident {
     const char *name;
     int site;
     unsigned edges, globals;
-    int64_t fired_at, over_at;          /* over_at is when the alert resolves or the run ends. */
+    int64_t fired_at, ended_at;         /* ended_at is when the alert resolves or the run ends. */
     int64_t received_at[SIM_NODES_MAX]; /* When each node stored the alert, or ESC_NEVER. */
     HISTORY(esc_page, pages);
     HISTORY(esc_action, actions);

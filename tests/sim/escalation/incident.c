@@ -180,9 +180,9 @@ static void find_times(struct esc_incident *i, size_t alert)
     const struct history *h = &i->s->h;
     uint64_t fp = i->s->alerts.v[alert].fp;
 
-    VEC_EACH (&h->turns, const struct h_turn, t) {
+    VEC_EACH (&h->transitions, const struct h_transition, t) {
         if (t->alert == alert)
-            *(t->firing ? &i->fired_at : &i->over_at) = t->t;
+            *(t->firing ? &i->fired_at : &i->ended_at) = t->t;
     }
     for (int n = 0; n < SIM_NODES_MAX; n++)
         i->received_at[n] = ESC_NEVER;
@@ -222,7 +222,7 @@ static void check_incident(struct sim *s, int alert)
                              .site = a->site,
                              .edges = esc_edges(s, a->site),
                              .globals = esc_globals(s),
-                             .over_at = s->h.end_at};
+                             .ended_at = s->h.end_at};
 
     find_times(&i, (size_t)alert);
     VEC_EACH (&s->escalation->pages, const struct esc_page, p) {

@@ -46,7 +46,7 @@ static int number_of(struct str text)
 
 /* Parses a page into p. Returns false for notices and for pages of incidents about tocsin
  * itself. */
-static bool read_page(struct sim *s, struct str text, int method, struct esc_page *p)
+static bool parse_page(struct sim *s, struct str text, int method, struct esc_page *p)
 {
     struct str rest = between(text, STR("BEGIN,"), STR("END")), v[FIELDS];
 
@@ -240,10 +240,10 @@ void esc_provider_receive(struct sim *s, struct sim_node *from, const struct eng
     struct esc_page p = {.t = s->now, .node = from->index, .reported_at = ESC_NEVER};
     size_t index = s->escalation->pages.n;
     struct sim_event *answer =
-        sim_file_for(s, s->now + rand_between(&s->rand.net, 20, 300), on_answer, from);
+        sim_schedule_for(s, s->now + rand_between(&s->rand.net, 20, 300), on_answer, from);
 
     answer->a = send->id;
-    if (!read_page(s, http_param_get(&form, method == ESC_CALL ? "Twiml" : "Body"), method, &p))
+    if (!parse_page(s, http_param_get(&form, method == ESC_CALL ? "Twiml" : "Body"), method, &p))
         return;
     if (!from->edge)
         p.outcome = draw_outcome(s, &p);

@@ -73,7 +73,7 @@ static int64_t arrives_at(const struct esc_incident *i, int from, int64_t t, int
 {
     if (from == to)
         return t;
-    for (int64_t at = t + ESC_SLACK_MS; at < i->over_at; at += MS_PER_S) {
+    for (int64_t at = t + ESC_SLACK_MS; at < i->ended_at; at += MS_PER_S) {
         const struct esc_topology *top = last_change(i, at);
 
         if (at >= top->from + ESC_DUTY_MS && replicates(i, top, from, to))
@@ -143,7 +143,7 @@ int64_t esc_deadline(const struct esc_incident *i, enum esc_duty duty, int node,
 
     for (int g = sim_global(i->s, 0); g < i->s->nodes_n; g++)
         known_at[g] = arrives_at(i, node, stored_at, g);
-    for (int64_t t = due + ESC_SLACK_MS; t < i->over_at; t += MS_PER_S) {
+    for (int64_t t = due + ESC_SLACK_MS; t < i->ended_at; t += MS_PER_S) {
         bool known = true;
 
         for (int g = sim_global(i->s, 0); g < i->s->nodes_n; g++)

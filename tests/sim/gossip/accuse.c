@@ -16,7 +16,7 @@ struct watch {
 const char *variant_name(enum variant v)
 {
     static const char *const names[VARIANTS] = {[LIFEGUARD] = "Lifeguard",
-                                                [NO_PATIENCE] = "without confirmations",
+                                                [NO_CONFIRMATIONS] = "without confirmations",
                                                 [NO_HEALTH] = "without health awareness",
                                                 [PLAIN_SWIM] = "without both: SWIM"};
 
@@ -41,8 +41,8 @@ static void on_event(struct gossip_sim *m, size_t node, const struct gossip_even
     w->ret->declared += dead && gossip_sim_node_named(e->text) == node;
 }
 
-static void choose(struct gossip_sim *m, const struct strain *s, size_t nodes, struct watch *w,
-                   size_t *ret)
+static void choose_starved(struct gossip_sim *m, const struct strain *s, size_t nodes,
+                           struct watch *w, size_t *ret)
 {
     assert(s->starved <= STARVED_MAX && s->starved < nodes);
     for (size_t n = 0; n < s->starved;) {
@@ -55,24 +55,24 @@ static void choose(struct gossip_sim *m, const struct strain *s, size_t nodes, s
     }
 }
 
-static void stand_together(struct gossip_sim *m, const struct strain *s, const size_t *v)
+static void stall_together(struct gossip_sim *m, const struct strain *s, const size_t *v)
 {
     int64_t end = gossip_sim_now_ms(m) + s->ms;
 
     while (gossip_sim_now_ms(m) < end) {
         for (size_t i = 0; i < s->starved; i++)
             gossip_sim_starve(m, v[i], s->how);
-        gossip_sim_run(m, s->stand_ms);
+        gossip_sim_run(m, s->stall_ms);
         for (size_t i = 0; i < s->starved; i++)
             gossip_sim_starve(m, v[i], GOSSIP_SIM_RUNS);
         gossip_sim_run(m, s->run_ms);
     }
 }
 
-static void stand_alone(struct gossip_sim *m, const struct strain *s, const size_t *v)
+static void stall_independently(struct gossip_sim *m, const struct strain *s, const size_t *v)
 {
     int64_t end = gossip_sim_now_ms(m) + s->ms, next[STARVED_MAX];
-    bool stands[STARVED_MAX] = {false};
+    bool stalled[STARVED_MAX] = {false};
 
     for (size_t i = 0; i < s->starved; i++)
         next[i] = gossip_sim_now_ms(m) + rand_between(gossip_sim_rand(m), 0, s->run_ms);
@@ -80,11 +80,11 @@ static void stand_alone(struct gossip_sim *m, const struct strain *s, const size
         for (size_t i = 0; i < s->starved; i++) {
             if (next[i] > gossip_sim_now_ms(m))
                 continue;
-            stands[i] = !stands[i];
-            gossip_sim_starve(m, v[i], stands[i] ? s->how : GOSSIP_SIM_RUNS);
+            stalled[i] = !stalled[i];
+            gossip_sim_starve(m, v[i], stalled[i] ? s->how : GOSSIP_SIM_RUNS);
             next[i] =
                 gossip_sim_now_ms(m) +
-                rand_between(gossip_sim_rand(m), 1, 2 * (stands[i] ? s->stand_ms : s->run_ms));
+                rand_between(gossip_sim_rand(m), 1, 2 * (stalled[i] ? s->stall_ms : s->run_ms));
         }
         gossip_sim_run(m, 1);
     }
@@ -105,20 +105,20 @@ static void accuse_once(const struct runs *r, uint64_t seed, const struct strain
     struct gossip_sim *m;
     int64_t began;
 
-    if (v == NO_PATIENCE || v == PLAIN_SWIM)
+    if (v == NO_CONFIRMATIONS || v == PLAIN_SWIM)
         o.timing.suspicion_max_mult = 1;
     m = gossip_sim_new(&o);
     gossip_sim_warm_up(m);
-    choose(m, s, r->nodes, &w, starved);
+    choose_starved(m, s, r->nodes, &w, starved);
     gossip_sim_set_loss(m, s->loss_per_10000);
     w.counts = true;
     began = gossip_sim_now_ms(m);
     if (s->starved == 0)
         gossip_sim_run(m, s->ms);
     else if (s->together)
-        stand_together(m, s, starved);
+        stall_together(m, s, starved);
     else
-        stand_alone(m, s, starved);
+        stall_independently(m, s, starved);
     ret->minutes += (double)(gossip_sim_now_ms(m) - began) / MS_PER_MIN;
     ret->node_hours +=
         (double)(r->nodes - s->starved) * (double)(gossip_sim_now_ms(m) - began) / (double)MS_PER_H;
@@ -129,6 +129,6 @@ void accuse(const struct runs *r, const struct strain *s, enum variant v, struct
 {
     for (uint64_t i = 0; i < r->seeds; i++) {
         accuse_once(r, r->first + i, s, v, ret);
-        runs_tell(r, variant_name(v), i + 1);
+        runs_print_progress(r, variant_name(v), i + 1);
     }
 }

@@ -31,7 +31,7 @@ static void on_event(struct gossip_sim *m, size_t node, const struct gossip_even
     }
 }
 
-static bool dead_to_all(struct gossip_sim *m, void *arg)
+static bool all_know_of_deaths(struct gossip_sim *m, void *arg)
 {
     const struct watch *w = arg;
 
@@ -63,7 +63,7 @@ static void detect_once(const struct runs *r, uint64_t seed, size_t kills, struc
     gossip_sim_run(m, rand_between(gossip_sim_rand(m), 0, 2 * MS_PER_S));
     w.killed_ms = gossip_sim_now_ms(m);
     kill_some(m, r->nodes, kills, &w);
-    known = gossip_sim_run_until(m, dead_to_all, &w, 1, WITHIN_MS);
+    known = gossip_sim_run_until(m, all_know_of_deaths, &w, 1, WITHIN_MS);
     assert(known);
     samples_add(&ret->suspected, w.suspected_ms - w.killed_ms);
     samples_add(&ret->dead, w.dead_ms - w.killed_ms);
@@ -80,7 +80,7 @@ void detect(const struct runs *r, size_t kills, struct detection *ret)
     for (uint64_t i = 0; i < r->seeds; i++) {
         detect_once(r, r->first + i, kills, ret);
         if ((i + 1) % 20 == 0)
-            runs_tell(r, "detection", i + 1);
+            runs_print_progress(r, "detection", i + 1);
     }
 }
 

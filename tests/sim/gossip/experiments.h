@@ -8,10 +8,10 @@
 struct runs {
     size_t nodes;
     uint64_t first, seeds;
-    bool tell;
+    bool verbose;
 };
 /* Prints a progress line to stderr, unless progress output is disabled. */
-void runs_tell(const struct runs *r, const char *what, uint64_t done);
+void runs_print_progress(const struct runs *r, const char *what, uint64_t done);
 
 /* ---- Failure detection ---- */
 
@@ -33,7 +33,7 @@ void detection_clear(struct detection *d);
 enum variant {
     LIFEGUARD, /* All features are enabled. */
     /* A suspicion does not wait for confirmations, so it always has the minimum timeout. */
-    NO_PATIENCE,
+    NO_CONFIRMATIONS,
     /* There is no health score, and timers are not extended after the process stalls. */
     NO_HEALTH,
     PLAIN_SWIM, /* Both confirmations and health awareness are disabled. */
@@ -50,7 +50,7 @@ struct strain {
     bool together;
     /* Length of a stall and of the time between stalls. Independent stalls use random lengths of up
      * to twice these values. */
-    int64_t stand_ms, run_ms;
+    int64_t stall_ms, run_ms;
     int64_t ms;
 };
 
@@ -80,7 +80,7 @@ void traffic(const struct runs *r, double changes_per_s, int64_t ms, struct traf
 
 struct spread {
     struct samples all_ms;  /* Time until every node had the silence. */
-    uint64_t told;          /* Number of silences created. */
+    uint64_t created;       /* Number of silences created. */
     uint64_t missed;        /* Number of silences that gossip did not deliver to all nodes. */
     struct samples late_ms; /* Time until a full state exchange delivered a missed silence. */
 };

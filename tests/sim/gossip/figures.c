@@ -112,8 +112,8 @@ int64_t expect_serf_ms(size_t n, double share, double loss)
 
 double expect_missed(size_t n, double loss)
 {
-    double told = ((double)n - 1) * 3 * ceil(log10((double)n + 1));
-    double missed = (double)n * pow(1 - (1 - loss) / ((double)n - 1), told);
+    double transmissions = ((double)n - 1) * 3 * ceil(log10((double)n + 1));
+    double missed = (double)n * pow(1 - (1 - loss) / ((double)n - 1), transmissions);
 
     /* With at most four nodes, one round of gossip to three peers reaches them all. */
     return n <= 4 && loss == 0 ? 0 : 1 - exp(-missed);

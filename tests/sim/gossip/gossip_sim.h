@@ -38,7 +38,7 @@ void gossip_sim_free(struct gossip_sim *m);
 void gossip_sim_run(struct gossip_sim *m, int64_t ms);
 /* Runs until the callback returns true, calling it every `every_ms`. Returns false if that does not
  * happen within max_ms. */
-bool gossip_sim_run_until(struct gossip_sim *m, bool (*come)(struct gossip_sim *m, void *arg),
+bool gossip_sim_run_until(struct gossip_sim *m, bool (*is_done)(struct gossip_sim *m, void *arg),
                           void *arg, int64_t every_ms, int64_t max_ms);
 /* Runs until every node sees all other nodes, and then for ten more seconds. Asserts that the
  * cluster converges within 15 minutes. */
@@ -79,8 +79,8 @@ struct gossip *gossip_sim_gossip(const struct gossip_sim *m, size_t node);
 size_t gossip_sim_present(struct gossip_sim *m, size_t node);
 /* Sends a request to an edge, which must respond immediately. Returns the HTTP status, and appends
  * the response body to ret unless ret is NULL. */
-int gossip_sim_ask(struct gossip_sim *m, size_t node, const char *method, const char *path,
-                   const char *body, struct buf *ret);
+int gossip_sim_request(struct gossip_sim *m, size_t node, const char *method, const char *path,
+                       const char *body, struct buf *ret);
 /* Returns the time on the node's wall clock. */
 int64_t gossip_sim_wall_ms(const struct gossip_sim *m, size_t node);
 

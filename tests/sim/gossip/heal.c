@@ -14,16 +14,16 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define MADE_BEFORE 24
+#define INITIAL_WRITES 24
 #define RESTARTED 4
 /* A restarted node receives no writes for this long after it is back up. */
-#define SPARED_MS (20 * MS_PER_S)
+#define NO_WRITES_MS (20 * MS_PER_S)
 #define DOWN_MS (30 * MS_PER_S)
-#define TOLD_MAX 5
+#define PRINTED_MAX 5
 #define EQUAL_WITHIN_MS (5 * MS_PER_MIN)
 
 struct version {
-    struct said said;
+    struct silence_version silence_version;
     size_t node;
     bool ended; /* A user expired the silence with this version. */
     bool while_split;
@@ -44,9 +44,9 @@ struct world {
         int64_t at_ms;
     } restarts[RESTARTED];
     size_t restarts_n;
-    uint64_t words; /* Counter that gives each version a unique comment. */
+    uint64_t last_version; /* Counter that gives each version a unique comment. */
     uint64_t seed;
-    unsigned told; /* Number of failures found, used to limit the output. */
+    unsigned failures; /* Number of failures found, used to limit the output. */
 };
 
 static unsigned side_of(size_t node)
@@ -59,43 +59,44 @@ static unsigned side_of(size_t node)
 /* Returns whether the node must not receive writes because it will restart with no state or has
  * just done so. It might hold the only copy of a write, because all of its gossip may go to nodes
  * on the other side of the partition. */
-static bool spared(const struct world *w, size_t node)
+static bool must_not_write(const struct world *w, size_t node)
 {
     int64_t now = gossip_sim_now_ms(w->m);
 
     for (size_t i = 0; i < w->restarts_n; i++)
-        if (w->restarts[i].node == node && now < w->restarts[i].at_ms + DOWN_MS + SPARED_MS)
+        if (w->restarts[i].node == node && now < w->restarts[i].at_ms + DOWN_MS + NO_WRITES_MS)
             return true;
     return false;
 }
 
-static size_t somebody(struct world *w)
+static size_t pick_node(struct world *w)
 {
     size_t node;
 
     do {
         node = (size_t)rand_below(gossip_sim_rand(w->m), w->r->nodes);
-    } while (spared(w, node));
+    } while (must_not_write(w, node));
     return node;
 }
 
-static void note(struct world *w, size_t node, const char *id, bool ended, bool while_split)
+static void record_version(struct world *w, size_t node, const char *id, bool ended,
+                           bool while_split)
 {
     struct version v = {.node = node, .ended = ended, .while_split = while_split};
-    bool found = silences_find(w->m, node, id, &v.said);
+    bool found = silences_find(w->m, node, id, &v.silence_version);
 
     assert(found);
     *VEC_PUSH(&w->written) = v;
 }
 
 /* Edits the silence `old` at the node, or creates a new silence if `old` is NULL. */
-static void put(struct world *w, size_t node, const struct said *old, bool while_split)
+static void put(struct world *w, size_t node, const struct silence_version *old, bool while_split)
 {
     int64_t for_ms = rand_between(gossip_sim_rand(w->m), MS_PER_MIN, 20 * MS_PER_MIN);
     char id[40] = "", comment[24];
     int status;
 
-    (void)snprintf(comment, sizeof(comment), "version %lu", ++w->words);
+    (void)snprintf(comment, sizeof(comment), "version %lu", ++w->last_version);
     if (old != NULL)
         memcpy(id, old->id, sizeof(id));
     status = silences_put(w->m, node, id, comment, old != NULL ? old->starts_wall_ms : WALL_ABSENT,
@@ -103,17 +104,17 @@ static void put(struct world *w, size_t node, const struct said *old, bool while
     assert(status == 200);
     /* The edit expired the old silence and created a new one. */
     if (old != NULL && strcmp(id, old->id) != 0)
-        note(w, node, old->id, true, while_split);
-    note(w, node, id, false, while_split);
+        record_version(w, node, old->id, true, while_split);
+    record_version(w, node, id, false, while_split);
     w->ret->writes++;
     w->ret->edits += old != NULL;
 }
 
 static void change(struct world *w, bool while_split)
 {
-    size_t node = somebody(w);
+    size_t node = pick_node(w);
     uint64_t what = rand_below(gossip_sim_rand(w->m), 100);
-    struct said old;
+    struct silence_version old;
 
     silences_read(w->m, node, &w->scratch);
     if (what < 30 || w->scratch.n == 0) {
@@ -124,7 +125,7 @@ static void change(struct world *w, bool while_split)
     if (what < 70) {
         put(w, node, &old, while_split);
     } else if (silences_end(w->m, node, old.id) == 200) {
-        note(w, node, old.id, true, while_split);
+        record_version(w, node, old.id, true, while_split);
         w->ret->writes++;
         w->ret->ends++;
     }
@@ -132,19 +133,19 @@ static void change(struct world *w, bool while_split)
 
 /* ---- Reading silences and checking that versions only advance ---- */
 
-static bool same(const struct said *a, const struct said *b)
+static bool same(const struct silence_version *a, const struct silence_version *b)
 {
     return a->updated_wall_ms == b->updated_wall_ms && a->ends_wall_ms == b->ends_wall_ms &&
            strcmp(a->comment, b->comment) == 0;
 }
 
-static void look(struct world *w, size_t node)
+static void check_node(struct world *w, size_t node)
 {
     struct view *old = &w->views[node], fresh = {0};
 
     silences_read(w->m, node, &fresh);
-    VEC_EACH (old, const struct said, was) {
-        const struct said *is = view_find(&fresh, was->id);
+    VEC_EACH (old, const struct silence_version, was) {
+        const struct silence_version *is = view_find(&fresh, was->id);
 
         if (is == NULL || is->updated_wall_ms < was->updated_wall_ms)
             w->ret->went_back++;
@@ -155,18 +156,18 @@ static void look(struct world *w, size_t node)
     *old = fresh;
 }
 
-static void look_at_all(struct world *w)
+static void check_all_nodes(struct world *w)
 {
     for (size_t i = 0; i < w->r->nodes; i++)
         if (gossip_sim_is_up(w->m, i))
-            look(w, i);
+            check_node(w, i);
 }
 
 static uint64_t digest(const struct view *view)
 {
     uint64_t sum = 0;
 
-    VEC_EACH (view, const struct said, s) {
+    VEC_EACH (view, const struct silence_version, s) {
         uint64_t h = hash_mix(xxh64(s->id, strlen(s->id), 0), (uint64_t)s->updated_wall_ms);
 
         h = hash_mix(h, (uint64_t)s->ends_wall_ms);
@@ -180,7 +181,7 @@ static bool all_equal(struct gossip_sim *m, void *arg)
     struct world *w = arg;
 
     (void)m;
-    look_at_all(w);
+    check_all_nodes(w);
     for (size_t i = 1; i < w->r->nodes; i++)
         if (digest(&w->views[i]) != digest(&w->views[0]))
             return false;
@@ -191,24 +192,25 @@ static bool all_equal(struct gossip_sim *m, void *arg)
 
 /* Returns whether this is the latest version written. Two versions from the same millisecond both
  * count as the latest, because the API has no finer resolution. */
-static bool is_latest(const struct world *w, const struct said *said)
+static bool is_latest(const struct world *w, const struct silence_version *silence_version)
 {
     int64_t latest = 0;
     bool written = false;
 
     VEC_EACH (&w->written, const struct version, v) {
-        if (strcmp(v->said.id, said->id) != 0)
+        if (strcmp(v->silence_version.id, silence_version->id) != 0)
             continue;
-        latest = max_i64(latest, v->said.updated_wall_ms);
-        written |= same(&v->said, said);
+        latest = max_i64(latest, v->silence_version.updated_wall_ms);
+        written |= same(&v->silence_version, silence_version);
     }
-    return written && said->updated_wall_ms == latest;
+    return written && silence_version->updated_wall_ms == latest;
 }
 
-static bool ended(const struct world *w, const struct said *said)
+static bool ended(const struct world *w, const struct silence_version *silence_version)
 {
     VEC_EACH (&w->written, const struct version, v) {
-        if (strcmp(v->said.id, said->id) == 0 && same(&v->said, said))
+        if (strcmp(v->silence_version.id, silence_version->id) == 0 &&
+            same(&v->silence_version, silence_version))
             return v->ended;
     }
     return false;
@@ -217,46 +219,46 @@ static bool ended(const struct world *w, const struct said *said)
 static bool changed_on(const struct world *w, const char *id, unsigned side)
 {
     VEC_EACH (&w->written, const struct version, v) {
-        if (v->while_split && side_of(v->node) == side && strcmp(v->said.id, id) == 0)
+        if (v->while_split && side_of(v->node) == side && strcmp(v->silence_version.id, id) == 0)
             return true;
     }
     return false;
 }
 
-static void explain(struct world *w, size_t node, const struct said *held)
+static void print_versions(struct world *w, size_t node, const struct silence_version *held)
 {
-    if (w->told++ >= TOLD_MAX)
+    if (w->failures++ >= PRINTED_MAX)
         return;
     (void)fprintf(stderr, "seed %lu: %s holds %s \"%s\", updated %ld, ends %ld; written were:\n",
                   w->seed, gossip_sim_name(node), held->id, held->comment, held->updated_wall_ms,
                   held->ends_wall_ms);
     VEC_EACH (&w->written, const struct version, v) {
-        if (strcmp(v->said.id, held->id) == 0)
+        if (strcmp(v->silence_version.id, held->id) == 0)
             (void)fprintf(stderr, "  to %s \"%s\", updated %ld, ends %ld%s%s\n",
-                          gossip_sim_name(v->node), v->said.comment, v->said.updated_wall_ms,
-                          v->said.ends_wall_ms, v->ended ? ", ended" : "",
-                          v->while_split ? ", while split" : "");
+                          gossip_sim_name(v->node), v->silence_version.comment,
+                          v->silence_version.updated_wall_ms, v->silence_version.ends_wall_ms,
+                          v->ended ? ", ended" : "", v->while_split ? ", while split" : "");
     }
 }
 
-static void judge(struct world *w)
+static void check_final_state(struct world *w)
 {
     VEC_EACH (&w->written, const struct version, v) {
         for (size_t i = 0; i < w->r->nodes; i++)
-            w->ret->lost += view_find(&w->views[i], v->said.id) == NULL;
+            w->ret->lost += view_find(&w->views[i], v->silence_version.id) == NULL;
     }
     for (size_t i = 0; i < w->r->nodes; i++) {
-        VEC_EACH (&w->views[i], const struct said, s) {
+        VEC_EACH (&w->views[i], const struct silence_version, s) {
             bool old = !is_latest(w, s), again = ended(w, s) && !s->expired;
 
             w->ret->lost += old;
             w->ret->resurrected += again;
             if (old || again)
-                explain(w, i, s);
+                print_versions(w, i, s);
         }
     }
     w->ret->silences += w->views[0].n;
-    VEC_EACH (&w->views[0], const struct said, s)
+    VEC_EACH (&w->views[0], const struct silence_version, s)
         w->ret->conflicts += changed_on(w, s->id, 0) && changed_on(w, s->id, 1);
 }
 
@@ -264,7 +266,7 @@ static void judge(struct world *w)
 
 static void plan_restarts(struct world *w)
 {
-    int64_t now = gossip_sim_now_ms(w->m), room = w->s->ms - DOWN_MS - SPARED_MS;
+    int64_t now = gossip_sim_now_ms(w->m), room = w->s->ms - DOWN_MS - NO_WRITES_MS;
 
     if (!w->s->restarts)
         return;
@@ -291,7 +293,7 @@ static void restart(struct world *w)
     }
 }
 
-static void live_apart(struct world *w)
+static void run_partitioned(struct world *w)
 {
     int64_t end = gossip_sim_now_ms(w->m) + w->s->ms, next_look = 0;
 
@@ -302,14 +304,14 @@ static void live_apart(struct world *w)
         restart(w);
         change(w, true);
         if (gossip_sim_now_ms(w->m) >= next_look) {
-            look_at_all(w);
+            check_all_nodes(w);
             next_look = gossip_sim_now_ms(w->m) + 5 * MS_PER_S;
         }
         gossip_sim_run(w->m, rand_between(gossip_sim_rand(w->m), 500, 3 * MS_PER_S));
     }
 }
 
-static void meet_again(struct world *w)
+static void reconnect(struct world *w)
 {
     int64_t began = gossip_sim_now_ms(w->m);
 
@@ -323,7 +325,7 @@ static void meet_again(struct world *w)
      * nodes with slow clocks. */
     for (int64_t rest = MS_PER_MIN + 2 * w->s->clocks_ms; rest > 0; rest -= 30 * MS_PER_S) {
         gossip_sim_run(w->m, 30 * MS_PER_S);
-        look_at_all(w);
+        check_all_nodes(w);
     }
 }
 
@@ -343,12 +345,12 @@ static void heal_once(const struct runs *r, uint64_t seed, const struct split *s
             gossip_sim_set_clock(w->m, i,
                                  rand_between(gossip_sim_rand(w->m), -s->clocks_ms, s->clocks_ms));
     gossip_sim_warm_up(w->m);
-    for (size_t i = 0; i < MADE_BEFORE; i++)
+    for (size_t i = 0; i < INITIAL_WRITES; i++)
         change(w, false);
     gossip_sim_run(w->m, 10 * MS_PER_S);
-    live_apart(w);
-    meet_again(w);
-    judge(w);
+    run_partitioned(w);
+    reconnect(w);
+    check_final_state(w);
     gossip_sim_free(w->m);
     for (size_t i = 0; i < r->nodes; i++)
         view_clear(&w->views[i]);
@@ -361,7 +363,7 @@ void heal(const struct runs *r, const struct split *s, struct healing *ret)
 {
     for (uint64_t i = 0; i < r->seeds; i++) {
         heal_once(r, r->first + i, s, ret);
-        runs_tell(r, "partition", i + 1);
+        runs_print_progress(r, "partition", i + 1);
     }
 }
 

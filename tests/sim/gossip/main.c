@@ -18,7 +18,7 @@ static struct runs runs_of(const struct arguments *a, size_t nodes, uint64_t see
     return (struct runs){.nodes = nodes,
                          .first = a->first,
                          .seeds = a->seeds != 0 ? a->seeds : seeds,
-                         .tell = !a->quiet};
+                         .verbose = !a->quiet};
 }
 
 static size_t sizes_of(const struct arguments *a, const size_t **ret)
@@ -54,7 +54,7 @@ static void death(const struct arguments *a)
     for (size_t i = 0; i < n; i++) {
         struct runs r = runs_of(a, sizes[i], sizes[i] > 32 ? 100 : 200);
         struct expect_death e = expect_death(r.nodes);
-        int64_t tell = expect_serf_ms(r.nodes, 1 - 0.5 / (double)r.nodes, 0);
+        int64_t propagation_ms = expect_serf_ms(r.nodes, 1 - 0.5 / (double)r.nodes, 0);
         struct detection d = {0};
 
         detect(&r, 1, &d);
@@ -65,8 +65,8 @@ static void death(const struct arguments *a)
                s_of(e.suspected_ms[1]), s_of(samples_at(&d.dead, 500)),
                s_of(samples_at(&d.dead, 990)), s_of(e.dead_ms[0]), s_of(e.dead_ms[1]),
                s_of(samples_at(&d.all_dead, 500)), s_of(samples_at(&d.all_dead, 990)),
-               s_of(e.dead_ms[0] + tell), s_of(e.dead_ms[1] + tell), samples_at(&d.health, 1000),
-               d.false_deaths);
+               s_of(e.dead_ms[0] + propagation_ms), s_of(e.dead_ms[1] + propagation_ms),
+               samples_at(&d.health, 1000), d.false_deaths);
         (void)fflush(stdout);
         detection_clear(&d);
     }
@@ -149,16 +149,16 @@ static void starve(const struct arguments *a)
     accusation_head(&r, "An eighth of the nodes gets no CPU now and then; the others are healthy");
     s.how = GOSSIP_SIM_HELD;
     s.together = true;
-    s.stand_ms = 16384;
+    s.stall_ms = 16384;
     s.run_ms = 4096;
     accusation_rows(&r, &s, "messages held for 16.4 s, together, 4.1 s between");
     s.together = false;
     accusation_rows(&r, &s, "the same, each by itself, at random");
     s.how = GOSSIP_SIM_HALTED;
-    s.stand_ms = 3000;
+    s.stall_ms = 3000;
     s.run_ms = 5;
     accusation_rows(&r, &s, "halted for 3 s, 5 ms between, each by itself, at random");
-    s.stand_ms = 10000;
+    s.stall_ms = 10000;
     accusation_rows(&r, &s, "halted for 10 s, 5 ms between, each by itself, at random");
 }
 
@@ -207,10 +207,10 @@ static void silence(const struct arguments *a)
 
             spread_one(&r, 50, losses[k], &s);
             printf("| %zu | %u %% | %lu | %.2f / %.2f | %.2f / %.2f | %.1f %% | %.1f %% | %.0f |\n",
-                   r.nodes, losses[k] / 100, s.told, s_of(samples_at(&s.all_ms, 500)),
+                   r.nodes, losses[k] / 100, s.created, s_of(samples_at(&s.all_ms, 500)),
                    s_of(samples_at(&s.all_ms, 990)),
                    s_of(expect_serf_ms(r.nodes, 1 - 0.5 / (double)r.nodes, lost)),
-                   s_of(expect_serf_ms(r.nodes, 0.9999, lost)), 100 * ratio(s.missed, s.told),
+                   s_of(expect_serf_ms(r.nodes, 0.9999, lost)), 100 * ratio(s.missed, s.created),
                    100 * expect_missed(r.nodes, lost),
                    s_of(s.missed > 0 ? samples_at(&s.late_ms, 1000) : 0));
             (void)fflush(stdout);

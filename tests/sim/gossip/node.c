@@ -16,16 +16,16 @@ static struct now now_of(const struct gossip_sim *m, size_t node)
     return (struct now){.mono_ms = m->now_ms, .wall_ms = gossip_sim_wall_ms(m, node)};
 }
 
-static size_t joined(struct gossip_address ret[CLUSTER_JOINED], const struct gossip_sim *m)
+static size_t seed_addresses(struct gossip_address ret[SEED_NODES], const struct gossip_sim *m)
 {
-    size_t n = m->o.nodes < CLUSTER_JOINED ? m->o.nodes : CLUSTER_JOINED;
+    size_t n = m->o.nodes < SEED_NODES ? m->o.nodes : SEED_NODES;
 
     for (size_t i = 0; i < n; i++)
         ret[i] = wire_address(i);
     return n;
 }
 
-static void arm(struct gossip_sim *m, size_t node, int64_t at_ms)
+static void schedule_wake_up(struct gossip_sim *m, size_t node, int64_t at_ms)
 {
     struct node *v = &m->v[node];
 
@@ -54,13 +54,13 @@ static void gossip_start(struct gossip_sim *m, size_t node, uint64_t seed)
     v->discovery = discovery_new((struct discovery_options){0}, now_of(m, node));
 }
 
-static void gossip_take(struct gossip_sim *m, size_t node, const struct event *e,
-                        struct gossip_output *out)
+static void gossip_handle_event(struct gossip_sim *m, size_t node, const struct event *e,
+                                struct gossip_output *out)
 {
     struct node *v = &m->v[node];
     struct now now = now_of(m, node);
     struct str bytes = {.p = e->data, .n = e->n};
-    struct gossip_address from = wire_address(e->from), known[CLUSTER_JOINED];
+    struct gossip_address from = wire_address(e->from), known[SEED_NODES];
     uint64_t id = e->what == OPENED || e->what == BYTES || e->what == CLOSED
                       ? m->conns.v[e->conn].id[e->end]
                       : 0;
@@ -84,7 +84,7 @@ static void gossip_take(struct gossip_sim *m, size_t node, const struct event *e
         gossip_conn_closed(v->gossip, now, id, bytes, out);
         break;
     case RESOLVED:
-        discovery_resolved(v->discovery, now, v->gossip, known, joined(known, m), out);
+        discovery_resolved(v->discovery, now, v->gossip, known, seed_addresses(known, m), out);
         break;
     }
     if (gossip_next_ms(v->gossip) <= now.mono_ms)
@@ -100,7 +100,7 @@ static void gossip_step(struct gossip_sim *m, size_t node, const struct event *e
     struct gossip_output out;
 
     gossip_output_init(&out, m->arena);
-    gossip_take(m, node, e, &out);
+    gossip_handle_event(m, node, e, &out);
     for (size_t i = 0; i < out.packets_n; i++)
         wire_packet(m, node, &out.packets[i]);
     for (size_t i = 0; i < out.ops_n; i++)
@@ -111,12 +111,12 @@ static void gossip_step(struct gossip_sim *m, size_t node, const struct event *e
             m->o.on_event(m, node, &out.events[i], m->o.arg);
     }
     arena_reset(m->arena);
-    arm(m, node, min_i64(gossip_next_ms(v->gossip), discovery_next_ms(v->discovery)));
+    schedule_wake_up(m, node, min_i64(gossip_next_ms(v->gossip), discovery_next_ms(v->discovery)));
 }
 
 /* ---- Edge nodes ---- */
 
-static void carry_out(struct gossip_sim *m, size_t node, const struct engine_cluster *out)
+static void execute_output(struct gossip_sim *m, size_t node, const struct engine_cluster *out)
 {
     for (size_t i = 0; i < out->packets_n; i++)
         wire_packet(m, node, &out->packets[i]);
@@ -146,7 +146,7 @@ static int step(struct gossip_sim *m, size_t node, struct engine_input *in, stru
         if (ret != NULL)
             buf_add_str(ret, o.replies[i].body);
     }
-    carry_out(m, node, &o.cluster);
+    execute_output(m, node, &o.cluster);
     v->engine_wake_ms = o.wake_mono_ms;
     txn = o.rows_n > 0 ? o.txn : 0;
     arena_reset(m->arena);
@@ -181,14 +181,14 @@ static struct edge_config *config(void)
 
 static void edge_start(struct gossip_sim *m, size_t node, uint64_t seed)
 {
-    struct gossip_address known[CLUSTER_JOINED];
+    struct gossip_address known[SEED_NODES];
     struct edge_options o = {.external_url = STR("http://edge.example:9093"),
                              .version = STR("0.34.0"),
                              .node = str_from(gossip_sim_name(node)),
                              .seed = seed,
                              .cluster = {.name = str_from(gossip_sim_name(node)),
                                          .at = wire_address(node),
-                                         .peers_n = joined(known, m),
+                                         .peers_n = seed_addresses(known, m),
                                          .timing = m->o.timing,
                                          .settle_timeout_ms = MS_PER_MIN},
                              .peer_timeout_ms = 15 * MS_PER_S};
@@ -204,13 +204,13 @@ static void edge_start(struct gossip_sim *m, size_t node, uint64_t seed)
     (void)step(m, node, &in, NULL);
 }
 
-static void edge_take(struct gossip_sim *m, size_t node, const struct event *e)
+static void edge_handle_event(struct gossip_sim *m, size_t node, const struct event *e)
 {
     static const enum cluster_event events[] = {
         [PACKET] = CLUSTER_PACKET, [CONNECT] = CLUSTER_ACCEPTED, [OPENED] = CLUSTER_OPENED,
         [BYTES] = CLUSTER_BYTES,   [CLOSED] = CLUSTER_CLOSED,    [RESOLVED] = CLUSTER_RESOLVED};
     struct engine_input in = {.kind = ENGINE_TICK};
-    struct gossip_address known[CLUSTER_JOINED];
+    struct gossip_address known[SEED_NODES];
 
     if (e->what != WAKE) {
         in.kind = ENGINE_CLUSTER;
@@ -218,18 +218,18 @@ static void edge_take(struct gossip_sim *m, size_t node, const struct event *e)
                                                    .address = wire_address(e->from),
                                                    .bytes = {.p = e->data, .n = e->n},
                                                    .addresses = known,
-                                                   .addresses_n = joined(known, m)};
+                                                   .addresses_n = seed_addresses(known, m)};
         if (e->what == CONNECT)
             in.cluster.number = e->conn + 1;
         else if (e->what != PACKET && e->what != RESOLVED)
             in.cluster.conn_id = m->conns.v[e->conn].id[e->end];
     }
     (void)step(m, node, &in, NULL);
-    arm(m, node, m->v[node].engine_wake_ms);
+    schedule_wake_up(m, node, m->v[node].engine_wake_ms);
 }
 
-int gossip_sim_ask(struct gossip_sim *m, size_t node, const char *method, const char *path,
-                   const char *body, struct buf *ret)
+int gossip_sim_request(struct gossip_sim *m, size_t node, const char *method, const char *path,
+                       const char *body, struct buf *ret)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST,
                               .request = {.id = ++m->v[node].next_request,
@@ -242,7 +242,7 @@ int gossip_sim_ask(struct gossip_sim *m, size_t node, const char *method, const 
 
     assert(m->v[node].up && m->o.edges);
     status = step(m, node, &in, ret);
-    arm(m, node, m->v[node].engine_wake_ms);
+    schedule_wake_up(m, node, m->v[node].engine_wake_ms);
     return status;
 }
 
@@ -254,7 +254,7 @@ static size_t peers_in_status(struct gossip_sim *m, size_t node)
     struct err err;
 
     buf_init(&b, 0);
-    if (gossip_sim_ask(m, node, "GET", "/api/v2/status", "", &b) == 200 &&
+    if (gossip_sim_request(m, node, "GET", "/api/v2/status", "", &b) == 200 &&
         json_parse(buf_str(&b), (struct json_opt){0}, &o, &err) == 0 &&
         json_get_object(o, "cluster", &gossip_sim, &err) == 0 && gossip_sim != NULL &&
         json_get_array(gossip_sim, "peers", &peers, &err) == 0 && peers != NULL)
@@ -276,7 +276,7 @@ void node_start(struct gossip_sim *m, size_t node)
         edge_start(m, node, seed);
     else
         gossip_start(m, node, seed);
-    arm(m, node, m->now_ms);
+    schedule_wake_up(m, node, m->now_ms);
 }
 
 void node_stop(struct gossip_sim *m, size_t node)
@@ -292,10 +292,10 @@ void node_stop(struct gossip_sim *m, size_t node)
     v->engine = NULL;
 }
 
-void node_take(struct gossip_sim *m, size_t node, const struct event *e)
+void node_handle_event(struct gossip_sim *m, size_t node, const struct event *e)
 {
     if (m->o.edges)
-        edge_take(m, node, e);
+        edge_handle_event(m, node, e);
     else
         gossip_step(m, node, e);
     if (m->o.on_step != NULL)

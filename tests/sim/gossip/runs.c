@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-void runs_tell(const struct runs *r, const char *what, uint64_t done)
+void runs_print_progress(const struct runs *r, const char *what, uint64_t done)
 {
-    if (r->tell)
+    if (r->verbose)
         (void)fprintf(stderr, "%s, %zu nodes: %lu of %lu\n", what, r->nodes, done, r->seeds);
 }

@@ -58,7 +58,7 @@ int silences_put(struct gossip_sim *m, size_t node, char id[40], const char *com
     json_put_str(&w, "createdBy", STR("somebody@example.com"));
     json_put_str(&w, "comment", str_from(comment));
     json_close_object(&w);
-    status = gossip_sim_ask(m, node, "POST", "/api/v2/silences", body.p, &answer);
+    status = gossip_sim_request(m, node, "POST", "/api/v2/silences", body.p, &answer);
     if (status == 200) {
         struct json_object *o = parse(&answer);
 
@@ -75,7 +75,7 @@ int silences_end(struct gossip_sim *m, size_t node, const char *id)
     char path[80];
 
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
-    return gossip_sim_ask(m, node, "DELETE", path, "", NULL);
+    return gossip_sim_request(m, node, "DELETE", path, "", NULL);
 }
 
 static int64_t get_time(struct json_object *o, const char *key)
@@ -88,11 +88,11 @@ static int64_t get_time(struct json_object *o, const char *key)
     return ms;
 }
 
-static struct said said_of(struct json_object *o)
+static struct silence_version parse_version(struct json_object *o)
 {
-    struct said s = {.starts_wall_ms = get_time(o, "startsAt"),
-                     .ends_wall_ms = get_time(o, "endsAt"),
-                     .updated_wall_ms = get_time(o, "updatedAt")};
+    struct silence_version s = {.starts_wall_ms = get_time(o, "startsAt"),
+                                .ends_wall_ms = get_time(o, "endsAt"),
+                                .updated_wall_ms = get_time(o, "updatedAt")};
     struct json_object *status = NULL;
     struct err err;
 
@@ -104,7 +104,7 @@ static struct said said_of(struct json_object *o)
     return s;
 }
 
-bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct said *ret)
+bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct silence_version *ret)
 {
     struct buf answer;
     char path[80];
@@ -112,11 +112,11 @@ bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct sai
 
     buf_init(&answer, 0);
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
-    status = gossip_sim_ask(m, node, "GET", path, "", &answer);
+    status = gossip_sim_request(m, node, "GET", path, "", &answer);
     if (status == 200 && ret != NULL) {
         struct json_object *o = parse(&answer);
 
-        *ret = said_of(o);
+        *ret = parse_version(o);
         json_object_put(o);
     }
     buf_clear(&answer);
@@ -131,7 +131,7 @@ size_t silences_active(struct gossip_sim *m, size_t node)
     struct buf b;
 
     buf_init(&b, 0);
-    (void)gossip_sim_ask(m, node, "GET", "/metrics", "", &b);
+    (void)gossip_sim_request(m, node, "GET", "/metrics", "", &b);
     at = strstr(b.p, line);
     if (at != NULL)
         n = strtoull(at + sizeof(line) - 1, NULL, 10);
@@ -141,7 +141,7 @@ size_t silences_active(struct gossip_sim *m, size_t node)
 
 static int by_id(const void *a, const void *b)
 {
-    return strcmp(((const struct said *)a)->id, ((const struct said *)b)->id);
+    return strcmp(((const struct silence_version *)a)->id, ((const struct silence_version *)b)->id);
 }
 
 void silences_read(struct gossip_sim *m, size_t node, struct view *ret)
@@ -150,21 +150,21 @@ void silences_read(struct gossip_sim *m, size_t node, struct view *ret)
     struct buf b;
 
     buf_init(&b, 0);
-    if (gossip_sim_ask(m, node, "GET", "/api/v2/silences", "", &b) != 200)
+    if (gossip_sim_request(m, node, "GET", "/api/v2/silences", "", &b) != 200)
         abort();
     all = parse(&b);
     buf_clear(&b);
     ret->n = 0;
     for (size_t i = 0; i < json_object_array_length(all); i++)
-        *VEC_PUSH(ret) = said_of(json_object_array_get_idx(all, i));
+        *VEC_PUSH(ret) = parse_version(json_object_array_get_idx(all, i));
     if (ret->n > 0)
         qsort(ret->v, ret->n, sizeof(ret->v[0]), by_id);
     json_object_put(all);
 }
 
-const struct said *view_find(const struct view *view, const char *id)
+const struct silence_version *view_find(const struct view *view, const char *id)
 {
-    struct said key;
+    struct silence_version key;
 
     copy(key.id, sizeof(key.id), str_from(id));
     return view->n > 0 ? bsearch(&key, view->v, view->n, sizeof(key), by_id) : NULL;

@@ -4,7 +4,7 @@
 #include "tests/sim/gossip/gossip_sim.h"
 
 /* A version of a silence, as returned by a node. */
-struct said {
+struct silence_version {
     char id[40];
     char comment[24];
     int64_t starts_wall_ms, ends_wall_ms, updated_wall_ms;
@@ -13,7 +13,7 @@ struct said {
 
 /* All silences of a node, sorted by ID. */
 struct view {
-    struct said *v;
+    struct silence_version *v;
     size_t n, cap;
 };
 
@@ -26,10 +26,10 @@ struct view {
 int silences_put(struct gossip_sim *m, size_t node, char id[40], const char *comment,
                  int64_t starts_wall_ms, int64_t for_ms);
 int silences_end(struct gossip_sim *m, size_t node, const char *id);
-bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct said *ret);
+bool silences_find(struct gossip_sim *m, size_t node, const char *id, struct silence_version *ret);
 /* Returns the number of active silences according to the node's metrics. */
 size_t silences_active(struct gossip_sim *m, size_t node);
 void silences_read(struct gossip_sim *m, size_t node, struct view *ret);
 /* Returns the silence with the ID, or NULL. */
-const struct said *view_find(const struct view *view, const char *id);
+const struct silence_version *view_find(const struct view *view, const char *id);
 void view_clear(struct view *view);

@@ -9,7 +9,7 @@
 
 /* Gossip about a change has stopped after this long, so only a full state exchange can still
  * deliver it. */
-#define GOSSIP_OVER_MS (10 * MS_PER_S)
+#define GOSSIP_ENDS_MS (10 * MS_PER_S)
 #define WITHIN_MS (30 * MS_PER_MIN)
 
 struct watch {
@@ -39,7 +39,7 @@ static bool known_by_all(struct gossip_sim *m, void *arg)
     return w->known_by == w->nodes;
 }
 
-static void tell_one(struct gossip_sim *m, struct watch *w, struct spread *ret)
+static void create_and_wait(struct gossip_sim *m, struct watch *w, struct spread *ret)
 {
     size_t node = (size_t)rand_below(gossip_sim_rand(m), w->nodes);
     int64_t made;
@@ -55,8 +55,8 @@ static void tell_one(struct gossip_sim *m, struct watch *w, struct spread *ret)
     w->known_by = 0;
     memcpy(w->id, id, sizeof(w->id));
     on_step(m, node, w);
-    ret->told++;
-    if (gossip_sim_run_until(m, known_by_all, w, 10, GOSSIP_OVER_MS)) {
+    ret->created++;
+    if (gossip_sim_run_until(m, known_by_all, w, 10, GOSSIP_ENDS_MS)) {
         samples_add(&ret->all_ms, w->last_ms - made);
     } else {
         ret->missed++;
@@ -77,9 +77,9 @@ void spread_one(const struct runs *r, size_t silences, unsigned loss_per_10000, 
         gossip_sim_warm_up(m);
         gossip_sim_set_loss(m, loss_per_10000);
         for (size_t k = 0; k < silences; k++)
-            tell_one(m, &w, ret);
+            create_and_wait(m, &w, ret);
         gossip_sim_free(m);
-        runs_tell(r, "a silence", i + 1);
+        runs_print_progress(r, "a silence", i + 1);
     }
 }
 
@@ -120,15 +120,15 @@ void spread_many(const struct runs *r, size_t silences, struct spread *ret)
         }
         known = gossip_sim_run_until(m, counted_by_all, &w, 10, WITHIN_MS);
         assert(known);
-        ret->told += silences;
-        if (gossip_sim_now_ms(m) - made > GOSSIP_OVER_MS) {
+        ret->created += silences;
+        if (gossip_sim_now_ms(m) - made > GOSSIP_ENDS_MS) {
             ret->missed++;
             samples_add(&ret->late_ms, gossip_sim_now_ms(m) - made);
         } else {
             samples_add(&ret->all_ms, gossip_sim_now_ms(m) - made);
         }
         gossip_sim_free(m);
-        runs_tell(r, "many silences", i + 1);
+        runs_print_progress(r, "many silences", i + 1);
     }
 }
 

@@ -5,14 +5,14 @@
 
 #define RECONNECT_MS (10 * MS_PER_S)
 #define TCP_TIMEOUT_MS (10 * MS_PER_S)
-#define TELL_MS (5 * MS_PER_S)
+#define PROPAGATION_MS (5 * MS_PER_S)
 
 /* ---- Failure detection ---- */
 
 /* The lower bound is the time for a probe to fail plus the time that the suspect has to refute it.
  * The upper bound is the 99th percentile under memberlist's rules plus the time for gossip to
  * spread. */
-static void a_death_is_known_everywhere_in_time(void **state)
+static void all_nodes_detect_a_failure_in_time(void **state)
 {
     static const struct {
         size_t nodes;
@@ -24,7 +24,7 @@ static void a_death_is_known_everywhere_in_time(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct runs r = {.nodes = cases[i].nodes, .first = 1, .seeds = cases[i].seeds};
         struct expect_death e = expect_death(r.nodes);
-        int64_t tell = expect_serf_ms(r.nodes, 0.9999, 0);
+        int64_t propagation_ms = expect_serf_ms(r.nodes, 0.9999, 0);
         struct detection d = {0};
 
         detect(&r, 1, &d);
@@ -33,7 +33,7 @@ static void a_death_is_known_everywhere_in_time(void **state)
         assert_true(samples_at(&d.suspected, 0) >= refused_ms);
         assert_true(samples_at(&d.suspected, 1000) <= e.suspected_ms[1] + MS_PER_S);
         assert_true(samples_at(&d.dead, 0) >= refused_ms + expect_suspicion_ms(r.nodes, 2));
-        assert_true(samples_at(&d.all_dead, 1000) <= e.dead_ms[1] + tell + MS_PER_S);
+        assert_true(samples_at(&d.all_dead, 1000) <= e.dead_ms[1] + propagation_ms + MS_PER_S);
         assert_int_equal(d.false_deaths, 0);
         /* A peer's failure must not worsen any survivor's health score. */
         assert_int_equal(samples_at(&d.health, 1000), 0);
@@ -43,8 +43,8 @@ static void a_death_is_known_everywhere_in_time(void **state)
 
 /* ---- False positives ---- */
 
-static struct accusations strained(size_t nodes, uint64_t seeds, const struct strain *s,
-                                   enum variant v)
+static struct accusations count_false_positives(size_t nodes, uint64_t seeds,
+                                                const struct strain *s, enum variant v)
 {
     struct runs r = {.nodes = nodes, .first = 1, .seeds = seeds};
     struct accusations a = {0};
@@ -53,62 +53,63 @@ static struct accusations strained(size_t nodes, uint64_t seeds, const struct st
     return a;
 }
 
-static void at_rest_nobody_is_even_suspected(void **state)
+static void healthy_cluster_suspects_no_node(void **state)
 {
     struct strain few = {.ms = 2 * MS_PER_H}, many = {.ms = 15 * MS_PER_MIN};
-    struct accusations a = strained(3, 1, &few, LIFEGUARD), b = strained(32, 1, &many, LIFEGUARD);
+    struct accusations a = count_false_positives(3, 1, &few, LIFEGUARD),
+                       b = count_false_positives(32, 1, &many, LIFEGUARD);
 
     (void)state;
     assert_int_equal(a.claims + a.suspected + b.claims + b.suspected, 0);
 }
 
-static void lost_datagrams_kill_nobody(void **state)
+static void packet_loss_causes_no_false_positives(void **state)
 {
     struct strain s = {.loss_per_10000 = 1000, .ms = 5 * MS_PER_MIN};
 
     (void)state;
-    assert_int_equal(strained(32, 2, &s, LIFEGUARD).claims, 0);
+    assert_int_equal(count_false_positives(32, 2, &s, LIFEGUARD).claims, 0);
 }
 
-static void whoever_is_slow_accuses_less_by_health_and_by_patience(void **state)
+static void each_lifeguard_feature_reduces_false_positives(void **state)
 {
     struct strain s = {.starved = 4,
                        .how = GOSSIP_SIM_HELD,
                        .together = true,
-                       .stand_ms = 16384,
+                       .stall_ms = 16384,
                        .run_ms = 4096,
                        .ms = 2 * MS_PER_MIN};
     uint64_t claims[VARIANTS];
 
     (void)state;
     for (enum variant v = 0; v < VARIANTS; v++) {
-        claims[v] = strained(32, 2, &s, v).claims;
+        claims[v] = count_false_positives(32, 2, &s, v).claims;
         print_message("%s: %lu claims\n", variant_name(v), claims[v]);
     }
     assert_true(claims[LIFEGUARD] < claims[NO_HEALTH]);
-    assert_true(claims[LIFEGUARD] < claims[NO_PATIENCE]);
+    assert_true(claims[LIFEGUARD] < claims[NO_CONFIRMATIONS]);
     assert_true(claims[NO_HEALTH] < claims[PLAIN_SWIM]);
-    assert_true(claims[NO_PATIENCE] < claims[PLAIN_SWIM]);
+    assert_true(claims[NO_CONFIRMATIONS] < claims[PLAIN_SWIM]);
     assert_true(10 * claims[LIFEGUARD] < claims[PLAIN_SWIM]);
 }
 
-static void a_standstill_is_not_held_against_others(void **state)
+static void stalled_node_does_not_declare_peers_dead(void **state)
 {
     struct strain s = {.starved = 4,
                        .how = GOSSIP_SIM_HALTED,
-                       .stand_ms = 10 * MS_PER_S,
+                       .stall_ms = 10 * MS_PER_S,
                        .run_ms = 5,
                        .ms = 2 * MS_PER_MIN};
 
     (void)state;
-    assert_int_equal(strained(32, 2, &s, LIFEGUARD).claims, 0);
+    assert_int_equal(count_false_positives(32, 2, &s, LIFEGUARD).claims, 0);
     /* Without Lifeguard, the same stalls cause false positives. */
-    assert_true(strained(32, 2, &s, PLAIN_SWIM).claims > 0);
+    assert_true(count_false_positives(32, 2, &s, PLAIN_SWIM).claims > 0);
 }
 
 /* ---- Silences ---- */
 
-static void a_silence_is_everywhere_soon(void **state)
+static void silence_reaches_all_nodes_in_time(void **state)
 {
     static const size_t nodes[] = {3, 8, 12, 128};
 
@@ -124,7 +125,7 @@ static void a_silence_is_everywhere_soon(void **state)
     }
 }
 
-static void a_thousand_silences_are_everywhere_within_a_second(void **state)
+static void thousand_silences_reach_all_nodes_within_a_second(void **state)
 {
     struct runs r = {.nodes = 8, .first = 1, .seeds = 1};
     struct spread s = {0};
@@ -136,7 +137,7 @@ static void a_thousand_silences_are_everywhere_within_a_second(void **state)
     spread_clear(&s);
 }
 
-static void halves_that_meet_again_agree_and_nothing_ended_comes_back(void **state)
+static void silences_converge_and_stay_expired_after_a_partition(void **state)
 {
     struct split s = {.ms = 3 * MS_PER_MIN, .clocks_ms = 5 * MS_PER_MIN, .restarts = true};
     struct runs r = {.nodes = 8, .first = 1, .seeds = 2};
@@ -151,13 +152,13 @@ static void halves_that_meet_again_agree_and_nothing_ended_comes_back(void **sta
     assert_int_equal(h.lost, 0);
     assert_int_equal(h.resurrected, 0);
     assert_int_equal(h.went_back, 0);
-    assert_true(samples_at(&h.equal_ms, 1000) <= RECONNECT_MS + TCP_TIMEOUT_MS + TELL_MS);
+    assert_true(samples_at(&h.equal_ms, 1000) <= RECONNECT_MS + TCP_TIMEOUT_MS + PROPAGATION_MS);
     healing_clear(&h);
 }
 
 /* ---- Determinism ---- */
 
-static void equal_seeds_make_equal_runs(void **state)
+static void same_seed_produces_the_same_run(void **state)
 {
     struct runs r = {.nodes = 5, .first = 7, .seeds = 1};
     struct traffic t[2];
@@ -172,15 +173,15 @@ static void equal_seeds_make_equal_runs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_death_is_known_everywhere_in_time),
-        cmocka_unit_test(at_rest_nobody_is_even_suspected),
-        cmocka_unit_test(lost_datagrams_kill_nobody),
-        cmocka_unit_test(whoever_is_slow_accuses_less_by_health_and_by_patience),
-        cmocka_unit_test(a_standstill_is_not_held_against_others),
-        cmocka_unit_test(a_silence_is_everywhere_soon),
-        cmocka_unit_test(a_thousand_silences_are_everywhere_within_a_second),
-        cmocka_unit_test(halves_that_meet_again_agree_and_nothing_ended_comes_back),
-        cmocka_unit_test(equal_seeds_make_equal_runs),
+        cmocka_unit_test(all_nodes_detect_a_failure_in_time),
+        cmocka_unit_test(healthy_cluster_suspects_no_node),
+        cmocka_unit_test(packet_loss_causes_no_false_positives),
+        cmocka_unit_test(each_lifeguard_feature_reduces_false_positives),
+        cmocka_unit_test(stalled_node_does_not_declare_peers_dead),
+        cmocka_unit_test(silence_reaches_all_nodes_in_time),
+        cmocka_unit_test(thousand_silences_reach_all_nodes_within_a_second),
+        cmocka_unit_test(silences_converge_and_stay_expired_after_a_partition),
+        cmocka_unit_test(same_seed_produces_the_same_run),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

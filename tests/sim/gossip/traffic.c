@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-#define KEPT 32 /* Number of silences that are edited in rotation. */
+#define SILENCES 32 /* Number of silences that are edited in rotation. */
 
 static struct gossip_sim_traffic between(struct gossip_sim_traffic a, struct gossip_sim_traffic b)
 {
@@ -16,11 +16,11 @@ static struct gossip_sim_traffic between(struct gossip_sim_traffic a, struct gos
                                        .conn_bytes = b.conn_bytes - a.conn_bytes};
 }
 
-static void change(struct gossip_sim *m, size_t nodes, char ids[KEPT][40], size_t i)
+static void change(struct gossip_sim *m, size_t nodes, char ids[SILENCES][40], size_t i)
 {
     size_t node = (size_t)rand_below(gossip_sim_rand(m), nodes);
-    struct said old = {.starts_wall_ms = WALL_ABSENT};
-    char *id = ids[i % KEPT];
+    struct silence_version old = {.starts_wall_ms = WALL_ABSENT};
+    char *id = ids[i % SILENCES];
     int status;
 
     if (id[0] != '\0' && !silences_find(m, node, id, &old))
@@ -35,7 +35,7 @@ static struct gossip_sim_traffic traffic_once(const struct runs *r, uint64_t see
     struct gossip_sim *m = gossip_sim_new(
         &(struct gossip_sim_options){.seed = seed, .nodes = r->nodes, .edges = true});
     size_t changes = (size_t)(changes_per_s * (double)ms / (double)MS_PER_S);
-    char ids[KEPT][40] = {""};
+    char ids[SILENCES][40] = {""};
     struct gossip_sim_traffic before, after;
 
     gossip_sim_warm_up(m);
@@ -62,7 +62,7 @@ void traffic(const struct runs *r, double changes_per_s, int64_t ms, struct traf
         all.packets += t.packets;
         all.packet_bytes += t.packet_bytes;
         all.conn_bytes += t.conn_bytes;
-        runs_tell(r, "traffic", i + 1);
+        runs_print_progress(r, "traffic", i + 1);
     }
     *ret = (struct traffic){.packets = (double)all.packets / per,
                             .packet_bytes = (double)all.packet_bytes / per,

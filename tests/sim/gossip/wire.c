@@ -33,7 +33,7 @@ static bool reaches(const struct gossip_sim *m, size_t a, size_t b)
 
 /* ---- Sending ---- */
 
-static struct event *event_new(enum happening what, size_t from, size_t to, struct str bytes)
+static struct event *event_new(enum event_kind what, size_t from, size_t to, struct str bytes)
 {
     struct event *e = xmalloc(sizeof(*e) + bytes.n);
 
@@ -44,7 +44,7 @@ static struct event *event_new(enum happening what, size_t from, size_t to, stru
     return e;
 }
 
-static int64_t conn_delay(struct gossip_sim *m, enum happening what)
+static int64_t conn_delay(struct gossip_sim *m, enum event_kind what)
 {
     int64_t again = what == CONNECT ? RECONNECT_MS : RESEND_MS;
     int64_t ms = rand_between(&m->net, LATENCY_MIN_MS, LATENCY_MAX_MS);
@@ -55,7 +55,7 @@ static int64_t conn_delay(struct gossip_sim *m, enum happening what)
 }
 
 /* Puts a message on the network, which either schedules its arrival or drops it. */
-static void launch(struct gossip_sim *m, struct event *e)
+static void transmit(struct gossip_sim *m, struct event *e)
 {
     int64_t at = m->now_ms;
 
@@ -78,7 +78,7 @@ static void post(struct gossip_sim *m, struct event *e)
     if (m->v[e->from].starved == GOSSIP_SIM_HELD)
         TAILQ_INSERT_TAIL(&m->v[e->from].outbox, e, link);
     else
-        launch(m, e);
+        transmit(m, e);
 }
 
 void wire_packet(struct gossip_sim *m, size_t from, const struct gossip_packet *p)
@@ -88,7 +88,7 @@ void wire_packet(struct gossip_sim *m, size_t from, const struct gossip_packet *
     post(m, event_new(PACKET, from, node_at(m, &p->to), p->bytes));
 }
 
-static void post_conn(struct gossip_sim *m, enum happening what, size_t conn, int end,
+static void post_conn(struct gossip_sim *m, enum event_kind what, size_t conn, int end,
                       struct str bytes)
 {
     const struct conn *c = &m->conns.v[conn];
@@ -148,7 +148,7 @@ void wire_resolve(struct gossip_sim *m, size_t node)
 
 /* ---- Receiving ---- */
 
-static bool waits(struct node *to, struct event *e)
+static bool queue_if_starved(struct node *to, struct event *e)
 {
     if (to->starved == GOSSIP_SIM_RUNS)
         return false;
@@ -174,11 +174,11 @@ void wire_deliver(struct gossip_sim *m, struct event *e)
         free(e);
         return;
     }
-    if (waits(to, e))
+    if (queue_if_starved(to, e))
         return;
     if (c != NULL && e->what == CLOSED)
         c->over = true;
-    node_take(m, e->to, e);
+    node_handle_event(m, e->to, e);
     free(e);
 }
 
@@ -190,7 +190,7 @@ void wire_resume(struct gossip_sim *m, size_t node)
     v->inbox_packets = 0;
     while ((e = TAILQ_FIRST(&v->outbox)) != NULL) {
         TAILQ_REMOVE(&v->outbox, e, link);
-        launch(m, e);
+        transmit(m, e);
     }
     while ((e = TAILQ_FIRST(&v->inbox)) != NULL) {
         TAILQ_REMOVE(&v->inbox, e, link);

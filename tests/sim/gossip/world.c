@@ -91,7 +91,7 @@ void gossip_sim_free(struct gossip_sim *m)
 
 /* ---- Event loop ---- */
 
-static void happen(struct gossip_sim *m, struct event *e)
+static void run_event(struct gossip_sim *m, struct event *e)
 {
     struct node *v = &m->v[e->to];
 
@@ -100,7 +100,7 @@ static void happen(struct gossip_sim *m, struct event *e)
     else if (!v->up)
         node_start(m, e->to); /* The first wake-up starts the node. */
     else if (v->starved != GOSSIP_SIM_HALTED)
-        node_take(m, e->to, e);
+        node_handle_event(m, e->to, e);
 }
 
 void gossip_sim_run(struct gossip_sim *m, int64_t ms)
@@ -112,17 +112,17 @@ void gossip_sim_run(struct gossip_sim *m, int64_t ms)
 
         m->now_ms = max_i64(m->now_ms, e->at.at_ms);
         heap_remove(&m->due, &e->at);
-        happen(m, e);
+        run_event(m, e);
     }
     m->now_ms = end;
 }
 
-bool gossip_sim_run_until(struct gossip_sim *m, bool (*come)(struct gossip_sim *m, void *arg),
+bool gossip_sim_run_until(struct gossip_sim *m, bool (*is_done)(struct gossip_sim *m, void *arg),
                           void *arg, int64_t every_ms, int64_t max_ms)
 {
     int64_t end = m->now_ms + max_ms;
 
-    while (!come(m, arg)) {
+    while (!is_done(m, arg)) {
         if (m->now_ms >= end)
             return false;
         gossip_sim_run(m, every_ms);

@@ -7,15 +7,15 @@
 #include "edge/core/edge.h"
 #include "tests/sim/gossip/gossip_sim.h"
 
-#define CLUSTER_JOINED 3 /* Number of seed nodes that every node is configured to join. */
+#define SEED_NODES 3 /* Number of seed nodes that every node is configured to join. */
 
-enum happening { WAKE, PACKET, CONNECT, OPENED, BYTES, CLOSED, RESOLVED };
+enum event_kind { WAKE, PACKET, CONNECT, OPENED, BYTES, CLOSED, RESOLVED };
 
 struct event {
     struct heap_node at;
     /* Links the event into an inbox or outbox while the node is starved. */
     TAILQ_ENTRY(event) link;
-    enum happening what;
+    enum event_kind what;
     size_t from, to;
     size_t conn;
     int end; /* The end of the connection that receives the event. */
@@ -77,4 +77,4 @@ void wire_forget(struct gossip_sim *m, size_t node);
 /* ---- Nodes (node.c) ---- */
 void node_start(struct gossip_sim *m, size_t node);
 void node_stop(struct gossip_sim *m, size_t node);
-void node_take(struct gossip_sim *m, size_t node, const struct event *e);
+void node_handle_event(struct gossip_sim *m, size_t node, const struct event *e);

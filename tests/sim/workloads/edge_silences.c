@@ -62,7 +62,7 @@ static void on_silence(struct sim *s, struct sim_event *e)
     c->on_answer = on_answer;
 }
 
-void silences_start(struct sim *s)
+void edge_silences_start(struct sim *s)
 {
     for (int site = 0; s->o.seed % 4 == 3 && site < s->sites_n; site++) {
         char name[sizeof(s->alerts.v->alertname)];

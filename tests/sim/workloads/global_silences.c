@@ -11,13 +11,13 @@
 #define NAME "Planned"
 #define RETRY_MS (15 * MS_PER_S)
 
-struct look {
+struct poll_state {
     size_t alert;
     uint64_t nth; /* Position of the node that is being queried for the silence. */
 };
 
-static void on_make(struct sim *s, struct sim_event *e);
-static void on_look(struct sim *s, struct sim_event *e);
+static void on_create(struct sim *s, struct sim_event *e);
+static void on_poll(struct sim *s, struct sim_event *e);
 
 static void on_begin(struct sim *s, struct sim_event *e)
 {
@@ -26,7 +26,7 @@ static void on_begin(struct sim *s, struct sim_event *e)
 
 /* Returns the nth node in a list of the global nodes followed by the site's edges, or -1 if n is
  * past the end. */
-static int nth(const struct sim *s, int site, uint64_t n)
+static int nth_node(const struct sim *s, int site, uint64_t n)
 {
     if (n < (uint64_t)s->globals_n)
         return sim_global(s, (int)n);
@@ -36,42 +36,42 @@ static int nth(const struct sim *s, int site, uint64_t n)
 
 static void on_listed(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
-    const struct look *asked = c->arg;
-    bool holds = outcome == SEND_ANSWERED && c->status == 200 &&
-                 str_contains((struct str){c->answer, c->answer_n}, STR(NAME));
+    const struct poll_state *query = c->arg;
+    bool active = outcome == SEND_ANSWERED && c->status == 200 &&
+                  str_contains((struct str){c->answer, c->answer_n}, STR(NAME));
     struct sim_event *e;
 
-    if (holds && nth(s, s->alerts.v[asked->alert].site, asked->nth + 1) < 0)
+    if (active && nth_node(s, s->alerts.v[query->alert].site, query->nth + 1) < 0)
         e = sim_file(s, s->now + 100, on_begin);
     else
-        e = sim_file(s, s->now + (holds ? 100 : RETRY_MS), on_look);
-    e->a = asked->alert;
-    e->b = asked->nth + holds;
+        e = sim_file(s, s->now + (active ? 100 : RETRY_MS), on_poll);
+    e->a = query->alert;
+    e->b = query->nth + active;
 }
 
 /* Queries one node for the silence. The response handler retries or continues with the next
  * node. */
-static void on_look(struct sim *s, struct sim_event *e)
+static void on_poll(struct sim *s, struct sim_event *e)
 {
-    struct look *asked = xcalloc(1, sizeof(*asked));
-    struct sim_call *c = net_web(s, nth(s, s->alerts.v[e->a].site, e->b), "GET", "/api/v2/silences",
-                                 "expired=false&pending=false", "", "olga");
+    struct poll_state *query = xcalloc(1, sizeof(*query));
+    struct sim_call *c = net_web(s, nth_node(s, s->alerts.v[e->a].site, e->b), "GET",
+                                 "/api/v2/silences", "expired=false&pending=false", "", "olga");
 
-    *asked = (struct look){.alert = e->a, .nth = e->b};
-    c->arg = asked;
+    *query = (struct poll_state){.alert = e->a, .nth = e->b};
+    c->arg = query;
     c->on_answer = on_listed;
 }
 
-static void on_made(struct sim *s, struct sim_call *c, enum send_outcome outcome)
+static void on_created(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
-    bool made = outcome == SEND_ANSWERED && c->status == 200;
+    bool created = outcome == SEND_ANSWERED && c->status == 200;
     const size_t *alert = c->arg;
 
     sim_trace(s, "human    olga silences " NAME " at %s: %d", s->nodes[c->to].id, c->status);
-    sim_file(s, s->now + (made ? 100 : RETRY_MS), made ? on_look : on_make)->a = *alert;
+    sim_file(s, s->now + (created ? 100 : RETRY_MS), created ? on_poll : on_create)->a = *alert;
 }
 
-static void on_make(struct sim *s, struct sim_event *e)
+static void on_create(struct sim *s, struct sim_event *e)
 {
     int node = sim_global(s, (int)rand_below(&s->rand.work, (uint64_t)s->globals_n));
     size_t *alert = xcalloc(1, sizeof(*alert));
@@ -84,10 +84,10 @@ static void on_make(struct sim *s, struct sim_event *e)
 
     *alert = e->a;
     c->arg = alert;
-    c->on_answer = on_made;
+    c->on_answer = on_created;
 }
 
-void planned_start(struct sim *s)
+void global_silences_start(struct sim *s)
 {
     int site;
 
@@ -97,5 +97,5 @@ void planned_start(struct sim *s)
     (void)work_alert(s, site, NAME, "racks", "quiet", "critical");
     work_schedule(s, s->alerts.n - 1, rand_between(&s->rand.work, MS_PER_MIN, 10 * MS_PER_MIN));
     work_alert(s, site, NAME, "disks", "storage", "critical")->muted = true;
-    sim_file(s, s->now + 20 * MS_PER_S, on_make)->a = s->alerts.n - 1;
+    sim_file(s, s->now + 20 * MS_PER_S, on_create)->a = s->alerts.n - 1;
 }

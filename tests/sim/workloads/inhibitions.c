@@ -4,11 +4,12 @@
 
 #include <stdio.h>
 
-const char inhibits_yml[] = "inhibit_rules:\n"
-                            "- {source_matchers: ['alertname=~\"Upstream.*\"'],\n"
-                            "   target_matchers: ['alertname=~\"Behind.*\"'], equal: [service]}\n";
+const char inhibitions_yml[] =
+    "inhibit_rules:\n"
+    "- {source_matchers: ['alertname=~\"Upstream.*\"'],\n"
+    "   target_matchers: ['alertname=~\"Behind.*\"'], equal: [service]}\n";
 
-bool inhibits_on(const struct sim *s)
+bool inhibitions_enabled(const struct sim *s)
 {
     return !s->o.quiet && s->o.seed % 4 == 2;
 }
@@ -23,9 +24,9 @@ static struct sim_alert *add(struct sim *s, int site, const char *name, const ch
     return work_alert(s, site, full, "uplink", "platform", severity);
 }
 
-void inhibits_start(struct sim *s)
+void inhibitions_start(struct sim *s)
 {
-    for (int site = 0; inhibits_on(s) && site < s->sites_n; site++) {
+    for (int site = 0; inhibitions_enabled(s) && site < s->sites_n; site++) {
         struct sim_alert *a = add(s, site, "Upstream", "warning");
 
         a->edge = (int)rand_below(&s->rand.work, (uint64_t)s->edges_n);

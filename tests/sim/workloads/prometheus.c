@@ -12,7 +12,7 @@
 
 #define RESEND_MS (60 * MS_PER_S)
 #define RESOLVED_RESEND_MS (5 * MS_PER_MIN)
-#define ALERTS_A_SITE 18
+#define ALERTS_PER_SITE 18
 
 static void make_fingerprint(struct sim_alert *a)
 {
@@ -126,7 +126,7 @@ static void on_resolve(struct sim *s, struct sim_event *e)
 
 static void on_fire(struct sim *s, struct sim_event *e);
 
-void work_turn(struct sim *s, struct sim_alert *a, bool firing)
+void work_set_firing(struct sim *s, struct sim_alert *a, bool firing)
 {
     a->firing = firing;
     if (firing) {
@@ -137,12 +137,12 @@ void work_turn(struct sim *s, struct sim_alert *a, bool firing)
         a->ends_at = s->now;
         a->resend_until = s->now + RESOLVED_RESEND_MS;
     }
-    history_turn(s, (size_t)(a - s->alerts.v), firing);
+    history_transition(s, (size_t)(a - s->alerts.v), firing);
     sim_trace(s, "prom %s %s %s (%s) %016lx", s->site_names[a->site], firing ? "fires" : "resolves",
               a->aid, a->alertname, a->fp);
 }
 
-void work_tell(struct sim *s, const struct sim_alert *a, int edge)
+void work_post_alert(struct sim *s, const struct sim_alert *a, int edge)
 {
     post_edge(s, a->site, edge, (int)(a - s->alerts.v));
 }
@@ -151,7 +151,7 @@ void work_fire(struct sim *s, struct sim_alert *a, int64_t for_ms)
 {
     struct sim_event *e;
 
-    work_turn(s, a, true);
+    work_set_firing(s, a, true);
     post(s, a->site, (int)(a - s->alerts.v));
     if (for_ms <= 0)
         return;
@@ -162,7 +162,7 @@ void work_fire(struct sim *s, struct sim_alert *a, int64_t for_ms)
 
 void work_resolve(struct sim *s, struct sim_alert *a)
 {
-    work_turn(s, a, false);
+    work_set_firing(s, a, false);
     post(s, a->site, (int)(a - s->alerts.v));
     if (!s->o.quiet && !s->o.cuts && !s->o.escalation)
         sim_file(s, s->now + rand_between(&s->rand.work, MS_PER_S, 9 * MS_PER_MIN), on_fire)->a =
@@ -186,7 +186,7 @@ static void on_fire(struct sim *s, struct sim_event *e)
     struct sim_alert *a = &s->alerts.v[e->a];
     int64_t ms = episode_ms(s);
 
-    if (s->work_over || a->firing)
+    if (s->work_stopped || a->firing)
         return;
     work_fire(s, a, ms);
 }
@@ -207,7 +207,7 @@ void work_start(struct sim *s)
     struct rand *r = &s->rand.work;
 
     for (int site = 0; site < s->sites_n; site++) {
-        for (int i = 0; i < ALERTS_A_SITE; i++) {
+        for (int i = 0; i < ALERTS_PER_SITE; i++) {
             const char *name = names[rand_below(r, ARRAY_SIZE(names))];
 
             /* Each alertname always has the same team, so that alerts from several sites merge into

@@ -62,7 +62,7 @@ static const char *sites_of(struct sim *s, struct json_object *t)
 }
 
 /* Returns the ID of the first alert in the page that is labeled with the wrong site, or NULL. */
-static const char *foreign_of(struct sim *s, struct json_object *o)
+static const char *find_foreign_alert(struct sim *s, struct json_object *o)
 {
     struct json_object *a = NULL, *labels;
 
@@ -80,14 +80,14 @@ static const char *foreign_of(struct sim *s, struct json_object *o)
     return NULL;
 }
 
-static void read_page(struct sim *s, struct h_page *p, struct str body)
+static void parse_page(struct sim *s, struct h_page *p, struct str body)
 {
     struct json_object *o = NULL, *t = NULL;
 
     if (json_parse(body, (struct json_opt){0}, &o, NULL) < 0)
         return;
     if (json_get_object(o, "tocsin", &t, NULL) == 0 && t != NULL) {
-        note_read(s, p, o);
+        notification_parse(s, p, o);
         p->page = true;
         p->incident = text_of(s, t, "incident");
         p->generation = number_of(t, "generation");
@@ -101,15 +101,15 @@ static void read_page(struct sim *s, struct h_page *p, struct str body)
         p->team = text_of(s, t, "team");
         p->key = text_of(s, t, "dedup_key");
         p->sites = sites_of(s, t);
-        p->foreign = foreign_of(s, o);
+        p->foreign = find_foreign_alert(s, o);
     } else {
-        note_read(s, p, o);
+        notification_parse(s, p, o);
     }
     json_object_put(o);
 }
 
-static void tell_sender(struct sim *s, struct sim_node *n, uint64_t send_id,
-                        enum send_outcome outcome, int status)
+static void complete_send(struct sim *s, struct sim_node *n, uint64_t send_id,
+                          enum send_outcome outcome, int status)
 {
     struct engine_input in = {
         .kind = ENGINE_DELIVERED,
@@ -123,27 +123,27 @@ static void tell_sender(struct sim *s, struct sim_node *n, uint64_t send_id,
 }
 
 /* e->a is the index of the page, and e->b is the outcome. */
-static void on_told(struct sim *s, struct sim_event *e)
+static void on_response(struct sim *s, struct sim_event *e)
 {
     const struct h_page *p = &s->h.pages.v[e->a];
 
     if (!p->cancelled)
-        tell_sender(s, &s->nodes[e->node], p->send_id, (enum send_outcome)e->b, p->status);
+        complete_send(s, &s->nodes[e->node], p->send_id, (enum send_outcome)e->b, p->status);
 }
 
-static void answer(struct sim *s, size_t i, int64_t at, enum send_outcome outcome)
+static void schedule_response(struct sim *s, size_t i, int64_t at, enum send_outcome outcome)
 {
     struct sim_node *n = &s->nodes[s->h.pages.v[i].node];
     struct sim_event *e;
 
     if (n->engine == NULL || n->life != s->h.pages.v[i].life)
         return;
-    e = sim_file_for(s, at, on_told, n);
+    e = sim_schedule_for(s, at, on_response, n);
     e->a = i;
     e->b = outcome;
 }
 
-static void on_human(struct sim *s, struct sim_event *e)
+static void on_user_acks(struct sim *s, struct sim_event *e)
 {
     const struct h_page *p = &s->h.pages.v[e->a];
     int g = (int)rand_below(&s->rand.human, (uint64_t)s->globals_n);
@@ -158,8 +158,9 @@ static void accept(struct sim *s, size_t i)
 
     p->accepted = true;
     if (!p->page) {
-        s->h.notes_accepted++;
-        sim_trace(s, "told     %s by %s: %s%s", p->receiver, s->nodes[p->node].id, p->key, p->told);
+        s->h.notifications_accepted++;
+        sim_trace(s, "told     %s by %s: %s%s", p->receiver, s->nodes[p->node].id, p->key,
+                  p->alert_list);
         return;
     }
     s->h.pages_accepted++;
@@ -169,7 +170,8 @@ static void accept(struct sim *s, size_t i)
     if (s->o.cuts)
         cuts_read_page(s, i);
     else if (!s->o.quiet && r->pager && rand_chance(&s->rand.human, 2500))
-        sim_file(s, s->now + rand_between(&s->rand.human, 10 * MS_PER_S, 6 * MS_PER_MIN), on_human)
+        sim_file(s, s->now + rand_between(&s->rand.human, 10 * MS_PER_S, 6 * MS_PER_MIN),
+                 on_user_acks)
             ->a = i;
 }
 
@@ -184,40 +186,40 @@ static void on_page(struct sim *s, struct sim_event *e)
     if (p->cancelled)
         return;
     p->got_at = s->now;
-    sim_mix(s, (uint64_t)r->mood ^ p->send_id);
-    switch (r->mood) {
-    case MOOD_WELL:
+    sim_mix(s, (uint64_t)r->mode ^ p->send_id);
+    switch (r->mode) {
+    case RECEIVER_HEALTHY:
         p->status = 200;
         accept(s, e->a);
-        answer(s, e->a, soon, SEND_ANSWERED);
+        schedule_response(s, e->a, soon, SEND_ANSWERED);
         break;
-    case MOOD_5XX:
+    case RECEIVER_5XX:
         p->status = 503;
-        answer(s, e->a, soon, SEND_ANSWERED);
+        schedule_response(s, e->a, soon, SEND_ANSWERED);
         break;
-    case MOOD_4XX:
+    case RECEIVER_4XX:
         p->status = 400;
-        answer(s, e->a, soon, SEND_ANSWERED);
+        schedule_response(s, e->a, soon, SEND_ANSWERED);
         break;
-    case MOOD_HANG:
+    case RECEIVER_HANGS:
         if (rand_chance(&s->rand.net, 5000))
             accept(s, e->a);
-        answer(s, e->a, late, SEND_AMBIGUOUS);
+        schedule_response(s, e->a, late, SEND_AMBIGUOUS);
         break;
-    case MOOD_MUTE:
+    case RECEIVER_LOSES_RESPONSE:
         accept(s, e->a);
-        answer(s, e->a, soon, SEND_AMBIGUOUS);
+        schedule_response(s, e->a, soon, SEND_AMBIGUOUS);
         break;
-    case MOOD_DOWN:
+    case RECEIVER_DOWN:
         p->got_at = -1;
-        answer(s, e->a, soon, SEND_NOT_SENT);
+        schedule_response(s, e->a, soon, SEND_NOT_SENT);
         break;
     }
 }
 
 /* Returns whether the body is a follow-up instead of a page. Receivers always accept follow-ups,
  * and users do not respond to them. */
-static bool follows_a_page(struct str body)
+static bool is_follow_up(struct str body)
 {
     struct json_object *o = NULL, *t = NULL;
     struct str event = STR("page");
@@ -233,9 +235,9 @@ static bool follows_a_page(struct str body)
 }
 
 /* e->a is the send ID. */
-static void on_heard(struct sim *s, struct sim_event *e)
+static void on_follow_up_accepted(struct sim *s, struct sim_event *e)
 {
-    tell_sender(s, &s->nodes[e->node], e->a, SEND_ANSWERED, 200);
+    complete_send(s, &s->nodes[e->node], e->a, SEND_ANSWERED, 200);
 }
 
 void receiver_send(struct sim *s, struct sim_node *from, const struct engine_send *send)
@@ -244,8 +246,8 @@ void receiver_send(struct sim *s, struct sim_node *from, const struct engine_sen
         esc_provider_receive(s, from, send);
         return;
     }
-    if (follows_a_page(send->body)) {
-        sim_file_for(s, s->now + 50, on_heard, from)->a = send->id;
+    if (is_follow_up(send->body)) {
+        sim_schedule_for(s, s->now + 50, on_follow_up_accepted, from)->a = send->id;
         return;
     }
     size_t i = s->h.pages.n;
@@ -260,9 +262,9 @@ void receiver_send(struct sim *s, struct sim_node *from, const struct engine_sen
                          .receiver = history_text(&s->h, host_of(send->url)),
                          .incident = "",
                          .key = "",
-                         .told = "",
+                         .alert_list = "",
                          .duplicate = ""};
-    read_page(s, p, send->body);
+    parse_page(s, p, send->body);
     if (p->page)
         sim_trace(s, "%-8s sends page to %s incident=%.8s at=%u.%u.%u reason=%s duplicate=%s",
                   from->id, p->receiver, p->incident, p->phase, p->round, p->step, p->reason,
@@ -270,7 +272,7 @@ void receiver_send(struct sim *s, struct sim_node *from, const struct engine_sen
     if (p->page && from->crash_on == 2)
         node_crash_soon(s, from, rand_between(&s->rand.net, 1, 200));
     if (from->isolated > 0) {
-        answer(s, i, s->now + min_i64(3000, send->timeout_ms), SEND_NOT_SENT);
+        schedule_response(s, i, s->now + min_i64(3000, send->timeout_ms), SEND_NOT_SENT);
         return;
     }
     e = sim_file(s, s->now + rand_between(&s->rand.net, 1, 150), on_page);
@@ -292,24 +294,24 @@ void receiver_cancel(struct sim *s, struct sim_node *from, uint64_t send_id)
 
 /* ---- Users ---- */
 
-struct act {
+struct action {
     char incident[40], verb[12];
     uint64_t generation;
     int tries;
 };
 
-static void on_again(struct sim *s, struct sim_event *e)
+static void on_action_due(struct sim *s, struct sim_event *e)
 {
-    const struct act *a = (const struct act *)(const void *)e->text;
+    const struct action *a = (const struct action *)(const void *)e->text;
 
     human_ack(s, (int)e->a, a->incident, a->generation, a->verb, a->tries);
 }
 
-static void again(struct sim *s, const struct act *a, int global, const char *verb, int tries,
-                  int64_t after_ms)
+static void schedule_action(struct sim *s, const struct action *a, int global, const char *verb,
+                            int tries, int64_t after_ms)
 {
-    struct sim_event *e = sim_file(s, s->now + after_ms, on_again);
-    struct act *copy = xmalloc(sizeof(*copy));
+    struct sim_event *e = sim_file(s, s->now + after_ms, on_action_due);
+    struct action *copy = xmalloc(sizeof(*copy));
 
     *copy = *a;
     copy->tries = tries;
@@ -319,7 +321,7 @@ static void again(struct sim *s, const struct act *a, int global, const char *ve
 }
 
 /* Returns the node that a 421 or 503 response names as responsible for the incident, or -1. */
-static int told_node(struct sim *s, const struct sim_call *c)
+static int responsible_node(struct sim *s, const struct sim_call *c)
 {
     struct json_object *o = NULL;
     struct str name = STR_EMPTY;
@@ -335,7 +337,7 @@ static int told_node(struct sim *s, const struct sim_call *c)
     return node;
 }
 
-static void mark_act(struct sim *s, const struct act *a, int status)
+static void mark_action(struct sim *s, const struct action *a, int status)
 {
     if (strcmp(a->verb, "ack") == 0) {
         if (status == 200)
@@ -349,40 +351,42 @@ static void mark_act(struct sim *s, const struct act *a, int status)
     }
 }
 
-static void on_acted(struct sim *s, struct sim_call *c, enum send_outcome outcome)
+static void on_action_response(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
-    const struct act *a = c->arg;
+    const struct action *a = c->arg;
     int status = outcome == SEND_ANSWERED ? c->status : 0, other;
     int random = sim_global(s, (int)rand_below(&s->rand.human, (uint64_t)s->globals_n));
 
-    *VEC_PUSH(&s->h.acts) = (struct h_act){.t = s->now,
-                                           .node = c->to,
-                                           .verb = history_text(&s->h, str_from(a->verb)),
-                                           .incident = history_text(&s->h, str_from(a->incident)),
-                                           .generation = a->generation,
-                                           .status = status};
-    mark_act(s, a, status);
+    *VEC_PUSH(&s->h.user_actions) =
+        (struct h_action){.t = s->now,
+                          .node = c->to,
+                          .verb = history_text(&s->h, str_from(a->verb)),
+                          .incident = history_text(&s->h, str_from(a->incident)),
+                          .generation = a->generation,
+                          .status = status};
+    mark_action(s, a, status);
     sim_trace(s, "human    %s of %.8s at %s: %d", a->verb, a->incident, s->nodes[c->to].id, status);
     if (s->o.quiet && status != 421)
         return;
     if (status == 200) {
         if (strcmp(a->verb, "ack") == 0 && rand_chance(&s->rand.human, 1500))
-            again(s, a, c->to, "unack", 0, rand_between(&s->rand.human, 20000, 200000));
+            schedule_action(s, a, c->to, "unack", 0, rand_between(&s->rand.human, 20000, 200000));
         else if (strcmp(a->verb, "ack") == 0 && rand_chance(&s->rand.human, 700))
-            again(s, a, c->to, "resolve", 0, rand_between(&s->rand.human, 20000, 200000));
+            schedule_action(s, a, c->to, "resolve", 0, rand_between(&s->rand.human, 20000, 200000));
         return;
     }
     if (a->tries >= TRIES_MAX || status == 409 || status == 202)
         return;
-    other = status == 421 || status == 503 ? told_node(s, c) : -1;
-    again(s, a, other >= 0 ? other : random, a->verb, a->tries + 1, other >= 0 ? 500 : 8000);
+    other = status == 421 || status == 503 ? responsible_node(s, c) : -1;
+    schedule_action(s, a, other >= 0 ? other : random, a->verb, a->tries + 1,
+                    other >= 0 ? 500 : 8000);
 }
 
 void human_ack(struct sim *s, int global, const char *incident, uint64_t generation,
                const char *verb, int tries)
 {
     char path[128];
-    struct act *a = xcalloc(1, sizeof(*a));
+    struct action *a = xcalloc(1, sizeof(*a));
     struct sim_call *c;
 
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/%s", incident, verb);
@@ -393,23 +397,24 @@ void human_ack(struct sim *s, int global, const char *incident, uint64_t generat
     a->generation = generation;
     a->tries = tries;
     c->arg = a;
-    c->on_answer = on_acted;
+    c->on_answer = on_action_response;
 }
 
 /* ---- The adversary, a malicious node with a valid certificate for site 0 ---- */
 
 static void on_foreign(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
-    *VEC_PUSH(&s->h.acts) = (struct h_act){.t = s->now,
-                                           .node = c->to,
-                                           .verb = history_text(&s->h, STR("foreign")),
-                                           .incident = "",
-                                           .status = outcome == SEND_ANSWERED ? c->status : 0};
+    *VEC_PUSH(&s->h.user_actions) =
+        (struct h_action){.t = s->now,
+                          .node = c->to,
+                          .verb = history_text(&s->h, STR("foreign")),
+                          .incident = "",
+                          .status = outcome == SEND_ANSWERED ? c->status : 0};
 }
 
 /* Returns whether the global node has bound the stream to its site, which happens when the stream
  * is first used. */
-static bool bound(const struct sim *s, int global, const char *stream)
+static bool is_stream_bound(const struct sim *s, int global, const char *stream)
 {
     return disk_find(&s->nodes[global].disk, GLOBAL_ROW_STREAM, str_from(stream)) != NULL;
 }
@@ -419,7 +424,7 @@ static void attack_batch(struct sim *s, int global, const struct principal *who)
     struct buf b;
     const struct sim_node *victim =
         &s->nodes[sim_site_edge(s, 1, (int)rand_below(&s->rand.human, (uint64_t)s->edges_n))];
-    bool foreign = rand_chance(&s->rand.human, 5000) && bound(s, global, victim->uuid);
+    bool foreign = rand_chance(&s->rand.human, 5000) && is_stream_bound(s, global, victim->uuid);
     struct sim_call *c;
 
     buf_init(&b, 0);

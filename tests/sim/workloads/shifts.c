@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#define TURN_MS MS_PER_H
+#define SHIFT_MS MS_PER_H
 #define HAND_OVER_MAX_MS (40 * MS_PER_MIN)
 
 const char shifts_yml[] =
@@ -64,19 +64,19 @@ const char shifts_yml[] =
 
 /* Returns whether the platform team's policy applies. Root's policy applies after that policy is
  * exhausted, and for incidents about tocsin itself. */
-static bool of_platform(const struct h_page *p, unsigned phase)
+static bool uses_platform_policy(const struct h_page *p, unsigned phase)
 {
     return phase == 0 && strcmp(p->team, "platform") == 0;
 }
 
 const char *shifts_schedule(const struct h_page *p, unsigned phase, unsigned step)
 {
-    return of_platform(p, phase) && step == 0 ? "front" : "back";
+    return uses_platform_policy(p, phase) && step == 0 ? "front" : "back";
 }
 
 int64_t shifts_delay_ms(const struct h_page *p)
 {
-    int64_t ms = (!of_platform(p, p->phase) ? 3 : p->step == 0 ? 2 : 5) * MS_PER_MIN;
+    int64_t ms = (!uses_platform_policy(p, p->phase) ? 3 : p->step == 0 ? 2 : 5) * MS_PER_MIN;
 
     return shifts_is_reminder(p) ? ms - MS_PER_MIN : ms;
 }
@@ -96,9 +96,9 @@ static bool within(int64_t minute, int64_t from, int64_t to)
 
 /* Returns the number of the shift at time t, for an hourly rotation that started `minute` minutes
  * after noon on the day before the run. */
-static size_t turn(int64_t t, int64_t minute)
+static size_t shift_number(int64_t t, int64_t minute)
 {
-    return (size_t)((t + 12 * MS_PER_H - minute * MS_PER_MIN) / TURN_MS);
+    return (size_t)((t + 12 * MS_PER_H - minute * MS_PER_MIN) / SHIFT_MS);
 }
 
 const char *shifts_planned(const char *schedule, int64_t t)
@@ -108,10 +108,10 @@ const char *shifts_planned(const char *schedule, int64_t t)
     int64_t minute = t / MS_PER_MIN % 60;
 
     if (strcmp(schedule, "back") == 0)
-        return back[turn(t, 40) % ARRAY_SIZE(back)];
+        return back[shift_number(t, 40) % ARRAY_SIZE(back)];
     if (within(minute, 5, 13) || within(minute, 45, 52))
-        return upper[turn(t, 0) % ARRAY_SIZE(upper)];
-    return within(minute, 30, 34) ? "" : front[turn(t, 20) % ARRAY_SIZE(front)];
+        return upper[shift_number(t, 0) % ARRAY_SIZE(upper)];
+    return within(minute, 30, 34) ? "" : front[shift_number(t, 20) % ARRAY_SIZE(front)];
 }
 
 void shifts_reader(const struct sim *s, const struct h_page *p, char ret[SHIFTS_USER_MAX])

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define A_SITE 3
+#define SILENCES_PER_SITE 3
 #define EDIT_MIN_MS (5 * MS_PER_S)
 #define EDIT_MAX_MS (10 * MS_PER_MIN)
 #define RETRY_MS (20 * MS_PER_S)
@@ -17,14 +17,14 @@
 struct edit {
     int site, number;
     unsigned version;
-    bool ends;         /* The current request expires the silence. */
+    bool expires;      /* The current request expires the silence. */
     char id[40];       /* The silence ID, or "" if it has not been created yet. */
     int64_t starts_ms; /* An edit that keeps this start time updates the silence in place. */
 };
 
 static void on_edit(struct sim *s, struct sim_event *e);
 
-static void again(struct sim *s, const struct edit *t, int64_t after_ms)
+static void schedule_edit(struct sim *s, const struct edit *t, int64_t after_ms)
 {
     struct sim_event *e = sim_file(s, s->now + after_ms, on_edit);
     struct edit *copy = xmalloc(sizeof(*copy));
@@ -35,7 +35,7 @@ static void again(struct sim *s, const struct edit *t, int64_t after_ms)
 
 /* Reads the silence ID from the response, because an edit may replace the silence with a new one.
  * Also reads its start time from the edge's disk. */
-static void take_id(struct sim *s, struct edit *t, const struct sim_call *c)
+static void read_id(struct sim *s, struct edit *t, const struct sim_call *c)
 {
     struct json_object *o = NULL;
     struct str id = STR_EMPTY;
@@ -59,30 +59,30 @@ static void on_answer(struct sim *s, struct sim_call *c, enum send_outcome outco
     struct edit *t = c->arg;
     int status = outcome == SEND_ANSWERED ? c->status : 0;
 
-    sim_trace(s, "human    %s %s-%d version %u at %s: %d", t->ends ? "ends" : "edits",
+    sim_trace(s, "human    %s %s-%d version %u at %s: %d", t->expires ? "ends" : "edits",
               s->site_names[t->site], t->number, t->version, s->nodes[c->to].id, status);
-    if (status == 200 && !t->ends)
-        take_id(s, t, c);
-    if (s->work_over)
+    if (status == 200 && !t->expires)
+        read_id(s, t, c);
+    if (s->work_stopped)
         return;
     if (status == 200) {
         t->version++;
-        if (t->ends)
+        if (t->expires)
             t->id[0] = '\0', t->starts_ms = 0; /* The next request creates a new silence. */
-        again(s, t, rand_between(&s->rand.cluster, EDIT_MIN_MS, EDIT_MAX_MS));
+        schedule_edit(s, t, rand_between(&s->rand.cluster, EDIT_MIN_MS, EDIT_MAX_MS));
     } else {
-        again(s, t, RETRY_MS);
+        schedule_edit(s, t, RETRY_MS);
     }
 }
 
-static struct sim_call *ask_for(struct sim *s, struct edit *t, int node)
+static struct sim_call *send_edit(struct sim *s, struct edit *t, int node)
 {
     struct sim_call *c;
     char path[80];
     struct buf b;
 
-    t->ends = t->id[0] != '\0' && rand_chance(&s->rand.cluster, 2500);
-    if (t->ends) {
+    t->expires = t->id[0] != '\0' && rand_chance(&s->rand.cluster, 2500);
+    if (t->expires) {
         (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", t->id);
         return net_web(s, node, "DELETE", path, "", "", "bob");
     }
@@ -105,21 +105,21 @@ static void on_edit(struct sim *s, struct sim_event *e)
     struct sim_call *c;
     int k;
 
-    if (s->work_over)
+    if (s->work_stopped)
         return;
     t = xmalloc(sizeof(*t));
     memcpy(t, e->text, sizeof(*t));
     k = (int)rand_below(&s->rand.cluster, (uint64_t)s->edges_n);
-    c = ask_for(s, t, sim_site_edge(s, t->site, k));
+    c = send_edit(s, t, sim_site_edge(s, t->site, k));
     c->arg = t;
     c->on_answer = on_answer;
 }
 
-void edits_start(struct sim *s)
+void silence_edits_start(struct sim *s)
 {
     for (int site = 0; cluster_is_on(s) && site < s->sites_n; site++) {
-        for (int i = 0; i < A_SITE; i++)
-            again(s, &(struct edit){.site = site, .number = i},
-                  rand_between(&s->rand.cluster, 5 * MS_PER_S, EDIT_MAX_MS));
+        for (int i = 0; i < SILENCES_PER_SITE; i++)
+            schedule_edit(s, &(struct edit){.site = site, .number = i},
+                          rand_between(&s->rand.cluster, 5 * MS_PER_S, EDIT_MAX_MS));
     }
 }

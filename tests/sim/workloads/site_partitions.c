@@ -14,11 +14,11 @@
 #define SPAN_MS (45 * MS_PER_MIN) /* Length of the fault phase in most seeds. */
 #define LONG_SPAN_MS (200 * MS_PER_MIN)
 #define SEEDS_WITH_LONG_CUTS 8 /* One seed in this many has a long fault phase. */
-#define REST_MS (12 * MS_PER_MIN)
+#define RECOVERY_MS (12 * MS_PER_MIN)
 /* Minimum time between two episodes of an alert. It allows for STANDBY_REOPEN_MS, reopen_window and
  * the delivery of the resolve. */
 #define PAUSE_MIN_MS (7 * MS_PER_MIN)
-#define ALERTS_A_SITE 4
+#define ALERTS_PER_SITE 4
 #define TRIES_MAX 5
 
 /* ---- Alerts ---- */
@@ -36,7 +36,7 @@ static void on_fire(struct sim *s, struct sim_event *e)
 {
     int64_t ms = fault_length(s, 30 * MS_PER_S, 2 * MS_PER_H);
 
-    if (s->work_over)
+    if (s->work_stopped)
         return;
     work_fire(s, &s->alerts.v[e->a], 0);
     sim_file(s, s->now + ms, on_resolve)->a = e->a;
@@ -48,13 +48,13 @@ static void on_minute(struct sim *s, struct sim_event *e)
     sim_file(s, s->now + MS_PER_MIN, on_minute)->a = e->a;
 }
 
-static void fire(struct sim *s)
+static void plan_alerts(struct sim *s)
 {
-    static const char *const names[ALERTS_A_SITE] = {"DiskFull", "ApiErrors", "FanStopped",
-                                                     "QueueStuck"};
+    static const char *const names[ALERTS_PER_SITE] = {"DiskFull", "ApiErrors", "FanStopped",
+                                                       "QueueStuck"};
 
     for (int site = 0; site < s->sites_n; site++) {
-        for (int i = 0; i < ALERTS_A_SITE; i++) {
+        for (int i = 0; i < ALERTS_PER_SITE; i++) {
             sim_file(s, rand_between(&s->rand.work, WARM_UP_MS / 2, 15 * MS_PER_MIN), on_fire)->a =
                 s->alerts.n;
             (void)work_alert(s, site, names[i], s->site_names[site],
@@ -72,7 +72,7 @@ static void on_fault(struct sim *s, struct sim_event *e)
     (void)fault_begin(s, (const struct sim_fault *)(const void *)e->text, (int64_t)e->b);
 }
 
-static void plan(struct sim *s, int64_t from, int64_t to, const struct sim_fault *f)
+static void plan_fault(struct sim *s, int64_t from, int64_t to, const struct sim_fault *f)
 {
     struct sim_fault *copy;
     struct sim_event *e;
@@ -91,11 +91,12 @@ static void plan_kill(struct sim *s, int node, int64_t from, int64_t to)
     struct rand *r = &s->rand.nemesis;
     int64_t at = rand_between(r, from, to);
 
-    plan(s, at, at + fault_length(s, MS_PER_S, 3 * MS_PER_MIN),
-         &(struct sim_fault){.kind = MARK_FAULT_CRASH,
-                             .node = node,
-                             .other = -1,
-                             .flag = rand_chance(r, 3000)}); /* Crash at the next write or page. */
+    plan_fault(
+        s, at, at + fault_length(s, MS_PER_S, 3 * MS_PER_MIN),
+        &(struct sim_fault){.kind = MARK_FAULT_CRASH,
+                            .node = node,
+                            .other = -1,
+                            .flag = rand_chance(r, 3000)}); /* Crash at the next write or page. */
 }
 
 /* Schedules a loss of the global tier, either by partitioning one site or by crashing all global
@@ -108,11 +109,11 @@ static void plan_cut(struct sim *s, int64_t from, int64_t to)
 
     if (rand_chance(r, 2000)) {
         for (int g = 0; g < s->globals_n; g++)
-            plan(s, from, to,
-                 &(struct sim_fault){
-                     .kind = MARK_FAULT_CRASH, .node = sim_global(s, g), .other = -1});
+            plan_fault(s, from, to,
+                       &(struct sim_fault){
+                           .kind = MARK_FAULT_CRASH, .node = sim_global(s, g), .other = -1});
     } else {
-        plan(s, from, to, &(struct sim_fault){.kind = MARK_FAULT_CUT_SITE, .other = site});
+        plan_fault(s, from, to, &(struct sim_fault){.kind = MARK_FAULT_CUT_SITE, .other = site});
     }
     if (rand_chance(r, 4000))
         plan_kill(s, sim_site_edge(s, site, (int)rand_below(r, (uint64_t)s->edges_n)), kills_from,
@@ -131,10 +132,10 @@ static void plan_global_cuts(struct sim *s, int64_t from, int64_t to)
     for (int64_t n = s->globals_n > 1 ? rand_between(r, 0, 4) : 0; n > 0; n--) {
         int64_t at = rand_between(r, from, to);
 
-        plan(s, at, at + fault_length(s, 10 * MS_PER_S, 20 * MS_PER_MIN),
-             &(struct sim_fault){.kind = MARK_FAULT_GLOBALS_CUT,
-                                 .node = sim_global(s, 0),
-                                 .other = sim_global(s, 1)});
+        plan_fault(s, at, at + fault_length(s, 10 * MS_PER_S, 20 * MS_PER_MIN),
+                   &(struct sim_fault){.kind = MARK_FAULT_GLOBALS_CUT,
+                                       .node = sim_global(s, 0),
+                                       .other = sim_global(s, 1)});
     }
 }
 
@@ -155,12 +156,12 @@ static void plan_faults(struct sim *s, int64_t from, int64_t to)
         return;
     }
     for (int64_t n = rand_chance(r, 5000) ? 0 : rand_between(r, 1, 3); n > 0; n--)
-        plan(s, rand_between(r, from, to), to,
-             &(struct sim_fault){.kind = MARK_FAULT_WALL,
-                                 .node = (int)rand_below(r, (uint64_t)s->nodes_n),
-                                 .other = -1,
-                                 .amount = fault_length(s, MS_PER_S, 24 * MS_PER_H) *
-                                           (rand_chance(r, 5000) ? 1 : -1)});
+        plan_fault(s, rand_between(r, from, to), to,
+                   &(struct sim_fault){.kind = MARK_FAULT_WALL,
+                                       .node = (int)rand_below(r, (uint64_t)s->nodes_n),
+                                       .other = -1,
+                                       .amount = fault_length(s, MS_PER_S, 24 * MS_PER_H) *
+                                                 (rand_chance(r, 5000) ? 1 : -1)});
 }
 
 /* ---- Users ---- */
@@ -173,19 +174,19 @@ struct ack {
 
 static void acknowledge(struct sim *s, int node, size_t page, int tries);
 
-static void on_again(struct sim *s, struct sim_event *e)
+static void on_ack_due(struct sim *s, struct sim_event *e)
 {
     acknowledge(s, (int)(e->b & 0xff), e->a, (int)(e->b >> 8));
 }
 
 /* Returns whether an edge sent the page. */
-static bool edge_alerts(const struct sim *s, size_t page)
+static bool sent_by_edge(const struct sim *s, size_t page)
 {
     return s->nodes[s->h.pages.v[page].node].edge;
 }
 
 /* Returns a random edge of the page's site if `edge` is set, or else a random global node. */
-static int somewhere(struct sim *s, size_t page, bool edge)
+static int pick_node(struct sim *s, size_t page, bool edge)
 {
     struct rand *r = &s->rand.human;
     int site = 0;
@@ -197,7 +198,7 @@ static int somewhere(struct sim *s, size_t page, bool edge)
     return sim_site_edge(s, site, (int)rand_below(r, (uint64_t)s->edges_n));
 }
 
-static void on_acted(struct sim *s, struct sim_call *c, enum send_outcome outcome)
+static void on_ack_response(struct sim *s, struct sim_call *c, enum send_outcome outcome)
 {
     const struct ack *a = c->arg;
     const struct h_page *p = &s->h.pages.v[a->page];
@@ -205,14 +206,14 @@ static void on_acted(struct sim *s, struct sim_call *c, enum send_outcome outcom
     bool edge = s->nodes[c->to].edge;
     struct sim_event *e;
 
-    *VEC_PUSH(&s->h.acts) = (struct h_act){.t = s->now,
-                                           .node = c->to,
-                                           .verb = history_text(&s->h, STR("ack")),
-                                           .incident = p->incident,
-                                           .generation = p->generation,
-                                           .status = status,
-                                           .asked_at = a->asked_at,
-                                           .page = a->page};
+    *VEC_PUSH(&s->h.user_actions) = (struct h_action){.t = s->now,
+                                                      .node = c->to,
+                                                      .verb = history_text(&s->h, STR("ack")),
+                                                      .incident = p->incident,
+                                                      .generation = p->generation,
+                                                      .status = status,
+                                                      .asked_at = a->asked_at,
+                                                      .page = a->page};
     sim_trace(s, "human    ack of %.8s at %s: %d", p->incident, s->nodes[c->to].id, status);
     if (status == 200)
         history_mark(s, edge ? MARK_STANDBY_ACK : MARK_ACK_200);
@@ -220,9 +221,9 @@ static void on_acted(struct sim *s, struct sim_call *c, enum send_outcome outcom
         return;
     if (status == 404 || status == 409) /* Retry at the other tier. */
         edge = !edge;
-    e = sim_file(s, s->now + 3 * MS_PER_S, on_again);
+    e = sim_file(s, s->now + 3 * MS_PER_S, on_ack_due);
     e->a = a->page;
-    e->b = (uint64_t)somewhere(s, a->page, edge) | (uint64_t)(a->tries + 1) << 8;
+    e->b = (uint64_t)pick_node(s, a->page, edge) | (uint64_t)(a->tries + 1) << 8;
 }
 
 static void acknowledge(struct sim *s, int node, size_t page, int tries)
@@ -236,7 +237,7 @@ static void acknowledge(struct sim *s, int node, size_t page, int tries)
     c = net_web(s, node, "POST", path, "", "{}", user);
     *a = (struct ack){.page = page, .tries = tries, .asked_at = s->now};
     c->arg = a;
-    c->on_answer = on_acted;
+    c->on_answer = on_ack_response;
 }
 
 void cuts_read_page(struct sim *s, size_t page)
@@ -248,9 +249,9 @@ void cuts_read_page(struct sim *s, size_t page)
         shifts_read_page(s, page);
     if (!rand_chance(r, 2000))
         return;
-    e = sim_file(s, s->now + fault_length(s, 5 * MS_PER_S, 10 * MS_PER_MIN), on_again);
+    e = sim_file(s, s->now + fault_length(s, 5 * MS_PER_S, 10 * MS_PER_MIN), on_ack_due);
     e->a = page;
-    e->b = (uint64_t)somewhere(s, page, rand_chance(r, 8500) == edge_alerts(s, page));
+    e->b = (uint64_t)pick_node(s, page, rand_chance(r, 8500) == sent_by_edge(s, page));
 }
 
 /* ---- Running a seed ---- */
@@ -269,12 +270,12 @@ struct sim *cuts_run(const struct sim_options *o)
     s = sim_new(&own);
     s->loss_per_10000 = s->dup_per_10000 = 0;
     s->h.heal_at = heal;
-    fire(s);
+    plan_alerts(s);
     if (o->faults)
         plan_faults(s, WARM_UP_MS, heal);
     sim_run_until(s, heal);
     faults_heal(s);
-    sim_run_until(s, heal + REST_MS);
+    sim_run_until(s, heal + RECOVERY_MS);
     s->h.end_at = s->now;
     for (int i = 0; i < s->nodes_n; i++)
         sim_mix(s, engine_digest(s->nodes[i].engine));

@@ -8,8 +8,8 @@
 
 #include <stdio.h>
 
-#define FIRST_MIN 3    /* Alerts start at this minute, when the cluster has settled. */
-#define NO_MORE_MIN 32 /* No alert starts to fire from this minute on. */
+#define FIRST_MIN 3 /* Alerts start at this minute, when the cluster has settled. */
+#define LAST_MIN 32 /* No alert starts to fire from this minute on. */
 #define ALERTS 12
 
 const char *const v_verdict_names[V_VERDICTS] = {
@@ -32,7 +32,7 @@ const char *verdicts_label(const struct sim_alert *a, enum v_label label)
 
 /* ---- Generating the configuration ---- */
 
-static struct v_matcher some_matcher(struct rand *r)
+static struct v_matcher random_matcher(struct rand *r)
 {
     static const struct {
         const char *const *v;
@@ -58,8 +58,8 @@ static void add_matcher(struct buf *b, const struct v_matcher *m)
                 m->op == V_IS_ONE_OF ? "|" : "", m->op == V_IS_ONE_OF ? m->values[1] : "");
 }
 
-static struct v_route some_route(struct rand *r, const struct v_plan *p, bool may_fail,
-                                 bool changes)
+static struct v_route random_route(struct rand *r, const struct v_plan *p, bool may_fail,
+                                   bool muting_changes)
 {
     static const char *const hosts[] = {"well", "well", "well", "refuses", "fails"};
     int parent = p->routes_n == 0 ? -1 : (int)rand_below(r, (uint64_t)p->routes_n);
@@ -70,16 +70,18 @@ static struct v_route some_route(struct rand *r, const struct v_plan *p, bool ma
     x.parent = parent;
     x.matchers_n = parent < 0 ? 0 : 1 + rand_below(r, 2);
     for (size_t i = 0; i < x.matchers_n; i++)
-        x.matchers[i] = some_matcher(r);
-    x.goes_on = parent >= 0 && rand_chance(r, 4000);
+        x.matchers[i] = random_matcher(r);
+    x.continues = parent >= 0 && rand_chance(r, 4000);
     if (rand_chance(r, 5000))
         x.by = rand_chance(r, 2000) ? BIT(V_LABELS) - 1 : (unsigned)rand_below(r, BIT(V_INSTANCE));
     if (rand_chance(r, 5000))
         x.wait_s = (int)rand_between(r, 10, 20);
     if (parent < 0 || rand_chance(r, 5000))
-        x.interval_min = changes ? 1 : (int)rand_between(r, 1, 5);
-    x.mute = parent >= 0 && changes && rand_chance(r, 2000) ? 1 + (int)rand_below(r, V_WINDOWS) : 0;
-    x.active = parent >= 0 && x.mute == 0 && changes && rand_chance(r, 1500);
+        x.interval_min = muting_changes ? 1 : (int)rand_between(r, 1, 5);
+    x.mute = parent >= 0 && muting_changes && rand_chance(r, 2000)
+                 ? 1 + (int)rand_below(r, V_WINDOWS)
+                 : 0;
+    x.active = parent >= 0 && x.mute == 0 && muting_changes && rand_chance(r, 1500);
     x.hooks_n = 1 + (size_t)rand_chance(r, 3000);
     /* The host "fails" is used only if may_fail is set. Retries until the next flush would delay
      * the other edges of a cluster, and the failure is recorded only that late. */
@@ -113,7 +115,7 @@ static void add_route(struct buf *b, const struct v_plan *p, int i)
         buf_add_fmt(b, ", group_wait: %ds", r->wait_s);
     if (up == NULL || r->interval_min != up->interval_min)
         buf_add_fmt(b, ", group_interval: %dm", r->interval_min);
-    if (r->goes_on)
+    if (r->continues)
         buf_add_str(b, STR(", continue: true"));
     if (r->mute > 0)
         buf_add_fmt(b, ", mute_time_intervals: [w%d]", r->mute);
@@ -149,33 +151,33 @@ struct v_plan *verdicts_plan(struct sim *s)
 {
     static const struct {
         const char *name;
-        enum receiver_mood mood;
-    } hosts[] = {{"well", MOOD_WELL}, {"refuses", MOOD_4XX}, {"fails", MOOD_5XX}};
+        enum receiver_mode mode;
+    } hosts[] = {{"well", RECEIVER_HEALTHY}, {"refuses", RECEIVER_4XX}, {"fails", RECEIVER_5XX}};
     struct v_plan *p = xcalloc(1, sizeof(*p));
     struct rand *r = &s->rand.topology;
     /* A change in muting can bring forward a flush that is due more than half a minute later. So
      * either the group interval is one minute and no flush is that far away, or muting never
      * changes. */
-    bool changes = s->o.seed % 2 == 0;
+    bool muting_changes = s->o.seed % 2 == 0;
     struct buf b CLEARED = BUF_EMPTY;
 
     for (int n = (int)rand_between(r, 1, V_ROUTES_MAX); n > 0; n--) {
-        struct v_route x = some_route(r, p, changes && s->edges_n == 1, changes);
+        struct v_route x = random_route(r, p, muting_changes && s->edges_n == 1, muting_changes);
 
         p->routes[p->routes_n++] = x;
     }
     p->silences_n = rand_below(r, V_SILENCES_MAX + 1);
     for (size_t i = 0; i < p->silences_n + V_WINDOWS; i++) {
-        int from = (int)rand_between(r, FIRST_MIN, NO_MORE_MIN);
+        int from = (int)rand_between(r, FIRST_MIN, LAST_MIN);
         struct v_window w = {from, from + (int)rand_between(r, 1, 15)};
 
-        if (!changes)
+        if (!muting_changes)
             w = (struct v_window){0, 59};
 
         if (i < V_WINDOWS)
             p->windows[i] = w;
         else
-            p->silences[i - V_WINDOWS] = (struct v_silence){w, some_matcher(r)};
+            p->silences[i - V_WINDOWS] = (struct v_silence){w, random_matcher(r)};
     }
     buf_add_str(&b, STR("time_intervals:\n"));
     for (int i = 0; i < V_WINDOWS; i++)
@@ -193,7 +195,7 @@ struct v_plan *verdicts_plan(struct sim *s)
         struct sim_receiver *to = &s->receivers[s->receivers_n++];
 
         (void)snprintf(to->name, sizeof(to->name), "%s", hosts[i].name);
-        to->mood = hosts[i].mood;
+        to->mode = hosts[i].mode;
     }
     if (s->o.trace)
         printf("%s", p->yml);
@@ -212,38 +214,38 @@ void verdicts_plan_free(struct v_plan *p)
 
 /* Makes the alert fire or resolve, and posts it to all edges. A resolve is sent only once, because
  * a resent resolve would create a new group at an arbitrary time. */
-static void turn(struct sim *s, struct sim_alert *a, bool firing)
+static void set_firing(struct sim *s, struct sim_alert *a, bool firing)
 {
-    work_turn(s, a, firing);
+    work_set_firing(s, a, firing);
     a->resend_until = s->now;
     for (int k = 0; k < s->edges_n; k++)
-        work_tell(s, a, k);
+        work_post_alert(s, a, k);
 }
 
 /* e->a is the index of the alert. */
-static void on_end(struct sim *s, struct sim_event *e)
+static void on_resolve(struct sim *s, struct sim_event *e)
 {
-    turn(s, &s->alerts.v[e->a], false);
+    set_firing(s, &s->alerts.v[e->a], false);
 }
 
-static void on_begin(struct sim *s, struct sim_event *e)
+static void on_fire(struct sim *s, struct sim_event *e)
 {
     struct rand *r = &s->rand.work;
     int64_t ms = rand_chance(r, 2500) ? 3 * MS_PER_S : rand_between(r, 1, 12) * MS_PER_MIN;
     int64_t next = s->now + (ms / MS_PER_MIN + rand_between(r, 1, 6)) * MS_PER_MIN;
 
-    turn(s, &s->alerts.v[e->a], true);
+    set_firing(s, &s->alerts.v[e->a], true);
     /* Some last episodes continue until the end of the run. */
-    if (rand_chance(r, 9000) || next < NO_MORE_MIN * MS_PER_MIN)
-        sim_file(s, s->now + ms, on_end)->a = e->a;
-    if (next < NO_MORE_MIN * MS_PER_MIN)
-        sim_file(s, next, on_begin)->a = e->a;
+    if (rand_chance(r, 9000) || next < LAST_MIN * MS_PER_MIN)
+        sim_file(s, s->now + ms, on_resolve)->a = e->a;
+    if (next < LAST_MIN * MS_PER_MIN)
+        sim_file(s, next, on_fire)->a = e->a;
 }
 
-static void on_repeat(struct sim *s, struct sim_event *e UNUSED)
+static void on_resend(struct sim *s, struct sim_event *e UNUSED)
 {
     work_post(s, 0);
-    sim_file(s, s->now + MS_PER_MIN, on_repeat);
+    sim_file(s, s->now + MS_PER_MIN, on_resend);
 }
 
 /* e->a is the index of the silence. */
@@ -310,11 +312,11 @@ struct sim *verdicts_run(const struct sim_options *o)
                          strcmp(name, "Up") == 0
                              ? "critical"
                              : severities[rand_below(r, ARRAY_SIZE(severities))]);
-        sim_file(s, rand_between(r, FIRST_MIN, 15) * MS_PER_MIN, on_begin)->a = i;
+        sim_file(s, rand_between(r, FIRST_MIN, 15) * MS_PER_MIN, on_fire)->a = i;
     }
     for (size_t i = 0; i < s->plan->silences_n; i++)
         sim_file(s, max_i64(s->plan->silences[i].when.from, 1) * MS_PER_MIN, on_silence)->a = i;
-    sim_file(s, MS_PER_MIN + 5 * MS_PER_S, on_repeat);
+    sim_file(s, MS_PER_MIN + 5 * MS_PER_S, on_resend);
     if (o->faults && s->edges_n > 1 && o->seed % 4 == 0)
         plan_crash(s);
     sim_run_until(s, V_MINUTES * MS_PER_MIN - MS_PER_S);

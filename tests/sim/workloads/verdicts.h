@@ -29,9 +29,9 @@ struct v_route {
     int parent;
     struct v_matcher matchers[2];
     size_t matchers_n;
-    bool goes_on; /* The route's `continue` setting. */
-    unsigned by;  /* Bit mask of the group_by labels. All bits set means "...". */
-    int wait_s;   /* group_wait, which is at least 10 s. */
+    bool continues; /* The route's `continue` setting. */
+    unsigned by;    /* Bit mask of the group_by labels. All bits set means "...". */
+    int wait_s;     /* group_wait, which is at least 10 s. */
     int interval_min;
     /* The mute and active time intervals, as an index into v_plan.windows plus 1, or 0 for none. */
     int mute, active;
@@ -81,10 +81,10 @@ const char *verdicts_label(const struct sim_alert *a, enum v_label label);
 
 /* ---- Reference model (verdicts_model.c) ---- */
 
-/* The expected outcome at one integration for the firing that starts with the transition `turn` of
- * the history. */
+/* The expected outcome at one integration for the firing that starts with the transition
+ * `transition` of the history. */
 struct v_expected {
-    size_t turn;
+    size_t transition;
     int route, hook;
     enum v_verdict verdict;
 };

@@ -13,7 +13,7 @@ struct sent {
     bool fires[ALERTS_MAX], ended[ALERTS_MAX];
     /* The alert was notified as firing but then resolved while muted, so its next firing must be
      * notified again. */
-    bool doubted[ALERTS_MAX];
+    bool resolved_while_muted[ALERTS_MAX];
 };
 
 struct group {
@@ -31,7 +31,7 @@ struct group {
 /* The latest firing of an alert. */
 struct firing {
     /* Index of the transition that started it, or SIZE_MAX if the alert never fired. */
-    size_t turn;
+    size_t transition;
     bool on;
 };
 
@@ -72,7 +72,7 @@ static bool route(const struct v_plan *p, int i, const struct sim_alert *a, bool
         if (p->routes[k].parent != i || !route(p, k, a, ret))
             continue;
         below = true;
-        if (!p->routes[k].goes_on)
+        if (!p->routes[k].continues)
             break;
     }
     ret[i] = !below;
@@ -86,14 +86,15 @@ static struct v_expected *expected(struct model *m, size_t alert, int route_inde
     for (size_t i = m->n; i > 0; i--) {
         struct v_expected *e = &m->v[i - 1];
 
-        if (e->turn == m->alerts[alert].turn && e->route == route_index && e->hook == hook)
+        if (e->transition == m->alerts[alert].transition && e->route == route_index &&
+            e->hook == hook)
             return e;
     }
     return NULL;
 }
 
-static void judge(struct model *m, const struct group *g, size_t alert, int hook,
-                  enum v_verdict verdict)
+static void set_outcome(struct model *m, const struct group *g, size_t alert, int hook,
+                        enum v_verdict verdict)
 {
     struct v_expected *e = expected(m, alert, g->route, hook);
 
@@ -126,7 +127,7 @@ static struct group *group_of(struct model *m, int route_index, const struct sim
     return g;
 }
 
-static void begin(struct model *m, size_t alert, size_t turn, int minute)
+static void start_firing(struct model *m, size_t alert, size_t transition, int minute)
 {
     const struct v_plan *p = m->s->plan;
     const struct sim_alert *a = &m->s->alerts.v[alert];
@@ -144,14 +145,14 @@ static void begin(struct model *m, size_t alert, size_t turn, int minute)
                 old->verdict = V_ENDED;
         }
     }
-    m->alerts[alert] = (struct firing){.turn = turn, .on = true};
+    m->alerts[alert] = (struct firing){.transition = transition, .on = true};
     for (int i = 0; i < p->routes_n; i++) {
         struct group *g = to[i] ? group_of(m, i, a) : NULL;
 
         if (g == NULL)
             continue;
         for (int k = 0; k < (int)p->routes[i].hooks_n; k++)
-            *VEC_PUSH(m) = (struct v_expected){.turn = turn, .route = i, .hook = k};
+            *VEC_PUSH(m) = (struct v_expected){.transition = transition, .route = i, .hook = k};
         if (!g->alive)
             g->due = minute;
         g->alive = g->has[alert] = true;
@@ -190,7 +191,8 @@ static bool is_muted(const struct model *m, const struct v_route *r, size_t aler
 
 /* Returns whether the group's unmuted alerts have changed in a way that requires notifying the
  * integration. */
-static bool has_news(const struct model *m, const struct group *g, const bool *muted, int hook)
+static bool needs_notification(const struct model *m, const struct group *g, const bool *muted,
+                               int hook)
 {
     const struct sent *x = &g->sent[hook];
     bool fires = false, fired = false, ended = false;
@@ -199,7 +201,7 @@ static bool has_news(const struct model *m, const struct group *g, const bool *m
         fired |= x->fires[i];
         if (!g->has[i] || muted[i])
             continue;
-        if (m->alerts[i].on && (!x->fires[i] || x->doubted[i]))
+        if (m->alerts[i].on && (!x->fires[i] || x->resolved_while_muted[i]))
             return true;
         fires |= m->alerts[i].on;
         ended |= !m->alerts[i].on && !x->ended[i];
@@ -209,12 +211,12 @@ static bool has_news(const struct model *m, const struct group *g, const bool *m
 
 /* Sets the outcome of a resolved alert that has none yet, because it was not firing at any
  * flush. */
-static void judge_ended(struct model *m, const struct group *g, size_t alert, int hook)
+static void set_resolved_outcome(struct model *m, const struct group *g, size_t alert, int hook)
 {
     const struct v_expected *e = expected(m, alert, g->route, hook);
 
     if (e != NULL && e->verdict == V_NONE)
-        judge(m, g, alert, hook, g->sent[hook].fires[alert] ? V_KNOWN : V_ENDED);
+        set_outcome(m, g, alert, hook, g->sent[hook].fires[alert] ? V_KNOWN : V_ENDED);
 }
 
 /* Models one notification to an integration. Returns false if it failed and must be retried. */
@@ -222,7 +224,7 @@ static bool notify(struct model *m, struct group *g, const bool *muted, int hook
 {
     const struct v_route *r = &m->s->plan->routes[g->route];
     struct sent *x = &g->sent[hook];
-    bool news = has_news(m, g, muted, hook), fires = false, accepted;
+    bool needed = needs_notification(m, g, muted, hook), fires = false, accepted;
 
     for (size_t i = 0; i < m->s->alerts.n; i++)
         fires |= g->has[i] && !muted[i] && m->alerts[i].on;
@@ -231,18 +233,18 @@ static bool notify(struct model *m, struct group *g, const bool *muted, int hook
         if (!g->has[i] || muted[i])
             continue;
         if (!m->alerts[i].on)
-            judge_ended(m, g, i, hook);
-        else if (!news)
-            judge(m, g, i, hook, V_KNOWN);
+            set_resolved_outcome(m, g, i, hook);
+        else if (!needed)
+            set_outcome(m, g, i, hook, V_KNOWN);
         else if (accepted)
-            judge(m, g, i, hook, V_NOTIFIED);
+            set_outcome(m, g, i, hook, V_NOTIFIED);
         else if (strcmp(r->hosts[hook], "fails") == 0)
             g->failing[hook][i] = true;
         else
-            judge(m, g, i, hook, V_FAILED);
+            set_outcome(m, g, i, hook, V_FAILED);
     }
-    if (!news || !accepted)
-        return !news;
+    if (!needed || !accepted)
+        return !needed;
     *x = (struct sent){.any = true};
     for (size_t i = 0; i < m->s->alerts.n; i++) {
         x->fires[i] = g->has[i] && !muted[i] && m->alerts[i].on;
@@ -261,12 +263,12 @@ static void flush(struct model *m, struct group *g, int minute)
         left |= g->has[i] && !muted[i];
         for (int k = 0; k < (int)r->hooks_n; k++) {
             if (g->failing[k][i]) /* The retries end at this flush. */
-                judge(m, g, i, k, V_FAILED);
+                set_outcome(m, g, i, k, V_FAILED);
             g->failing[k][i] = false;
             if (muted[i]) /* Any other outcome takes precedence over V_MUTED. */
-                judge(m, g, i, k, V_MUTED);
+                set_outcome(m, g, i, k, V_MUTED);
             if (muted[i] && !m->alerts[i].on)
-                g->sent[k].doubted[i] = true;
+                g->sent[k].resolved_while_muted[i] = true;
         }
     }
     for (int k = 0; left && k < (int)r->hooks_n; k++)
@@ -286,13 +288,14 @@ struct v_expected *verdicts_expect(const struct sim *s, size_t *ret_n)
     size_t at = 0;
 
     for (size_t i = 0; i < ALERTS_MAX; i++)
-        m.alerts[i].turn = SIZE_MAX;
+        m.alerts[i].transition = SIZE_MAX;
     for (int minute = 0; minute < V_MINUTES; minute++) {
-        for (; at < s->h.turns.n && s->h.turns.v[at].t < (minute + 1) * MS_PER_MIN; at++) {
-            const struct h_turn *t = &s->h.turns.v[at];
+        for (; at < s->h.transitions.n && s->h.transitions.v[at].t < (minute + 1) * MS_PER_MIN;
+             at++) {
+            const struct h_transition *t = &s->h.transitions.v[at];
 
             if (t->firing)
-                begin(&m, t->alert, at, minute);
+                start_firing(&m, t->alert, at, minute);
             else
                 m.alerts[t->alert].on = false;
         }
