@@ -1,4 +1,4 @@
-# One test a text file.
+# Each text file in this directory is one test.
 add_executable(scenario scenario.c)
 target_link_libraries(scenario PRIVATE sim_lib)
 file(GLOB scenarios CONFIGURE_DEPENDS *.txt)

@@ -1,4 +1,4 @@
-# The simulator: the cores that ship, and nothing of io.
+# The simulator links the production cores, but not the I/O layer.
 file(GLOB sim_sources CONFIGURE_DEPENDS *.c checks/*.c workloads/*.c escalation/*.c)
 list(FILTER sim_sources EXCLUDE REGEX "/main\\.c$")
 add_library(sim_lib STATIC ${sim_sources})
@@ -6,12 +6,12 @@ target_link_libraries(sim_lib PUBLIC edge_core global_core)
 add_executable(sim main.c)
 target_link_libraries(sim PRIVATE sim_lib)
 
-# Planted bugs, in the optimised simulator: what the patches change is compiled from a copy. The linker meets these objects before the
-# libraries, and so takes nothing of the originals.
+# The release build includes the planted bugs. The files that the patches change are compiled from patched copies. The linker sees these
+# objects before the libraries, so it does not use the originals.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_definitions(sim PRIVATE TOCSIN_BUGS)
     file(GLOB patches CONFIGURE_DEPENDS bugs/*.patch)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patches}) # they say which files
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patches}) # The patches determine which files are copied.
     foreach(patch IN LISTS patches)
         file(STRINGS ${patch} changed REGEX "^\\+\\+\\+ b/")
         list(APPEND originals ${changed})
@@ -27,9 +27,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_sources(sim PRIVATE ${copies})
 endif()
 
-# Under sanitizers a seed takes seven times as long, so only the first six run there, between them of each kind (what `seed %` decides
-# in these files), or five hundred with TOCSIN_LONG=1 in the environment of cmake. The optimised build, which has the planted bugs,
-# runs sixty-four, and the one that runs twice.
+# A seed takes seven times as long under sanitizers, so those builds run only the first six seeds, which cover the main variants that
+# `seed %` selects in the sources. With TOCSIN_LONG=1 in cmake's environment they run 500. The release build runs 64 seeds, the planted
+# bugs, and the test that repeats a seed to check determinism.
 set(seeds 6)
 set(cuts 200)
 set(people 120)
@@ -42,7 +42,7 @@ if("$ENV{TOCSIN_LONG}" STREQUAL "1")
     set(verdicts 2000)
     set(escalation 2000)
 endif()
-# What would hunt nothing is no success.
+# Arguments with which no planted bug would be tested must be rejected.
 add_test(NAME sim_unknown_bug COMMAND sim --bug nobody)
 add_test(NAME sim_without_jobs COMMAND sim --bugs --jobs 0)
 set_tests_properties(sim_unknown_bug PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "no planted bug is called nobody")

@@ -1,4 +1,4 @@
-# The simulator of gossip: the gossip and the edges that ship, and nothing of io.
+# The gossip simulator links the production gossip and edge code, but not the I/O layer.
 file(GLOB gossip_sim_sources CONFIGURE_DEPENDS *.c)
 list(FILTER gossip_sim_sources EXCLUDE REGEX "/(main|test_gossip_sim)\\.c$")
 add_library(gossip_sim_lib STATIC ${gossip_sim_sources})
