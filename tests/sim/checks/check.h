@@ -133,7 +133,7 @@ static inline bool check_is_shift_change(const struct h_page *p)
 {
     return strncmp(p->reason, "shift_change", strlen("shift_change")) == 0;
 }
-/* Returns the time of the alert's next transition after `transition`, or the end of the run if
+/* Returns the time of the alert's next transition after the given one, or the end of the run if
  * there is none. */
 int64_t check_episode_end(const struct sim *s, size_t transition);
 /* Returns whether the node started with a wiped or rolled-back database in [from, to]. */

@@ -28,8 +28,8 @@ static const char **keys_of(const struct sim *s, struct inc *table)
     return keys;
 }
 
-/* Returns when the last alert with the same dedup key resolved before the transition `transition`,
- * or -1 if such an alert is still firing. */
+/* Returns when the last alert with the same dedup key resolved before the given transition, or -1
+ * if such an alert is still firing. */
 static int64_t quiet_since(const struct sim *s, const char *const *keys, size_t transition)
 {
     const struct h_transition *v = s->h.transitions.v;

@@ -81,8 +81,8 @@ const char *verdicts_label(const struct sim_alert *a, enum v_label label);
 
 /* ---- Reference model (verdicts_model.c) ---- */
 
-/* The expected outcome at one integration for the firing that starts with the transition
- * `transition` of the history. */
+/* The expected outcome of one firing at one integration. The firing is identified by the index of
+ * the transition that started it. */
 struct v_expected {
     size_t transition;
     int route, hook;
