@@ -141,7 +141,8 @@ void base64_add(struct buf *b, struct str bytes, bool for_url)
         for (size_t j = 0; j < 4; j++) {
             uint32_t digit = v >> (18 - 6 * j) & 63;
 
-            quad[j] = i + j > bytes.n ? '=' : letters[digit + (for_url && digit > 61 ? 2 : 0)];
+            quad[j] =
+                (char)(i + j > bytes.n ? '=' : letters[digit + (for_url && digit > 61 ? 2 : 0)]);
         }
         buf_add(b, quad, sizeof(quad));
     }
@@ -191,7 +192,7 @@ void url_escape(struct buf *b, struct str s, const char *also)
         if (ascii_is_alnum(c) || (c != '\0' && strchr("-_.~", c) != NULL))
             buf_add_char(b, c);
         else if (c != '\0' && strchr(also, c) != NULL)
-            buf_add_char(b, c == ' ' ? '+' : c);
+            buf_add_char(b, (char)(c == ' ' ? '+' : c));
         else
             buf_add_fmt(b, "%%%02X", (uint8_t)c);
     }

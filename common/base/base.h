@@ -16,6 +16,14 @@
 #define PRINTF_LIKE(fmt, args) __attribute__((format(printf, fmt, args)))
 #define UNUSED __attribute__((unused))
 
+/* States an invariant for the static analyzer. The compiler does not evaluate the condition, so
+ * unlike assert it costs nothing on a hot path. */
+#ifdef __clang_analyzer__
+#define ANALYZER_ASSUME(condition) __builtin_assume(condition)
+#else
+#define ANALYZER_ASSUME(condition) ((void)0)
+#endif
+
 #define KIB(n) ((size_t)(n) << 10)
 #define MIB(n) ((size_t)(n) << 20)
 
@@ -37,6 +45,13 @@ static inline int64_t max_i64(int64_t a, int64_t b)
 static inline int64_t clamp_i64(int64_t v, int64_t low, int64_t high)
 {
     return v < low ? low : v > high ? high : v;
+}
+
+/* Removes const from a pointer. Use it only to free memory that is exposed as read-only, or to call
+ * a library function that lacks a const in its declaration. */
+static inline void *unconst(const void *p)
+{
+    return (void *)(uintptr_t)p; /* NOLINT(performance-no-int-to-ptr): avoids -Wcast-qual */
 }
 
 /* Allocation functions that abort instead of returning NULL. Release the result with free(). */

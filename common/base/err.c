@@ -46,7 +46,8 @@ PRINTF_LIKE(3, 0) static void format(char *text, size_t size, const char *fmt, v
     sanitize_utf8(text, size, n > 0 ? (size_t)n : 0);
 }
 
-int err_set(struct err *err, int code, const char *fmt, ...)
+/* The parentheses prevent the expansion of the macros that err.h defines for the analyzer. */
+int(err_set)(struct err *err, int code, const char *fmt, ...)
 {
     va_list ap;
 
@@ -59,7 +60,7 @@ int err_set(struct err *err, int code, const char *fmt, ...)
     return code;
 }
 
-int err_wrap(struct err *err, const char *fmt, ...)
+int(err_wrap)(struct err *err, const char *fmt, ...)
 {
     char old[sizeof(err->text)];
     va_list ap;

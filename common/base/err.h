@@ -18,6 +18,19 @@ int err_set(struct err *err, int code, const char *fmt, ...) PRINTF_LIKE(3, 4);
  * NULL. */
 int err_wrap(struct err *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
+/* The static analyzer does not look into variadic functions, so it assumes that err_set can return
+ * 0 and that a function which failed has succeeded without setting its results. Wrap any function
+ * that always returns a negative errno in the same way. */
+#ifdef __clang_analyzer__
+static inline int err_assume_negative(int code)
+{
+    ANALYZER_ASSUME(code < 0);
+    return code;
+}
+#define err_set(...) err_assume_negative(err_set(__VA_ARGS__))
+#define err_wrap(...) err_assume_negative(err_wrap(__VA_ARGS__))
+#endif
+
 /* A list of the errors found in one file, with line numbers, so that the user can fix them all in
  * one pass. */
 struct mistakes {

@@ -20,3 +20,19 @@ static inline unsigned map_hash(const void *key, size_t n)
  * are mostly empty, and doubling one blocks the event loop for longer. */
 #undef HASH_BKT_CAPACITY_THRESH
 #define HASH_BKT_CAPACITY_THRESH 7U
+
+/* The static analyzer does not know that an entry has no predecessor exactly if it is the head.
+ * Without this, it reports a use after free in every loop that empties a table. */
+#ifdef __clang_analyzer__
+#undef HASH_DELETE
+#define HASH_DELETE(hh, head, entry) \
+    do { \
+        ANALYZER_ASSUME((head) != NULL); \
+        ANALYZER_ASSUME((entry)->hh.next != (entry)); \
+        if ((head) == (entry)) \
+            ANALYZER_ASSUME((entry)->hh.prev == NULL); \
+        else \
+            ANALYZER_ASSUME((entry)->hh.prev != NULL); \
+        HASH_DELETE_HH(hh, head, &(entry)->hh); \
+    } while (0)
+#endif

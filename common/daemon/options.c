@@ -84,7 +84,7 @@ static enum options_result usage_error(const struct option_program *p, const cha
 static int parse_one(const struct option_program *p, int argc, char **argv, int *i, bool *seen,
                      struct err *err)
 {
-    struct str arg = str_from(argv[*i]), name = arg;
+    struct str arg = str_from(argv[*i]), name;
     const char *value = NULL;
     const struct option_row *row;
     bool negated = false;

@@ -297,6 +297,7 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
     struct principal who = login_principal(d, req);
     bool authorized = !d->program->wants_credentials || who.kind == PRINCIPAL_USER;
 
+    ANALYZER_ASSUME(req->path.p != NULL);
     if (e == NULL) {
         reject_over_get_limit(d, req);
         return;

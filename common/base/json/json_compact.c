@@ -13,7 +13,7 @@ static bool copy_value(struct copy *c);
 
 static char peek(const struct copy *c)
 {
-    return c->rest.n > 0 ? c->rest.p[0] : '\0';
+    return (char)(c->rest.n > 0 ? c->rest.p[0] : '\0');
 }
 
 static void skip(struct copy *c, size_t n)
@@ -78,7 +78,7 @@ static bool copy_number(struct copy *c)
 
 static bool copy_escape(struct copy *c)
 {
-    char what = c->rest.n > 1 ? c->rest.p[1] : '\0';
+    char what = (char)(c->rest.n > 1 ? c->rest.p[1] : '\0');
 
     if (what == 'u') {
         for (size_t i = 2; i < 6; i++) {

@@ -15,7 +15,7 @@ void float_add_decimal(struct buf *b, const char *digits, size_t n, int point)
     for (size_t i = 0; i < n || i < (size_t)point; i++) {
         if (i == (size_t)point)
             buf_add_char(b, '.');
-        buf_add_char(b, i < n ? digits[i] : '0');
+        buf_add_char(b, (char)(i < n ? digits[i] : '0'));
     }
 }
 

@@ -86,7 +86,7 @@ static int64_t rule_date_to_days(const struct rule_date *d, int64_t year)
     first += before[d->month - 1] + (d->month > 2 && is_leap(year));
     /* Compute the weekday of the first day of the month, where 0 is Sunday. */
     weekday = first + 4 - floor_div(first + 4, 7) * 7;
-    day = (d->day - weekday + 7) % 7 + 7 * (d->week - 1);
+    day = (d->day - weekday + 7) % 7 + INT64_C(7) * (d->week - 1);
     while (day >= length)
         day -= 7;
     return first + day;

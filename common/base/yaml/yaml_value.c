@@ -64,7 +64,7 @@ static bool is_sign(char c)
 
 static unsigned parse_base(struct str *s)
 {
-    char c = s->n > 1 ? (char)(s->p[1] | 0x20) : '\0';
+    char c = (char)(s->n > 1 ? s->p[1] | 0x20 : '\0');
 
     if (s->n < 2 || s->p[0] != '0')
         return 10;

@@ -57,7 +57,7 @@ static const char *find_data(const struct cli_args *a)
  * lets several daemons share one backup directory. */
 static void add_series(struct buf *b, const char *data)
 {
-    struct str directory = str_from(data), last = directory;
+    struct str directory = str_from(data), last;
     char host[256] = "";
 
     while (directory.n > 1 && directory.p[directory.n - 1] == '/')

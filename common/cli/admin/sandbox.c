@@ -154,8 +154,8 @@ static _Noreturn void run(const char *log, const char *sibling_path, const char 
 
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (fd >= 0 && dup2(fd, STDERR_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0) {
-        (void)execv(sibling_path, (char *const *)(uintptr_t)args);
-        (void)execvp(args[0], (char *const *)(uintptr_t)args);
+        (void)execv(sibling_path, unconst(args));
+        (void)execvp(args[0], unconst(args));
     }
     _exit(127);
 }

@@ -252,7 +252,7 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
 static int run(const struct cli_args *a)
 {
     const char *output = cli_get(a, "output");
-    struct capacity_load load;
+    struct capacity_load load = {0};
     struct capacity_needs needs;
     struct err err;
 

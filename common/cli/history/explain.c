@@ -301,6 +301,7 @@ static int explain(struct explain_context *s, const struct history_request *q, s
     }
     firings_clear(&all);
     merged_history_clear(&history);
+    s->history = NULL;
     return rc;
 }
 

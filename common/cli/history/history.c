@@ -215,6 +215,7 @@ static int follow(const struct am *am, struct history_request *q, struct err *er
         reachable = rc == 0;
         wait_ms(max_i64(FOLLOW_MS, FOLLOW_BACKOFF_FACTOR * (clock_mono_ms() - began_ms)));
     }
+    q->after = NULL;
     return err_set(err, -EIO, "stdout: %s", strerror(errno));
 }
 

@@ -18,12 +18,12 @@ static size_t text_bytes(struct labels l)
  * `room`. */
 static size_t truncation_length(struct labels l, size_t room)
 {
-    size_t longer = l.n, left = room, at = 0;
+    size_t at = 0;
 
     for (size_t next = room / l.n; next > at;) {
+        size_t longer = 0, left = room;
+
         at = next;
-        longer = 0;
-        left = room;
         LABELS_EACH (&l, it) {
             if (it->value.n > at)
                 longer++;

@@ -19,7 +19,7 @@ bool cors_origin_allowed(const struct regex *origins, struct str origin)
 /* Returns the "host:port" part of a URL. The port is omitted if it is the scheme's default. */
 static struct str authority_of(struct str url)
 {
-    struct str rest = url;
+    struct str rest;
     bool tls = str_starts(url, STR("https://"));
     size_t end = 0;
 

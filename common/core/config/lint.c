@@ -285,7 +285,7 @@ static int cmp_key(const void *a, const void *b)
 
 static void lint_keys(const struct route *parent, struct mistakes *ret)
 {
-    const struct route **v = xcalloc(parent->children_n + 1, sizeof(*v));
+    const struct route **v = xcalloc(parent->children_n + 1, sizeof(const struct route *));
 
     for (size_t i = 0; i < parent->children_n; i++)
         v[i] = parent->children[i];

@@ -120,7 +120,7 @@ const char *gossip_state_text(enum gossip_state state)
 void peer_set_meta(struct peer *m, struct str meta)
 {
     char *copy = xmalloc(meta.n + 1);
-    char *old = (char *)(uintptr_t)m->m.meta.p;
+    char *old = unconst(m->m.meta.p);
 
     if (meta.n > 0)
         memcpy(copy, meta.p, meta.n);
@@ -163,8 +163,8 @@ static void peer_free(struct gossip *g, struct peer *m)
 {
     timer_stop(g, &m->suspicion);
     HASH_DEL(g->by_name, m);
-    free((char *)(uintptr_t)m->m.name.p);
-    free((char *)(uintptr_t)m->m.meta.p);
+    free(unconst(m->m.name.p));
+    free(unconst(m->m.meta.p));
     free(m);
 }
 
@@ -413,7 +413,7 @@ void gossip_free(struct gossip *g)
     for (size_t i = 0; i < ARRAY_SIZE(g->user); i++)
         broadcasts_free(g->user[i]);
     heap_clear(&g->timers);
-    free((char *)(uintptr_t)g->options.label.p);
+    free(unconst(g->options.label.p));
     free(g);
 }
 

@@ -89,7 +89,7 @@ const struct service *service_find(const char *name);
 struct str service_text(struct message *m, const char *name, struct str text);
 /* Fits an already rendered string to the service's length limit, as service_text does. Unless the
  * setting lists alerts, the string should have been rendered from all alerts. */
-struct str service_fit(struct message *m, const char *name, struct str rendered);
+struct str service_fit(struct message *m, const char *name, struct str text);
 /* Returns true if the oversized alert list `text` should fail with -E2BIG so that the message is
  * rebuilt, and false if it should be truncated. A list with a single alert is truncated. The
  * exception is a text that was just as long with more alerts. It evidently does not list alerts, so

@@ -61,7 +61,7 @@ enum act_link act_link_check(struct arena *a, struct str secret, struct str inci
     struct str bytes, user, signature;
     uint32_t hours;
 
-    if (secret.n == 0 || key.n > 2 * (HOURS_BYTES + ACT_LINK_NAME_MAX + SIGN_BYTES) ||
+    if (secret.n == 0 || key.n > (size_t)2 * (HOURS_BYTES + ACT_LINK_NAME_MAX + SIGN_BYTES) ||
         base62_read(key, a, &bytes, NULL) < 0 || bytes.n <= HOURS_BYTES + SIGN_BYTES)
         return ACT_LINK_WRONG;
     hours = read_hours(bytes);

@@ -218,6 +218,7 @@ struct labels labels_copy_to(void *buffer, struct labels l)
 {
     if (l.n == 0)
         return (struct labels){0};
+    ANALYZER_ASSUME(buffer != NULL);
 
     struct label *v = buffer;
     char *to = (char *)(v + l.n);

@@ -295,7 +295,7 @@ static int read_list(struct reader *r)
 
         if (rc == 0)
             rc = peek(r, &t);
-        if (rc < 0)
+        if (rc != 0)
             return rc;
         if (t.kind == T_END || t.kind == T_CLOSE)
             return 0;

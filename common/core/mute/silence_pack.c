@@ -68,6 +68,7 @@ static void put_matchers(struct cursor *r, struct matchers *m)
     }
 }
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): the buffer is written through the cursor */
 struct silence silence_pack(struct silence *from, char *buffer)
 {
     struct cursor r = {.structs = buffer, .texts = buffer + structs_bytes(from)};

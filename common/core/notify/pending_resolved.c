@@ -96,6 +96,7 @@ void pending_resolved_add(struct pending_resolved *o, struct str key, uint64_t a
 
     pending_resolved_restore(o, key, alert_hash);
     HASH_FIND(hh, o->by_key, key.p, key.n, e);
+    ANALYZER_ASSUME(e != NULL); /* pending_resolved_restore has added it. */
     put_rows(o, e, e->alerts.n - 1, out);
 }
 

@@ -269,8 +269,8 @@ struct str header_canonical(struct arena *a, struct str name)
     if (name.n > 0 && !ascii_is_token(name))
         return arena_str(a, name);
     for (size_t i = 0; i < name.n; i++) {
-        p[i] = first && ascii_is_letter(name.p[i]) ? (char)(name.p[i] & ~0x20)
-                                                   : ascii_lower(name.p[i]);
+        p[i] = (char)(first && ascii_is_letter(name.p[i]) ? name.p[i] & ~0x20
+                                                          : ascii_lower(name.p[i]));
         first = p[i] == '-';
     }
     return (struct str){.p = p, .n = name.n};

@@ -141,10 +141,11 @@ struct config_field {
 };
 
 #define KEY(member, type, ...) KEY_AT(member, member, type, __VA_ARGS__)
+/* __typeof__ tells clang-tidy that taking the size of a pointer member is intended. */
 #define KEY_AT(key, member, type, ...) \
     { \
         .name = #key, .kind = CONFIG_##type, .offset = offsetof(KEYS_OF, member), \
-        .size = sizeof(((KEYS_OF *)0)->member), .doc = __VA_ARGS__ \
+        .size = sizeof(__typeof__(((KEYS_OF *)0)->member)), .doc = __VA_ARGS__ \
     }
 /* Defines a field without a member. Its custom parser or CONFIG_PART section receives the whole
  * struct. */

@@ -16,7 +16,7 @@ enum { WALK_BREAK = 1, WALK_CONTINUE = 2 };
 
 static int walk_list(struct exec *x, struct tv dot, const struct node_list *l);
 
-int exec_fail(struct exec *x, const struct node *at, const char *fmt, ...)
+int(exec_fail)(struct exec *x, const struct node *at, const char *fmt, ...)
 {
     struct str name = x->tree->name, source = x->tree->source;
     struct str what = at != NULL ? str_sub(source, at->pos, at->end) : STR_EMPTY;

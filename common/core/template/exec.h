@@ -101,5 +101,8 @@ MUST_CHECK int exec_include(struct tv_call *c);
 
 /* Internal functions shared by exec.c and eval.c. */
 int exec_fail(struct exec *x, const struct node *at, const char *fmt, ...) PRINTF_LIKE(3, 4);
+#ifdef __clang_analyzer__
+#define exec_fail(...) err_assume_negative(exec_fail(__VA_ARGS__))
+#endif
 MUST_CHECK int exec_step(struct exec *x, const struct node *at);
 MUST_CHECK int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv *ret);

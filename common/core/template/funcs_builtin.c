@@ -358,12 +358,11 @@ static int fn_js(struct tv_call *c)
 
         if (rune == '\\' || rune == '\'' || rune == '"')
             buf_add_fmt(&b, "\\%c", (char)rune);
-        else if (rune < ' ' || rune == '<' || rune == '>' || rune == '&' || rune == '=')
+        else if (rune < ' ' || rune == '<' || rune == '>' || rune == '&' || rune == '=' ||
+                 (rune >= 0x80 && !utf8_printable(rune)))
             buf_add_fmt(&b, "\\u%04X", rune);
-        else if (rune < 0x80 || utf8_printable(rune))
-            buf_add(&b, s.p, n);
         else
-            buf_add_fmt(&b, "\\u%04X", rune);
+            buf_add(&b, s.p, n);
         s = str_sub(s, n, s.n);
     }
     buf_clear(&text);

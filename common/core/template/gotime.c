@@ -243,7 +243,7 @@ static void add_fraction(struct buf *b, int32_t nsec, struct str layout, bool tr
     }
     buf_add(b, layout.p, 1);
     for (size_t i = 0; i < n; i++)
-        buf_add_char(b, i < 9 ? digits[i] : '0');
+        buf_add_char(b, (char)(i < 9 ? digits[i] : '0'));
 }
 
 static void add_zone(struct buf *b, struct go_time t)

@@ -153,7 +153,7 @@ static void add_name(struct buf *b, struct str s, enum tv_type mark)
     if (!good)
         s = STR(UNSAFE_PLACEHOLDER);
     for (size_t i = 0; i < s.n; i++)
-        buf_add_char(b, good ? ascii_lower(s.p[i]) : s.p[i]);
+        buf_add_char(b, (char)(good ? ascii_lower(s.p[i]) : s.p[i]));
 }
 
 /* --- URLs --- */

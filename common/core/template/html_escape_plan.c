@@ -239,7 +239,7 @@ static void split_call(struct planner *p, struct node *pipe)
     struct node *word = ARENA_NEW(p->arena, struct node), *explicit_escaper = c->args[0];
     const struct tv_func *print = html_escaper(ESCAPE_PRINT);
 
-    memcpy(args, c->args, c->n * sizeof(*args));
+    memcpy(args, c->args, c->n * sizeof(struct node *));
     *word = *explicit_escaper;
     word->func = print;
     word->text = str_from(print->name);

@@ -523,6 +523,7 @@ static void scan(struct scanner *s, struct str text)
         struct html_ctx before = *s->c;
         size_t n = before.delim == DELIM_NONE ? scan_markup(s, rest) : scan_value(s, rest);
 
+        ANALYZER_ASSUME(rest.p != NULL); /* The string is not empty. */
         s->fault->at = text.n - rest.n;
         if (n == 0 && html_ctx_eq(&before, s->c))
             (void)scan_fail(s, "unexpected \"%c\"", rest.p[0]);

@@ -80,7 +80,7 @@ static size_t js_quote(struct scanner *s, char quote)
 
 static size_t js_slash(struct scanner *s, struct str text)
 {
-    char next = text.n > 1 ? text.p[1] : '\0';
+    char next = (char)(text.n > 1 ? text.p[1] : '\0');
 
     if (next == '/' || next == '*') {
         s->c->state = next == '/' ? HTML_JS_LINE : HTML_JS_BLOCK;
@@ -217,10 +217,10 @@ static size_t js_interpolation(struct scanner *s, struct str text, size_t n)
 size_t scan_js_literal(struct scanner *s, struct str text)
 {
     enum html_state state = s->c->state;
-    char end = state == HTML_JS_DQ     ? '"'
-               : state == HTML_JS_SQ   ? '\''
-               : state == HTML_JS_TMPL ? '`'
-                                       : '/';
+    char end = (char)(state == HTML_JS_DQ     ? '"'
+                      : state == HTML_JS_SQ   ? '\''
+                      : state == HTML_JS_TMPL ? '`'
+                                              : '/');
     bool regexp = state == HTML_JS_REGEXP, in_set = false;
 
     for (size_t i = 0; i < text.n; i++) {
@@ -314,7 +314,7 @@ size_t scan_css(struct scanner *s, struct str text)
 {
     for (size_t i = scan_find_any(text, 0, "(\"'/"); i < text.n;
          i = scan_find_any(text, i + 1, "(\"'/")) {
-        char ch = text.p[i], next = i + 1 < text.n ? text.p[i + 1] : '\0';
+        char ch = text.p[i], next = (char)(i + 1 < text.n ? text.p[i + 1] : '\0');
         size_t n = i + 1, kept = i + 1;
 
         if (ch == '(' && ends_with_url(str_sub(text, 0, i))) {

@@ -247,9 +247,9 @@ const struct tv_func methods_time[] = {
 #define DURATION_FLOAT(name, unit) \
     static int name(struct tv_call *c) \
     { \
-        int64_t d = c->self.i; \
+        int64_t d = c->self.i, whole = d / (unit); \
 \
-        c->ret = tv_float((double)(d / (unit)) + (double)(d % (unit)) / (double)(unit)); \
+        c->ret = tv_float((double)whole + (double)(d % (unit)) / (double)(unit)); \
         return 0; \
     }
 

@@ -62,6 +62,10 @@ static int fail(struct parser *p, size_t pos, const char *fmt, ...)
                    column, text);
 }
 
+#ifdef __clang_analyzer__
+#define fail(...) err_assume_negative(fail(__VA_ARGS__))
+#endif
+
 /* Makes room for one more element in an arena array. A full array is copied to one of twice the
  * size, and the old copy stays in the arena. */
 static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
@@ -77,7 +81,8 @@ static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
     return bigger;
 }
 
-#define PUSH(p, v, n, cap) ((v) = grow((p)->arena, (v), (n), &(cap), sizeof(*(v))), &(v)[(n)++])
+#define PUSH(p, v, n, cap) \
+    ((v) = grow((p)->arena, (v), (n), &(cap), sizeof(__typeof__(*(v)))), &(v)[(n)++])
 
 static const struct tok *peek(const struct parser *p)
 {
@@ -257,7 +262,7 @@ static bool underscores_valid(struct str s, bool prefixed)
 
         if (s.p[i] == '_' ? last != '0' : last == '_' && !digit)
             return false;
-        last = digit ? '0' : s.p[i];
+        last = (char)(digit ? '0' : s.p[i]);
     }
     return last != '_';
 }

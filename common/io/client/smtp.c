@@ -82,10 +82,12 @@ struct smtp_sessions *smtp_sessions_new(void)
 
 void smtp_sessions_free(struct smtp_sessions *all)
 {
+    struct smtp *s, *next;
+
     if (all == NULL)
         return;
-    while (!TAILQ_EMPTY(&all->all))
-        smtp_abort(TAILQ_FIRST(&all->all));
+    TAILQ_FOREACH_SAFE (s, &all->all, link, next)
+        smtp_abort(s);
     smtp_implicit_tls_free(&all->implicit_tls_servers);
     free(all);
 }

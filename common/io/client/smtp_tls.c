@@ -17,8 +17,7 @@ static bool expect_host(SSL *ssl, struct str host)
     if (ip_from_text(&ip, host))
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.p) == 1;
     /* The OpenSSL macro takes a non-const pointer but does not modify the name. */
-    return SSL_set_tlsext_host_name(ssl, (void *)(uintptr_t)host.p) == 1 &&
-           SSL_set1_host(ssl, host.p) == 1;
+    return SSL_set_tlsext_host_name(ssl, unconst(host.p)) == 1 && SSL_set1_host(ssl, host.p) == 1;
 }
 
 static SSL *new_ssl(const struct client_transport *transport, struct str host)

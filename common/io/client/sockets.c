@@ -296,6 +296,12 @@ static bool endpoints_of(int fd, struct endpoints *ret)
     return true;
 }
 
+static bool endpoints_eq(const struct endpoints *a, const struct endpoints *b)
+{
+    return a->peer_port == b->peer_port && a->our_port == b->our_port && a->peer.v4 == b->peer.v4 &&
+           memcmp(a->peer.bytes, b->peer.bytes, sizeof(a->peer.bytes)) == 0;
+}
+
 static struct client_socket *find_connected(struct client_sockets *set,
                                             const struct client_socket_use *use,
                                             const struct endpoints *endpoints)
@@ -307,7 +313,7 @@ static struct client_socket *find_connected(struct client_sockets *set,
         return s;
     TAILQ_FOREACH (s, &set->connecting, link) {
         if (s->opener != use || !endpoints_of(s->fd, &s->endpoints) ||
-            memcmp(&s->endpoints, endpoints, sizeof(*endpoints)) != 0)
+            !endpoints_eq(&s->endpoints, endpoints))
             continue;
         TAILQ_REMOVE(&set->connecting, s, link);
         s->state = SOCKET_CONNECTED;

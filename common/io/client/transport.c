@@ -364,14 +364,14 @@ static int transport_index(void)
 static void on_info(const SSL *ssl, int where, int ret UNUSED)
 {
     const struct client_transport *t;
-    uintptr_t name;
+    const char *name;
     struct ip ip;
 
     if (!(where & SSL_CB_HANDSHAKE_START))
         return;
     t = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), transport_index());
-    name = ip_from_text(&ip, t->tls.server_name) ? 0 : (uintptr_t)t->tls.server_name.p;
-    SSL_set_tlsext_host_name((SSL *)(uintptr_t)ssl, (void *)name);
+    name = ip_from_text(&ip, t->tls.server_name) ? NULL : t->tls.server_name.p;
+    SSL_set_tlsext_host_name(unconst(ssl), unconst(name));
 }
 
 static bool expect_server_name(const struct client_transport *t, SSL_CTX *ctx)
@@ -391,7 +391,7 @@ int client_transport_apply(const struct client_transport *t, SSL_CTX *ctx)
 {
     const struct credentials *m = t->credentials;
     int min = t->min != 0 ? t->min : TLS1_2_VERSION;
-    bool ok = m != NULL && SSL_CTX_set_ex_data(ctx, transport_index(), (void *)(uintptr_t)t) == 1;
+    bool ok = m != NULL && SSL_CTX_set_ex_data(ctx, transport_index(), unconst(t)) == 1;
 
     /* As in Go, allow servers without RFC 5746 support, and never renegotiate. */
     SSL_CTX_set_options(ctx, SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_RENEGOTIATION);

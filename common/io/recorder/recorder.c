@@ -281,7 +281,7 @@ static void end_removed_outputs(struct recorder *o)
     on_idle(o);
 }
 
-void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *p)
+void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *config_owner)
 {
     static const struct event_recorder_config none;
     const struct recorder_file_output *files;
@@ -290,7 +290,7 @@ void recorder_set(struct recorder *o, const struct event_recorder_config *c, voi
     struct owner *owner = xcalloc(1, sizeof(*owner));
     struct webhook_output *w;
 
-    *owner = (struct owner){.refs = 1, .p = p};
+    *owner = (struct owner){.refs = 1, .p = config_owner};
     c = c != NULL ? c : &none;
     files = c->files.v;
     stdouts = c->stdouts.v;
@@ -312,7 +312,7 @@ void recorder_set(struct recorder *o, const struct event_recorder_config *c, voi
     end_removed_outputs(o);
     prune_counts(o);
     if (--owner->refs == 0) {
-        o->options.unref(p);
+        o->options.unref(config_owner);
         free(owner);
     }
 }

@@ -27,8 +27,8 @@ struct recorder_options {
 MUST_CHECK int recorder_new(struct loop *loop, const struct recorder_options *o,
                             struct recorder **ret, struct err *err);
 /* Switches to the outputs of `c`, or to none if it is NULL. Removed outputs still write their
- * queued events. Takes over one reference to `owner`, the object that keeps `c` alive. */
-void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *owner);
+ * queued events. Takes over one reference to `config_owner`, which keeps `c` alive. */
+void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *config_owner);
 void recorder_add(struct recorder *o, const struct engine_event *v, size_t n);
 /* Starts the shutdown. Returns true if no events are queued. Otherwise on_stopped is called later.
  * It is safe to call this repeatedly. */

@@ -82,6 +82,7 @@ static bool between_requests(const struct conn *c)
 
 void conn_enter(struct conn *c, enum conn_state state)
 {
+    ANALYZER_ASSUME(c->state < CONN_STATES);
     assert((conn_next[c->state] & BIT(state)) != 0);
     TAILQ_REMOVE(&c->server->conns[c->state], c, link);
     if (c->source != NULL && between_requests(c))

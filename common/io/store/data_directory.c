@@ -24,7 +24,7 @@ static int lock_directory(struct store *s, struct err *err)
     rc = file_accessible(path, err);
     if (rc == 0)
         rc = file_lock(path, &fd, err);
-    if (rc < 0)
+    if (rc != 0)
         return rc;
     if (s->lock_fd >= 0)
         close(s->lock_fd);

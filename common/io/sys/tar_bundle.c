@@ -17,7 +17,7 @@
 #define CHUNK_BYTES MIB(1) /* Must be a multiple of BLOCK. */
 #define SUMS "SHA256SUMS"
 #define SUM_CHARS 64
-#define SUMS_BYTES_MAX (BUNDLE_MEMBERS_MAX * (SUM_CHARS + 2 + BUNDLE_NAME_MAX + 1))
+#define SUMS_BYTES_MAX ((size_t)BUNDLE_MEMBERS_MAX * (SUM_CHARS + 2 + BUNDLE_NAME_MAX + 1))
 
 struct tar_header {
     char name[100], mode[8], uid[8], gid[8], size[12], time[12], sum[8], type, link[100], magic[6],

@@ -202,7 +202,7 @@ static int render_issue(struct message *m, const struct jira_config *c, struct i
         r = add_labels(m, c, issue, err);
     if (r == 0)
         r = render(m, c->priority, "priority", &priority, err);
-    if (r < 0)
+    if (r != 0)
         return r;
     add_field(issue, "summary", json_text(a, summary), !c->summary.enable_update);
     add_field(issue, "project", json_named(a, "key", project, true), false);
