@@ -221,6 +221,22 @@ def test_import_posts_several_at_a_time_and_tells_in_order(am, tmp_path):
     server.server.shutdown()
 
 
+def test_import_over_https_with_the_system_roots(am, run, tmp_path):  # noqa: F811
+    pki = str(tmp_path / "pki")
+    assert run("pki", "init", "--dir", pki).returncode == 0
+    assert run("pki", "issue", "global", "g1", "--dns", "localhost", "--dir", pki, "--out", str(tmp_path / "srv")).returncode == 0
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "srv.pem", tmp_path / "srv.key")
+    server = Importer()
+    server.server.socket = context.wrap_socket(server.server.socket, server_side=True)
+    (tmp_path / "s.json").write_text(json.dumps([silence(i) for i in range(4)]))
+    # SSL_CERT_DIR is read after the system's large bundle, so a worker that does not wait for the roots misses the CA.
+    r = am("--no-version-check", "silence", "import", "--force", "-w", "4", str(tmp_path / "s.json"),
+           at=f"https://localhost:{server.server.server_port}", SSL_CERT_DIR=pki)
+    server.server.shutdown()
+    assert (r.returncode, r.stdout.split()) == (0, [f"new-{i}" for i in range(4)]), r.stderr
+
+
 def test_files_as_windows_saves_them(am, run, tmp_path):  # noqa: F811
     server = Importer()
     server.barrier.abort()

@@ -11,6 +11,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <openssl/ssl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -214,7 +215,12 @@ static void set_pem(CURL *easy, CURLoption file, const char *path, CURLoption bl
  * trust the same CAs as amtool. */
 static CURLcode on_ssl_ctx(CURL *easy UNUSED, void *ctx, void *arg UNUSED)
 {
+    /* tls_roots is not thread-safe, and "silence import" connects from several threads. */
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+
+    pthread_mutex_lock(&mutex);
     SSL_CTX_set1_cert_store(ctx, tls_roots());
+    pthread_mutex_unlock(&mutex);
     return CURLE_OK;
 }
 

@@ -9,8 +9,8 @@
 #include <openssl/x509_vfy.h>
 
 /* Returns the system trust store, reloading it if a bundle or directory has changed. The store is
- * borrowed until the next call, but SSL_CTX_set1_cert_store adds its own reference. Call this only
- * on the loop's thread. */
+ * borrowed until the next call, but SSL_CTX_set1_cert_store adds its own reference. This function
+ * is not thread-safe. */
 X509_STORE *tls_roots(void);
 
 /* Returns an empty store that treats every added certificate as a trust anchor. Aborts if out of
