@@ -62,6 +62,24 @@ def test_a_running_edge_is_backed_up_and_comes_back(folder: str) -> None:
     assert sorted(os.listdir(folder)) == ["am.yml", "b.tar", "data"]  # nothing is left of the work
 
 
+def test_restore_saves_a_key_that_it_replaces(folder: str) -> None:
+    assert Edge(folder).ready().end() == 0
+    data = Path(folder, "data")
+    (data / "cluster-g1.key").write_text("old")
+    (data / "cluster-g2.key").write_text("unchanged")
+    works("backup", "b.tar", "--data", "data", cwd=folder)
+    (data / "cluster-g1.key").write_text("new")
+    works("restore", "b.tar", "--data", "data", "--force", cwd=folder)
+    assert (data / "cluster-g1.key").read_text() == "old"
+    assert [key.read_text() for key in data.glob("replaced-*/*.key")] == ["new"]
+
+    only_key = Path(folder, "only_key")  # The database is lost, so --force is not needed.
+    only_key.mkdir()
+    (only_key / "cluster-g1.key").write_text("new")
+    works("restore", "b.tar", "--data", "only_key", cwd=folder)
+    assert [key.read_text() for key in only_key.glob("replaced-*/*.key")] == ["new"]
+
+
 def test_so_many_are_kept(folder: str) -> None:
     edge = Edge(folder).ready()
     os.mkdir(f"{folder}/kept")

@@ -17,12 +17,13 @@
 #include <unistd.h>
 
 #define NAME_MAX_BYTES 1024
+#define KEY_BYTES_MAX KIB(64)
 
 struct restore_state {
     const char *file, *data;
     bool force;
     int lock;
-    char replaced[NAME_MAX_BYTES]; /* Directory to which the previous database was moved, or "". */
+    char replaced[NAME_MAX_BYTES]; /* Directory to which the previous files were moved, or "". */
     struct hwm_mark mark; /* Latest high-water mark of the previous database, or all zeros. */
     struct backup_manifest manifest;
 };
@@ -63,9 +64,25 @@ static int check_program(const struct restore_state *r, struct err *err)
                    r->manifest.program, r->data, existing.program);
 }
 
-/* Moves the existing databases and the high-water mark to a new "replaced-…" subdirectory. Key
- * files stay in place because the restored database may need them, but keys in the backup later
- * overwrite those with the same name. */
+/* Moves a file of the data directory to the "replaced-…" subdirectory, which is created on the
+ * first call. */
+static int move_to_replaced(struct restore_state *r, const char *name, struct err *err)
+{
+    if (r->replaced[0] == '\0') {
+        struct buf path CLEARED = BUF_EMPTY;
+
+        buf_add_fmt(&path, "%s/replaced-%lld", r->data, (long long)clock_wall_ms());
+        if (path.n >= sizeof(r->replaced))
+            return err_set(err, -ENAMETOOLONG, "%s: %s", path.p, strerror(ENAMETOOLONG));
+        if (mkdir(path.p, 0700) < 0)
+            return err_set(err, -errno, "%s: %s", path.p, strerror(errno));
+        (void)snprintf(r->replaced, sizeof(r->replaced), "%s", path.p);
+    }
+    return move(name, r->data, r->replaced, err);
+}
+
+/* Moves the existing databases and the high-water mark out of the way. Key files stay in place
+ * because the restored database may need them. */
 static int move_existing_files(struct restore_state *r, struct err *err)
 {
     static const char *const names[] = {"tocsin.db",  "tocsin.db-wal",  "hwm",
@@ -80,13 +97,8 @@ static int move_existing_files(struct restore_state *r, struct err *err)
         hwm_open(&old, path.p, &r->mark, &found);
         hwm_close(&old);
     }
-    buf_reset(&path);
-    buf_add_fmt(&path, "%s/replaced-%lld", r->data, (long long)clock_wall_ms());
-    if (mkdir(path.p, 0700) < 0)
-        return err_set(err, -errno, "%s: %s", path.p, strerror(errno));
     for (size_t i = 0; i < ARRAY_SIZE(names) && rc == 0; i++)
-        rc = move(names[i], r->data, path.p, err);
-    (void)snprintf(r->replaced, sizeof(r->replaced), "%s", path.p);
+        rc = move_to_replaced(r, names[i], err);
     return rc;
 }
 
@@ -117,10 +129,31 @@ static int write_mark(const struct restore_state *r, const char *directory, stru
     return rc < 0 ? err_set(err, rc, "%s: %s", path.p, strerror(-rc)) : 0;
 }
 
+static bool read_key(const char *directory, const char *name, struct buf *ret)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+
+    buf_add_fmt(&path, "%s/%s", directory, name);
+    return file_read_regular(path.p, KEY_BYTES_MAX, ret, NULL) == 0;
+}
+
+/* Moves a key from the backup into the data directory. A different key with the same name is saved
+ * first, because it may be the only copy. */
+static int install_key(struct restore_state *r, const char *work, const char *name, struct err *err)
+{
+    struct buf existing CLEARED = BUF_EMPTY, restored CLEARED = BUF_EMPTY;
+    bool same = read_key(r->data, name, &existing) && read_key(work, name, &restored) &&
+                str_eq(buf_str(&existing), buf_str(&restored));
+    int rc = !same && exists(r->data, name) ? move_to_replaced(r, name, err) : 0;
+
+    return rc == 0 ? move(name, work, r->data, err) : rc;
+}
+
 /* Moves the unpacked files into the data directory. The database is moved last, so an interrupted
  * restore leaves no database and can be repeated. */
-static int install_files(const char *work, const char *data, struct err *err)
+static int install_files(struct restore_state *r, const char *work, struct err *err)
 {
+    const char *data = r->data;
     DIR *dir = opendir(work);
     const struct dirent *e;
     int rc = 0;
@@ -129,7 +162,7 @@ static int install_files(const char *work, const char *data, struct err *err)
         return err_set(err, -errno, "%s: %s", work, strerror(errno));
     while (rc == 0 && (e = readdir(dir)) != NULL) {
         if (backup_is_key(e->d_name))
-            rc = move(e->d_name, work, data, err);
+            rc = install_key(r, work, e->d_name, err);
     }
     (void)closedir(dir);
     if (rc == 0)
@@ -170,7 +203,7 @@ static int restore(struct restore_state *r, const char *work, struct err *err)
         rc = move_existing_files(r, err);
     if (rc == 0)
         rc = write_mark(r, work, err);
-    return rc == 0 ? install_files(work, r->data, err) : rc;
+    return rc == 0 ? install_files(r, work, err) : rc;
 }
 
 /* Acquires the same directory lock as the daemon, so that no daemon can run there during the
