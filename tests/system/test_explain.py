@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
+from edge import Edge
 
 SITE = "fra1"
 GLOBAL_YML = """\
@@ -117,3 +118,21 @@ def test_the_first_two_lines_name_the_reason(tmp_path: Any) -> None:
     finally:
         cluster.stop()
         receiver.close()
+
+
+def test_the_failing_matcher_of_a_parent_route_is_named(tmp_path: Any) -> None:
+    (tmp_path / "am.yml").write_text("""\
+route:
+  receiver: team
+  routes: [{matchers: ['env="prod"'], routes: [{matchers: ['team="storage"'], receiver: storage}]}]
+receivers: [{name: team}, {name: storage}]
+""")
+    edge = Edge(str(tmp_path)).ready()
+    url = f"http://127.0.0.1:{edge.port}"
+    try:
+        assert request(url + "/api/v2/alerts", [{"labels": {"alertname": "Disk", "env": "test", "team": "storage"}}])[0] == 200
+        run = subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsinctl"), "explain", "--alertmanager.url", url, "Disk",
+                              "--receiver=storage"], capture_output=True, text=True, check=False)
+        assert 'storage was not notified: its route wants env="prod" (it has env="test"); team gets it' in run.stdout, run
+    finally:
+        edge.end()

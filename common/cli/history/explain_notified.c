@@ -306,15 +306,17 @@ static void add_typo_hint(const struct explain_context *s, const struct firing *
 
 /* ---- Alerts that were not notified ---- */
 
-/* Finds the route to `receiver` with the fewest failing matchers and writes that route's failing
- * matchers to `ret`. `above` counts the failing matchers of the parent routes, and `best` is the
- * lowest count so far. Returns the new lowest count. */
+/* Finds the route to `receiver` with the fewest failing matchers, including those of its parent
+ * routes, and writes these matchers to `ret`. `above` and `above_text` are the number and the text
+ * of the parents' failing matchers, and `best` is the lowest count so far. Returns the new lowest
+ * count. */
 static size_t find_mismatch(const struct route *r, const char *receiver, struct labels l,
-                            size_t above, size_t best, struct buf *ret)
+                            size_t above, struct str above_text, size_t best, struct buf *ret)
 {
     struct buf b CLEARED = BUF_EMPTY;
     size_t n = above;
 
+    buf_add_str(&b, above_text);
     for (size_t i = 0; i < r->matchers.n; i++) {
         if (matcher_matches(&r->matchers.v[i], l))
             continue;
@@ -327,13 +329,13 @@ static size_t find_mismatch(const struct route *r, const char *receiver, struct 
             buf_add_fmt(&b, " (it has no " STR_FMT ")", STR_ARG(r->matchers.v[i].name));
         n++;
     }
-    if (str_eq_c(r->receiver->name, receiver) && n > above && n < best) {
+    if (str_eq_c(r->receiver->name, receiver) && n > 0 && n < best) {
         best = n;
         buf_reset(ret);
         buf_add_str(ret, buf_str(&b));
     }
     for (size_t i = 0; i < r->children_n; i++)
-        best = find_mismatch(r->children[i], receiver, l, n, best, ret);
+        best = find_mismatch(r->children[i], receiver, l, n, buf_str(&b), best, ret);
     return best;
 }
 
@@ -353,7 +355,7 @@ static bool is_not_routed(const struct explain_context *s, const struct firing *
             return false;
     }
     buf_add_fmt(b, "%s was not notified: ", s->receiver);
-    if (find_mismatch(c->root, s->receiver, f->labels, 0, SIZE_MAX, &why) < SIZE_MAX)
+    if (find_mismatch(c->root, s->receiver, f->labels, 0, STR_EMPTY, SIZE_MAX, &why) < SIZE_MAX)
         buf_add_fmt(b, "its route wants " STR_FMT, STR_ARG(buf_str(&why)));
     else
         buf_add_str(b, STR("no route of this edge leads to it"));
