@@ -46,6 +46,19 @@ struct pending_input *daemon_queue_input(struct daemon *d)
     return p;
 }
 
+/* Queues a copy of the input. A request's strings belong to its connection, except for the query,
+ * which the caller may have built from a page link's key. */
+static void queue_copy(struct daemon *d, const struct engine_input *in)
+{
+    struct pending_input *p = daemon_queue_input(d);
+
+    p->input = *in;
+    if (in->kind == ENGINE_REQUEST && in->request.query.n > 0) {
+        p->body = xstrndup(in->request.query.p, in->request.query.n);
+        p->input.request.query = str_from(p->body);
+    }
+}
+
 /* Drops the queued input for a request whose client has disconnected, because the request's strings
  * are freed with the connection. The engine never sees the request. Returns false if it was not
  * queued. */
@@ -79,7 +92,7 @@ void daemon_step(struct daemon *d, struct engine_input *in)
         return;
     if (d->stepping) {
         if (in->kind != ENGINE_GONE || !drop_queued_request(d, in->request_id))
-            daemon_queue_input(d)->input = *in;
+            queue_copy(d, in);
         return;
     }
     d->stepping = true;

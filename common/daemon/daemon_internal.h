@@ -21,7 +21,7 @@ struct pending_input {
     struct engine_input input;
     char error[256];
     char content_type[128];
-    char *body; /* Owned copy of a delivery's response body. */
+    char *body; /* Owned copy of a delivery's response body or of a request's query. */
     TAILQ_ENTRY(pending_input) link;
 };
 
