@@ -5,6 +5,8 @@
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
 
+#define TOO_MANY_REQUESTS "too many pages ask at the same time"
+
 struct waiting {
     uint64_t request_id;
     struct overview *on;
@@ -174,7 +176,7 @@ static struct overview *query_for_request(struct overviews *o, const struct engi
         return v;
     }
     if (o->waiting.n >= OVERVIEW_WAITING_MAX || (v = add_query(o, key)) == NULL) {
-        reject(o, r->id, 503, STR("too many pages ask at the same time"), out);
+        reject(o, r->id, 503, STR(TOO_MANY_REQUESTS), out);
         return NULL;
     }
     if (overview_query_parse(&v->query, r->query, completes, mode, &error) < 0) {
@@ -210,6 +212,10 @@ void overviews_request(struct overviews *o, const struct engine_request *r, bool
     }
     if (o->stopped) {
         reject(o, r->id, 503, STR("stopping"), out);
+        return;
+    }
+    if (o->waiting.n >= OVERVIEW_WAITING_MAX) {
+        reject(o, r->id, 503, STR(TOO_MANY_REQUESTS), out);
         return;
     }
     *VEC_PUSH(&o->waiting) = (struct waiting){
