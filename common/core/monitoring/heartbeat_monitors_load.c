@@ -41,7 +41,7 @@ static bool name_valid(struct str name)
     bool good = name.n > 0 && name.n <= MONITOR_NAME_MAX && ascii_is_alnum(name.p[0]);
 
     for (size_t i = 0; i < name.n && good; i++)
-        good = ascii_is_alnum(name.p[i]) || strchr("._-", name.p[i]) != NULL;
+        good = ascii_is_alnum(name.p[i]) || (name.p[i] != '\0' && strchr("._-", name.p[i]) != NULL);
     return good;
 }
 
