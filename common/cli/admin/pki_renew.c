@@ -16,7 +16,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WITHIN_DAYS 30 /* The daemons warn this many days before a certificate expires. */
 #define TERM_DAYS 90
 #define DAYS_MAX 3650
 
