@@ -1,10 +1,12 @@
 #include "common/io/tls/tls_client.h"
 
 #include "common/io/sys/clock.h"
+#include "common/io/sys/file_stamp.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
 #include "common/io/tls/peer_identity.h"
+#include "common/io/tls/tls_credentials.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -13,7 +15,6 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <time.h>
 
 #define LOG_COMPONENT "tls"
@@ -30,13 +31,6 @@ struct credentials {
 
 enum { FILE_CERT, FILE_KEY, FILE_CA, FILE_CRL, FILES };
 
-/* File metadata used to detect that a file has changed. */
-struct stamp {
-    ino_t inode;
-    off_t size;
-    struct timespec mtime;
-};
-
 struct tls_client {
     unsigned refs;
     struct loop *loop;
@@ -44,7 +38,7 @@ struct tls_client {
     char *trust_domain;
     char *files[FILES]; /* files[FILE_CRL] may be NULL. */
     /* State of the files at the last load attempt, successful or not. */
-    struct stamp stamps[FILES];
+    struct file_mark stamps[FILES];
     struct credentials *active;
     uint64_t generation, reloads, reloads_failed;
     struct load_state load;
@@ -76,15 +70,6 @@ static int openssl_failed(struct err *err, const char *what, const char *file)
 
     ERR_clear_error();
     return err_set(err, -EINVAL, "%s %s: %s", what, file, why != NULL ? why : "is not usable");
-}
-
-static int64_t asn1_wall_ms(const ASN1_TIME *t)
-{
-    struct tm tm;
-
-    if (t == NULL || ASN1_TIME_to_tm(t, &tm) != 1)
-        return TIME_NEVER;
-    return (int64_t)timegm(&tm) * MS_PER_S;
 }
 
 static int open_file(const char *what, const char *file, BIO **ret, struct err *err)
@@ -262,15 +247,11 @@ static bool update_stamps(struct tls_client *t)
     bool changed = false;
 
     for (size_t i = 0; i < FILES; i++) {
-        struct stamp *old = &t->stamps[i], new = {0};
-        struct stat st;
+        struct file_mark stamp;
 
-        if (t->files[i] != NULL && stat(t->files[i], &st) == 0)
-            new = (struct stamp){.inode = st.st_ino, .size = st.st_size, .mtime = st.st_mtim};
-        if (new.inode != old->inode || new.size != old->size ||
-            new.mtime.tv_sec != old->mtime.tv_sec || new.mtime.tv_nsec != old->mtime.tv_nsec)
-            changed = true;
-        *old = new;
+        file_mark_take(t->files[i], &stamp);
+        changed |= !file_mark_eq(&stamp, &t->stamps[i]);
+        t->stamps[i] = stamp;
     }
     return changed;
 }
