@@ -1,10 +1,11 @@
-# Tests by kind; the folder is the ctest label. A unit test is one cmocka program a source file, named by its path.
+# Each directory holds one kind of test, and its name is the ctest label. See README.md.
 #
-# PROCESSORS counts halves: what computes takes two, what mostly waits for daemons' timers one, as ctest has it when nothing is said.
-# So tests/run gives two processors -j4. A higher COST begins earlier: what waits goes before what can fill any gap.
+# PROCESSORS limits how many tests run at a time: a CPU-bound test counts as 2, and a test that mostly waits counts as 1 (the default).
+# Tests with a higher COST start earlier, so that short tests can fill the gaps that waiting tests leave.
+add_custom_target(unit_tests)
 add_subdirectory(bench)
 
-# The release build goes without cmocka, so that who only wants the programs need not install it.
+# A release build works without cmocka, so that users who only want the binaries need not install it.
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 if(NOT CMOCKA_FOUND)
     if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -20,19 +21,21 @@ list(FILTER test_lib_sources EXCLUDE REGEX "/(asker|crash_vfs|store_bench)\\.c$"
 target_sources(test_lib PRIVATE ${test_lib_sources})
 target_link_libraries(test_lib PUBLIC base PkgConfig::CMOCKA)
 
-# Apart, for tests of the core must not link SQLite, nor io.
+# A separate library, because tests of the core must not link SQLite or io.
 add_library(store_test_lib STATIC lib/asker.c lib/crash_vfs.c lib/store_bench.c)
 target_link_libraries(store_test_lib PUBLIC test_lib io)
 
-# tests/unit/global/paging/test_pages.c becomes the program and the test unit_global_paging_test_pages.
-add_custom_target(unit_tests)
+# tests/unit/global/paging/test_pages.c becomes the program and the test unit_global_paging_test_pages. The target unit_global
+# builds all tests below tests/unit/global, and unit_tests builds every unit test.
 function(tocsin_unit_tests directory)
+    add_custom_target(unit_${directory})
+    add_dependencies(unit_tests unit_${directory})
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} unit/${directory}/test_*.c)
     foreach(source IN LISTS sources)
         string(REGEX REPLACE "\\.c$" "" target ${source})
         string(REPLACE "/" "_" target ${target})
         add_executable(${target} ${source})
-        add_dependencies(unit_tests ${target})
+        add_dependencies(unit_${directory} ${target})
         target_link_libraries(${target} PRIVATE test_lib ${ARGN})
         add_test(NAME ${target} COMMAND ${target})
         set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 600 PROCESSORS 2)

@@ -58,10 +58,13 @@ def check_new_c_files(tree):
     git("add", ".")
     git("commit", "-m", "release")
     os.environ["TOCSIN_LINT_BASE"] = "HEAD"
-    subprocess.run([sys.executable, TIDY, "clang_new", "--source", tree, "--build", tree], check=True)
+    subprocess.run([sys.executable, TIDY, "clang_changed", "--source", tree, "--build", tree], check=True)
     write(os.path.join(tree, "tests/new.c"), "long NewName = 1;\n")
     git("add", ".")
-    expect("a clang-tidy finding in a new test", "clang_new", tree, tree, "new.c:1:6: error: invalid case style")
+    expect("a clang-tidy finding in a new test", "clang_changed", tree, tree, "new.c:1:6: error: invalid case style")
+    expect("a clang-tidy finding in an unchanged file", "clang", tree, tree, "old.c:1:5: error: invalid case style")
+    write(os.path.join(tree, "old.c"), "int OldName = 2;\n")
+    expect("a clang-tidy finding in a changed file", "clang_changed", tree, tree, "old.c:1:5: error: invalid case style")
 
 
 def main():

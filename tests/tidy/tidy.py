@@ -2,9 +2,9 @@
 """Checks of the sources: purity of the core, banned words, files nobody builds, format, planted bugs, scripts.
 
 usage: tidy.py CHECK --source DIR --build DIR
-CHECK: purity words unbuilt headers format metrics runbooks bugs scripts clang clang_new
-Prints each offence as `file:line: text`; exits 1 if there was any. clang runs clang-tidy on all sources except tests, which takes
-many minutes. clang_new runs it on the new files only. Both need the build directory of the preset `clang`.
+CHECK: purity words unbuilt headers format metrics runbooks bugs scripts clang clang_changed
+Prints each offence as `file:line: text`; exits 1 if there was any. clang runs clang-tidy on all C files, which takes
+many minutes. clang_changed runs it on those that differ from LINT_BASE. Both need the build directory of the preset `clang`.
 """
 import argparse
 import concurrent.futures
@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 
+# A commit on which the check `clang` passed. After a large change, run that check and move this forward.
 LINT_BASE = "bb1f43ce"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
@@ -266,18 +267,22 @@ def clang_tidy(source: str, build: str, names: list[str]) -> list[str]:
 
 
 def check_clang(source: str, build: str) -> list[str]:
-    return clang_tidy(source, build, [n for n in tracked(source, (".c",)) if not n.startswith("tests/")])
+    return clang_tidy(source, build, tracked(source, (".c",)))
 
 
-def check_clang_new(source: str, build: str) -> list[str]:
-    """Runs clang-tidy on the C files that were added after LINT_BASE, including tests. A renamed file is not new."""
-    base = os.environ.get("TOCSIN_LINT_BASE", LINT_BASE)
-    added = subprocess.run(["git", "-C", source, "diff", "--name-only", "--find-renames", "--diff-filter=A", base, "--", "*.c"],
-                           capture_output=True, text=True, check=False)
-    if added.returncode != 0:
-        print(f"skipped: this clone does not have commit {base}, so the new files cannot be determined", file=sys.stderr)
-        return []
-    return clang_tidy(source, build, added.stdout.splitlines())
+def check_clang_changed(source: str, build: str) -> list[str]:
+    """Runs clang-tidy on the C files that differ from LINT_BASE, including tests and uncommitted files."""
+    def git(*args: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["git", "-C", source, *args], capture_output=True, text=True, check=False)
+
+    for base in (os.environ.get("TOCSIN_LINT_BASE", LINT_BASE), "HEAD~5"):
+        changed = git("diff", "--name-only", "--diff-filter=d", base, "--", "*.c")
+        if changed.returncode == 0:
+            names = changed.stdout.splitlines() + git("ls-files", "--others", "--exclude-standard", "*.c").stdout.splitlines()
+            print(f"checking {len(names)} files that differ from {base}", file=sys.stderr)
+            return clang_tidy(source, build, names)
+    print("skipped: this copy has no Git history, so the changed files cannot be determined", file=sys.stderr)
+    return []
 
 
 CHECKS = {n[len("check_"):]: f for n, f in globals().items() if n.startswith("check_")}
