@@ -38,7 +38,7 @@ struct sim *sim_run(const struct sim_options *o)
     silence_edits_start(s);
     inhibitions_start(s);
     resolving_alerts_start(s);
-    global_silences_start(s);
+    global_silence_workload_start(s);
     if (rand_chance(&s->rand.human, 5000))
         adversary_start(s);
     if (o->faults)

@@ -311,7 +311,7 @@ void edge_silences_start(struct sim *s);
 void silence_edits_start(struct sim *s);
 /* Starts the workload in workloads/global_silences.c, in which one team creates a global
  * silence. */
-void global_silences_start(struct sim *s);
+void global_silence_workload_start(struct sim *s);
 /* Starts the workload in workloads/inhibitions.c, in which one alert inhibits another. */
 void inhibitions_start(struct sim *s);
 /* Starts the workload in workloads/resolving_alerts.c, whose resolves reach the edges at different

@@ -87,7 +87,7 @@ static void on_create(struct sim *s, struct sim_event *e)
     c->on_answer = on_created;
 }
 
-void global_silences_start(struct sim *s)
+void global_silence_workload_start(struct sim *s)
 {
     int site;
 
